@@ -3,38 +3,39 @@ using Testbed.Operations;
 
 namespace Testbed.Clients;
 
-/// <summary>How an operation ended.</summary>
-/// <param name="Outcome">What is known about its effect.</param>
-/// <param name="Reason">A constant phrase that says why it failed or is unknown; null when neither.</param>
+/// <summary>The result of an operation.</summary>
+/// <param name="Outcome">Indicates whether the operation took effect, if that is known.</param>
+/// <param name="Reason">A fixed phrase that explains a failed or unknown outcome. Null for a success.</param>
 public readonly record struct ClientAnswer(Outcome Outcome, string? Reason = null)
 {
-    /// <summary>A node whose number is not known, and which need not be the pinned one.</summary>
+    /// <summary>Stands for an unidentified node, which may differ from the pinned node.</summary>
     public const int OtherNode = -1;
 
-    /// <summary>The value of a get that is ok; nobody changes its buffer any more.</summary>
+    /// <summary>The value of a successful get. Its buffer must not be modified afterwards.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
-    /// <summary>The answer of a scan that is ok.</summary>
+    /// <summary>The entries of a successful scan.</summary>
     public IReadOnlyList<KvEntry>? Entries { get; init; }
 
-    /// <summary>The steps of a transaction that is ok, with what they found.</summary>
+    /// <summary>The steps of a successful transaction, with the results of its reads.</summary>
     public IReadOnlyList<ListStep>? Steps { get; init; }
 
-    /// <summary>The node may have passed the read on, instead of answering from its own state.</summary>
+    /// <summary>True if the node may have forwarded the read instead of serving it from its local state.</summary>
     public bool MayBeForwarded { get; init; }
 
-    /// <summary>The store said that this user may not do it.</summary>
+    /// <summary>True if the store denied this user access.</summary>
     public bool IsDenied { get; init; }
 
     /// <summary>
-    /// The node that answered, or <see cref="OtherNode"/>. Null: the pinned or only node, else nobody knows.
+    /// The node that responded, or <see cref="OtherNode"/>. Null means the pinned or only node if there is one, and an
+    /// unknown node otherwise.
     /// </summary>
     public int? Node { get; init; }
 }
 
 /// <summary>
-/// What all clients of external stores share: how many operations are outstanding, what is refused at once,
-/// and that each operation ends exactly once, at the latest when the client is disposed.
+/// The base class for clients of external stores. It limits the outstanding operations and rejects invalid ones. Each
+/// operation completes exactly once, at the latest when the client is disposed.
 /// </summary>
 public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
 {
@@ -52,8 +53,8 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     protected bool IsClosed => Volatile.Read(ref _closed) != 0;
 
     /// <summary>
-    /// One line that says why a client is of no use, such as a wrong password or the last words of its
-    /// program; null while there is nothing to say. May be asked at any time, also after disposal.
+    /// A one-line explanation of why the client is unusable, such as a wrong password or its program's last error. Null
+    /// if there is no such problem. Safe to read at any time, even after disposal.
     /// </summary>
     public string? Fault => Volatile.Read(ref _fault);
 
@@ -94,33 +95,33 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
             await Task.Delay(Tick).ConfigureAwait(false);
         }
 
-        // Whoever is done with a client must not wait for a library or a program that does not end.
+        // Limit the wait, so that a stuck library or program cannot hang disposal.
         await Task.WhenAny(ReleaseAsync().AsTask(), Task.Delay(MaxEndMillis)).ConfigureAwait(false);
     }
 
     /// <summary>
-    /// Begins an operation without ever blocking. Its buffers belong to the caller again once it has ended,
-    /// so what is sent later than that must be a copy.
+    /// Starts an operation. Must not block. The caller reuses the operation's buffers once it completes, so copy any
+    /// data that may be sent later.
     /// </summary>
     protected abstract void Begin(KvOperation operation);
 
-    /// <summary>Sees to it that everything outstanding, and what still comes, ends soon.</summary>
+    /// <summary>Makes all outstanding and future operations complete promptly.</summary>
     protected abstract ValueTask CloseAsync();
 
-    /// <summary>Gives back what the client holds; nothing is outstanding.</summary>
+    /// <summary>Releases the client's resources after the outstanding operations have completed.</summary>
     protected abstract ValueTask ReleaseAsync();
 
-    /// <summary>Sets what <see cref="Fault"/> says; the first cause stays.</summary>
+    /// <summary>Sets <see cref="Fault"/>, unless it is already set.</summary>
     protected void ReportFault(string line) =>
         Interlocked.CompareExchange(ref _fault, options.Redact(line), null);
 
-    /// <summary>Ends an operation; once for each.</summary>
+    /// <summary>Completes an operation. Call it exactly once per operation.</summary>
     protected void End(KvOperation operation, in ClientAnswer answer)
     {
         ArgumentNullException.ThrowIfNull(operation);
         var isRead = operation.IsRead;
 
-        // A denial of what was allowed before is the store's doing, and counts like its other errors.
+        // A denial indicates wrong credentials only before the first success. Later it is an ordinary store error.
         if (!(isRead ? _hasRead : _hasWritten))
         {
             if (answer.IsDenied)
@@ -134,7 +135,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
             }
         }
 
-        // Before the completion, which may submit the next operation.
+        // Decrement first, because the completion callback may submit the next operation.
         Interlocked.Decrement(ref _outstanding);
         var node = answer.Node ?? options.PinnedNode ?? (options.Nodes.Count == 1 ? 0 : ClientAnswer.OtherNode);
         if (answer.Steps is { } steps)
@@ -147,7 +148,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
             answer.Outcome, answer.Value, answer.Reason, answer.Entries, node == ClientAnswer.OtherNode ? null : node);
     }
 
-    /// <summary>Looks for a TLS mismatch as long as the store has answered nothing.</summary>
+    /// <summary>Checks periodically for a TLS mismatch until the first operation succeeds.</summary>
     private protected async Task WatchTlsAsync(
         ClientSecurity security, IReadOnlyList<string> servers, CancellationToken stop)
     {

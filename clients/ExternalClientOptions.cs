@@ -2,41 +2,45 @@ using Testbed.Clients.Http;
 
 namespace Testbed.Clients;
 
-/// <summary>How to reach an external store. Placeholders are already expanded.</summary>
+/// <summary>The options for connecting to an external store. Placeholders are already expanded.</summary>
 public sealed record ExternalClientOptions
 {
     /// <summary>The environment variable that identifies the processes of a client program.</summary>
     public const string ProgramVariable = "TESTBED_CLIENT_PROCESS";
 
-    /// <summary>The setting that has the engine give gets <see cref="Client.KvOperation.ReadsReplica"/>.</summary>
+    /// <summary>The setting that makes the engine set <see cref="Client.KvOperation.ReadsReplica"/> on gets.</summary>
     public const string ReplicaReadsSetting = "replica_reads";
 
-    /// <summary>host:port that clients use, in node order.</summary>
+    /// <summary>The client address (host:port) of each node, in node order.</summary>
     public required IReadOnlyList<string> Nodes { get; init; }
 
-    /// <summary>host:port by which the nodes know each other, in node order; empty: not known.</summary>
+    /// <summary>The peer address (host:port) of each node, in node order. Empty if unknown.</summary>
     public IReadOnlyList<string> Peers { get; init; } = [];
 
-    /// <summary>Further lists of host:port by which a redirect may name the nodes, each in node order.</summary>
+    /// <summary>Additional lists of addresses (host:port) that a redirect may use, each in node order.</summary>
     public IReadOnlyList<IReadOnlyList<string>> Aliases { get; init; } = [];
 
-    /// <summary>For each further port that the description names, such as sentinel: host:port of all nodes.</summary>
+    /// <summary>Maps each extra port in the description, such as sentinel, to its host:port on every node.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Ports { get; init; } =
         new Dictionary<string, IReadOnlyList<string>>();
 
-    /// <summary>The requests of a client of kind http; null for other kinds.</summary>
+    /// <summary>The request definitions of an HTTP client. Null for other kinds of client.</summary>
     public HttpApi? Http { get; init; }
 
-    /// <summary>Tells a client of kind http where to send writes, and is disposed by it. Null: to any node.</summary>
+    /// <summary>
+    /// Finds the node to which an HTTP client sends writes. The client disposes it. If null, writes go to any node.
+    /// </summary>
     public ILeaderProbe? Leader { get; init; }
 
     /// <summary>
-    /// The node that the client stays with, also through faults. Only what that node refuses because of its role
-    /// goes on to another. Null: the client chooses, and fails over.
+    /// The node that the client always uses, even during faults. A request goes elsewhere only if that node rejects it
+    /// because of its role. If null, the client chooses a node and fails over.
     /// </summary>
     public int? PinnedNode { get; init; }
 
-    /// <summary>The pinned node alone, or all.</summary>
+    /// <summary>
+    /// The addresses that this client uses: the pinned node if there is one, and all nodes otherwise.
+    /// </summary>
     public IReadOnlyList<string> OwnNodes => PinnedNode is { } node ? [Nodes[node]] : Nodes;
 
     /// <inheritdoc cref="Client.KvClientOptions.Isolation"/>
@@ -45,28 +49,28 @@ public sealed record ExternalClientOptions
     /// <inheritdoc cref="Client.KvClientOptions.MaxValueBytes"/>
     public long? MaxValueBytes { get; init; }
 
-    /// <summary>Whether bytes may be the beginning of one of the workload's values, without its end.</summary>
+    /// <summary>Returns true if the bytes could be a truncated value of the workload.</summary>
     public Func<byte[], bool> IsIncomplete { get; init; } = _ => false;
 
-    /// <summary>Maximum operations outstanding.</summary>
+    /// <summary>The maximum number of outstanding operations.</summary>
     public int MaxInFlight { get; init; } = 4096;
 
     /// <summary>Chooses which node is asked first.</summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>The client program, by path or found on PATH; null where the kind has none.</summary>
+    /// <summary>The client program, as a path or a name on PATH. Null if this kind of client needs none.</summary>
     public string? Program { get; init; }
 
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Where relative paths of certificates begin.</summary>
+    /// <summary>The base directory for relative certificate paths.</summary>
     public string Directory { get; init; } = ".";
 
-    /// <summary>Takes secrets out of what a store or a program says, before it is reported.</summary>
+    /// <summary>Removes secrets from the messages of a store or program before they are reported.</summary>
     public Func<string, string> Redact { get; init; } = text => text;
 }
 
-/// <summary>No client can be made of the options; the message is one line that says what to do.</summary>
+/// <summary>The client options are invalid. The message is a single line that says how to fix them.</summary>
 public sealed class ExternalClientException(string message) : Exception(message);

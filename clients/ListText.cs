@@ -4,7 +4,7 @@ using Testbed.Operations;
 
 namespace Testbed.Clients;
 
-/// <summary>A list as a value: each number with a space behind it, so that to append is to concatenate.</summary>
+/// <summary>Encodes a list as text. Each number is followed by a space, so appending is just concatenation.</summary>
 internal static class ListText
 {
     public static byte[] KeyOf(in ListStep step) => Encoding.UTF8.GetBytes(step.Name);

@@ -135,8 +135,8 @@ internal sealed class GrpcConnection : PipelinedConnection
 
     private static int Int31(ReadOnlySpan<byte> bytes) => ReadInt32BigEndian(bytes) & int.MaxValue;
 
-    /// <summary>Says how the frame ends its stream, if it does.</summary>
-    /// <param name="call">Null: the frame is for the connection, or for a call that was given up.</param>
+    /// <summary>Handles a frame. Returns the call's result if the frame ends its stream, and null otherwise.</summary>
+    /// <param name="call">The stream's call. Null for a connection-level frame or an abandoned call.</param>
     private Delivery? Handle(Frame type, int flags, int stream, GrpcCall? call, ReadOnlySpan<byte> payload)
     {
         var content = type is Frame.Data or Frame.Headers && (flags & Padded) != 0 ? payload[1..^payload[0]] : payload;
@@ -160,7 +160,7 @@ internal sealed class GrpcConnection : PipelinedConnection
                     return null;
                 }
 
-                // Also without a call: each block changes the table by which the next are read.
+                // Decode the block even if there is no call, because it updates the HPACK table for later blocks.
                 for (var block = _headersIn.WrittenSpan; !block.IsEmpty;)
                 {
                     var header = _decoder.Read(ref block);
@@ -194,7 +194,7 @@ internal sealed class GrpcConnection : PipelinedConnection
         return null;
     }
 
-    /// <summary>Opens no more streams; returns the calls that the server has not taken and never will.</summary>
+    /// <summary>Stops opening streams. Returns the calls that the server has not accepted and never will.</summary>
     private GrpcCall[] Drain(int lastStream)
     {
         _isDraining = true;
@@ -204,7 +204,9 @@ internal sealed class GrpcConnection : PipelinedConnection
         return refused;
     }
 
-    /// <summary>Writes what the server has room for; true if that is all.</summary>
+    /// <summary>
+    /// Writes as much of a request as flow control allows. Returns true if all of it has been written.
+    /// </summary>
     private bool TryWrite(GrpcCall call)
     {
         if (call.Stream == 0)
@@ -232,7 +234,7 @@ internal sealed class GrpcConnection : PipelinedConnection
         _streams[call.Stream = _nextStream] = call;
         _isDraining = (_nextStream += 2) == int.MaxValue;
 
-        // The first block gives up the table, so no setting of its size matters.
+        // The first block sets the dynamic table's size to 0, so the server's table size setting can be ignored.
         _headersOut.ResetWrittenCount();
         _headersOut.Write<byte>(call.Stream == 1 ? [32] : []);
         HeaderBlocks.Write(_headersOut, ":path", call.Method);

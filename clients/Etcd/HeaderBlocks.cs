@@ -8,13 +8,15 @@ internal sealed class HeaderBlocks
 {
     private const int StaticEntries = 61;
 
-    /// <summary>No more fit into the default table. Which older ones are gone only the sender needs to know.</summary>
+    /// <summary>
+    /// The most entries that fit in the default dynamic table. Only the sender needs to track evictions.
+    /// </summary>
     private const int MaxEntries = 4096 / 32;
 
-    /// <summary>Entries 8 to 14 of the static table. Its others say nothing about a call.</summary>
+    /// <summary>Entries 8 to 14 of the static table. The other entries do not affect a call's result.</summary>
     private static readonly string[] Statuses = ["200", "204", "206", "304", "400", "404", "500"];
 
-    /// <summary>The Huffman code is canonical: these are its symbols by length, as far as they are printable.</summary>
+    /// <summary>The printable symbols of HPACK's canonical Huffman code, indexed by code length.</summary>
     private static readonly string[] Symbols =
     [
         "", "", "", "", "", "012aceiost", " %-./3456789=A_bdfghlmnpru", ":BCDEFGHIJKLMNOPQRSTUVWYjkqvwxyz", "&*,;XZ",
@@ -24,7 +26,7 @@ internal sealed class HeaderBlocks
     private readonly (string Name, string Value)[] _table = new (string, string)[MaxEntries];
     private long _added;
 
-    /// <summary>Writes a field of ASCII that is not entered into the table.</summary>
+    /// <summary>Writes an ASCII header field as a literal without indexing.</summary>
     public static void Write(IBufferWriter<byte> block, string name, string value)
     {
         block.Write<byte>([0]);
@@ -40,7 +42,7 @@ internal sealed class HeaderBlocks
         }
     }
 
-    /// <summary>Reads the next field and goes past it. A change of the table's size has no name.</summary>
+    /// <summary>Reads the next field and advances past it. Returns an empty name for a table size update.</summary>
     public (string Name, string Value) Read(ref ReadOnlySpan<byte> block)
     {
         var first = block[0];
@@ -88,7 +90,7 @@ internal sealed class HeaderBlocks
             return Encoding.Latin1.GetString(bytes);
         }
 
-        // Among the codes of one length, the bits so far are this many past the first.
+        // The offset is the distance of the bits read so far from the first code of that length.
         var (text, offset, bits) = (new StringBuilder(), 0, 0);
         for (var i = 0; i < 8 * bytes.Length; i++)
         {

@@ -5,10 +5,10 @@ using Testbed.Operations;
 
 namespace Testbed.Clients.Exec;
 
-/// <summary>What the reply of a program means for the request that it answers.</summary>
+/// <summary>Converts a client program's replies into operation results.</summary>
 internal static class ExecAnswers
 {
-    /// <summary>Null: the reply does not fit the request.</summary>
+    /// <summary>Returns the operation's result, or null if the reply does not match the request.</summary>
     public static ClientAnswer? Of(ExecCall call, in ExecReply reply, ExecErrors errors)
     {
         if (reply.IsError)
@@ -35,15 +35,17 @@ internal static class ExecAnswers
         }
     }
 
-    /// <summary>Returns true if a read failed with an error that a retry may not get.</summary>
+    /// <summary>Returns true if a read failed with an error that may be transient.</summary>
     public static bool IsRetryable(ExecCall call, in ExecReply reply, in ClientAnswer answer) =>
         call.IsRead && answer.Outcome == Outcome.Failed && reply.IsError && ExecErrors.MayBeTransient(reply.Code);
 
-    /// <summary>The program cannot run a workload of transactions, so the run is of no use.</summary>
+    /// <summary>
+    /// Returns true if the program rejected a transaction as unsupported, which makes the run useless.
+    /// </summary>
     public static bool LacksTransactions(ExecCall call, in ExecReply reply) =>
         call.Kind == RequestKind.Transaction && reply is { IsError: true, Code: ExecErrors.NotSupported };
 
-    /// <summary>Null unless the JSON is a list of pairs of key and value.</summary>
+    /// <summary>Parses the entries of a scan. Returns null unless the JSON is a list of key-value pairs.</summary>
     private static List<KvEntry>? EntriesOf(JsonElement? json)
     {
         if (json is not { ValueKind: JsonValueKind.Array } pairs

@@ -4,8 +4,8 @@ using Testbed.Operations;
 namespace Testbed.Clients.Exec;
 
 /// <summary>
-/// An operation on its way to the program and back. Its buffers are read once, when it is written; until
-/// then it can be ended as never sent, and never while it is being written.
+/// Tracks one request to a client program. The operation's buffers are read only while the request is being written, so
+/// the call cannot end during that time. A call that ends earlier counts as never sent.
 /// </summary>
 internal sealed class ExecCall(KvOperation operation, long number, long deadlineMillis)
 {
@@ -20,14 +20,14 @@ internal sealed class ExecCall(KvOperation operation, long number, long deadline
 
     public KvOperation Operation { get; } = operation;
 
-    /// <summary>What it was asked for; the operation may be another one's after the end.</summary>
+    /// <summary>A copy of the operation's kind, because the operation object is reused after the call ends.</summary>
     public RequestKind Kind { get; } = operation.Kind;
 
     public bool IsRead { get; } = operation.IsRead;
 
     public IReadOnlyList<ListStep> Steps { get; } = operation.Steps;
 
-    /// <summary>A compare-and-set that needs the key to be absent.</summary>
+    /// <summary>True for a compare-and-set that requires the key to be absent.</summary>
     public bool Creates { get; } = operation is { Kind: RequestKind.CompareAndSet, ExpectsValue: false };
 
     public long Number { get; } = number;
@@ -49,14 +49,14 @@ internal sealed class ExecCall(KvOperation operation, long number, long deadline
             : null;
     }
 
-    /// <summary>True when it may be written now; then <see cref="Written"/> follows.</summary>
+    /// <summary>Claims the call for writing. If this returns true, call <see cref="Written"/> afterwards.</summary>
     public bool TryWrite() => Interlocked.CompareExchange(ref _state, Writing, Waiting) == Waiting;
 
     public void Written() => Volatile.Write(ref _state, Sent);
 
     /// <summary>
-    /// True for the one who ends it. <paramref name="mayHaveEffect"/> says whether the program may know of
-    /// it.
+    /// Tries to end the call, and returns true for exactly one caller. <paramref name="mayHaveEffect"/> is true if the
+    /// program may have received the request.
     /// </summary>
     public bool TryEnd(out bool mayHaveEffect)
     {

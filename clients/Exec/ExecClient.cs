@@ -9,13 +9,13 @@ using Testbed.Operations;
 namespace Testbed.Clients.Exec;
 
 /// <summary>
-/// A client that is a program in any language: it reads requests from its standard input and writes answers
-/// to its standard output, one line of JSON each, see <see cref="ExecMessages"/>. Any number of requests
-/// may be under way, and answers may come in any order. One thread writes, one reads.
+/// Drives a client program written in any language. The program reads requests from standard input and writes replies
+/// to standard output as JSON lines; see <see cref="ExecMessages"/>. Any number of requests may be in flight, and
+/// replies may arrive in any order. One thread writes and another reads.
 /// </summary>
 internal sealed class ExecClient : ExternalClient
 {
-    /// <summary>Setting: a file that takes what the program says on standard error.</summary>
+    /// <summary>The setting that names a log file for the program's standard error.</summary>
     public const string LogSetting = "log";
 
     private const int BatchBytes = 64 * 1024;
@@ -78,7 +78,7 @@ internal sealed class ExecClient : ExternalClient
             Environment.TickCount64 + (operation.TimeoutMicros / 1000));
         _calls[call.Number] = call;
 
-        // Seen by a sweep that begins later, or here: nobody else would end it.
+        // If the program is gone, the final sweep may have missed this call, so sweep again.
         if (_gone || !_queue.TryAdd(call))
         {
             Sweep();
@@ -103,8 +103,8 @@ internal sealed class ExecClient : ExternalClient
         _queue.CompleteAdding();
         _ready.Set();
 
-        // Its input can be closed when nobody writes there any more; a program that does not read is ended
-        // first.
+        // The input can be closed only after the writer has stopped. If the writer is blocked because the program is
+        // not reading, kill the program first.
         if (!_writer.Join(Tick))
         {
             _program.Kill();
@@ -113,7 +113,7 @@ internal sealed class ExecClient : ExternalClient
 
         _program.Stop();
 
-        // Something it started may live on and hold its output open; then the reader is left behind.
+        // A surviving child process may keep the output pipe open. In that case, abandon the reader.
         if (_reader.Join(EndTimeout))
         {
             _program.Dispose();
@@ -154,7 +154,7 @@ internal sealed class ExecClient : ExternalClient
         }
         catch (IOException)
         {
-            // Mostly it has ended, which the reader sees, too, and can say more about.
+            // Usually the program has exited. The reader detects that too, and gives a better message.
             if (!_reader.Join(EndTimeout))
             {
                 GiveUp("has closed its standard input" + _program.Words);
@@ -208,7 +208,7 @@ internal sealed class ExecClient : ExternalClient
         }
         catch (Exception broken) when (broken is IOException or ObjectDisposedException)
         {
-            // As good as the end of its output.
+            // Treat this as the end of the output.
         }
 
         if (!IsClosed)
@@ -217,7 +217,7 @@ internal sealed class ExecClient : ExternalClient
         }
     }
 
-    /// <summary>Takes the whole lines and moves the rest to the front; returns its length.</summary>
+    /// <summary>Handles all complete lines, moves the remainder to the front, and returns its length.</summary>
     private int TakeLines(byte[] buffer, int seen, int length)
     {
         var from = 0;
@@ -256,7 +256,7 @@ internal sealed class ExecClient : ExternalClient
         {
             if (ExecAnswers.Of(call, reply, _errors) is not { } answer)
             {
-                // The request is still open: it ends with a better answer, or with its time.
+                // The request stays open until a valid reply arrives or it times out.
                 Nonsense(line, ExecMistakes.OfReply(call, reply));
             }
             else if (call.TryEnd(out _))
@@ -324,7 +324,7 @@ internal sealed class ExecClient : ExternalClient
         Sweep();
     }
 
-    /// <summary>Ends what is overdue, or everything when no answer can come any more.</summary>
+    /// <summary>Ends the calls that have timed out, or all calls if no more replies can arrive.</summary>
     private void Sweep()
     {
         var now = Environment.TickCount64;

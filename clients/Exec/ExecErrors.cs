@@ -6,8 +6,8 @@ using Testbed.Operations;
 namespace Testbed.Clients.Exec;
 
 /// <summary>
-/// What the numbers of errors mean, as Maelstrom's protocol has them (resources/errors.edn): definite
-/// errors prove that nothing was done; after all others, and those nobody knows, a write is unknown.
+/// Interprets the error codes of Maelstrom's protocol (resources/errors.edn). A definite error proves that the request
+/// had no effect. After any other code, including an unrecognized one, a write's outcome is unknown.
 /// </summary>
 internal sealed class ExecErrors(Func<string, string> redact)
 {
@@ -21,7 +21,7 @@ internal sealed class ExecErrors(Func<string, string> redact)
     private const int KeyExists = 21;
     private const int Conflict = 30;
 
-    // Phrases are counted; a program that makes up a new one for each error must not fill the memory.
+    // Errors are counted by message. This limit bounds the memory if every message is different.
     private const int MaxPhrases = 100;
 
     private static readonly Dictionary<int, (string Name, bool IsDefinite)> Known = new()
@@ -53,7 +53,8 @@ internal sealed class ExecErrors(Func<string, string> redact)
         {
             (RequestKind.Get or RequestKind.Delete, KeyDoesNotExist) => new ClientAnswer(Outcome.NotFound),
 
-            // The key is absent, so the condition held: lin-kv itself has no create_if_not_exists.
+            // The key is absent, so the condition held. The program may follow plain lin-kv, which has no
+            // create_if_not_exists.
             (_, KeyDoesNotExist) when call.Creates =>
                 new ClientAnswer(Outcome.Failed, "the client program ignores create_if_not_exists"),
             (RequestKind.CompareAndSet, KeyDoesNotExist or KeyExists or PreconditionFailed) =>

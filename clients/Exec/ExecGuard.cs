@@ -5,13 +5,14 @@ using System.Globalization;
 namespace Testbed.Clients.Exec;
 
 /// <summary>
-/// Ends a client program that outlives this one. Most end with their input; for one that does not, a shell
-/// waits for the end of its own, which comes however we end, unless we said goodbye. Windows has none.
+/// A watchdog that kills a client program if it outlives this process. Most programs exit when their input closes. To
+/// catch the rest, a shell waits on a pipe that closes however this process exits, and then kills the program unless it
+/// was dismissed first. Not available on Windows.
 /// </summary>
 internal sealed class ExecGuard : IDisposable
 {
-    // Field 22 of stat is the start time; 20th after the name was cut off. By then the number may be that of
-    // another process. Where there is no /proc, all are the same.
+    // The script compares start times to detect a reused pid. The start time is field 22 of stat, or field 20 after the
+    // name is removed. Without /proc, the comparison always succeeds.
     private const string Script = """
         exec >/dev/null 2>&1
         trap '' INT HUP TERM
@@ -33,7 +34,7 @@ internal sealed class ExecGuard : IDisposable
 
     private ExecGuard(Process shell) => _shell = shell;
 
-    /// <summary>Guards a program; null where that cannot be.</summary>
+    /// <summary>Starts a watchdog for a process id. Returns null if that is not possible.</summary>
     public static ExecGuard? Start(int program)
     {
         try
@@ -43,12 +44,12 @@ internal sealed class ExecGuard : IDisposable
         }
         catch (Win32Exception)
         {
-            // The machine has no room for one more process; the program itself has started.
+            // The system cannot start another process. The program is already running, so continue without a watchdog.
             return null;
         }
     }
 
-    /// <summary>Says goodbye: the program has ended, or will be ended by us.</summary>
+    /// <summary>Dismisses the watchdog. Call it when the program has exited or is about to be stopped.</summary>
     public void Dispose()
     {
         try
@@ -58,14 +59,14 @@ internal sealed class ExecGuard : IDisposable
         }
         catch (IOException)
         {
-            // Somebody ended it.
+            // The shell was already killed.
         }
 
         _shell.WaitForExit(EndTimeout);
         _shell.Dispose();
     }
 
-    /// <summary>How the shell starts; its input is ours to end.</summary>
+    /// <summary>Returns the start options of the shell, whose standard input is a pipe from this process.</summary>
     internal static ProcessStartInfo StartInfo(int program)
     {
         var info = new ProcessStartInfo("/bin/sh") { UseShellExecute = false, RedirectStandardInput = true };

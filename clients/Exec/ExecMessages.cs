@@ -6,36 +6,38 @@ using Testbed.Client;
 
 namespace Testbed.Clients.Exec;
 
-/// <summary>What a program answered.</summary>
-/// <param name="To">Number of the request; 0: the line is no answer.</param>
-/// <param name="Done">What it says it has done; null: an error, or something that nobody asked for.</param>
-/// <param name="Code">Number of the error; those of Maelstrom's protocol are known.</param>
-/// <param name="Text">What the program says of it; null: nothing.</param>
-/// <param name="Value">The value read; null: there is none.</param>
-/// <param name="Txn">The steps of a transaction; null: there are none.</param>
+/// <summary>A parsed reply from a client program.</summary>
+/// <param name="To">The id of the request, or 0 if the line is not a reply.</param>
+/// <param name="Done">The kind of operation that succeeded. Null for an error or any other reply type.</param>
+/// <param name="Code">The error code, as defined by Maelstrom's protocol.</param>
+/// <param name="Text">The error message, or null if there is none.</param>
+/// <param name="Value">The value read, or null if there is none.</param>
+/// <param name="Txn">The steps of a transaction, or null if there are none.</param>
 internal readonly record struct ExecReply(
     long To, RequestKind? Done, bool IsError, int Code, string? Text, ReadOnlyMemory<byte>? Value, JsonElement? Txn)
 {
-    /// <summary>In the answer to init: the program can read a node's own state.</summary>
+    /// <summary>True if the reply to init declares that the program can read a node's local state.</summary>
     public bool HasLocalReads { get; init; }
 
-    /// <summary>What a scan found; null: the reply has no entries.</summary>
+    /// <summary>The result of a scan, or null if the reply has no entries.</summary>
     public JsonElement? Entries { get; init; }
 
-    /// <summary>As the reply to init. A program that needs no init may say that it does not know it.</summary>
+    /// <summary>
+    /// True if this reply rejects init. "Not supported" is accepted, because a program may not need init.
+    /// </summary>
     public bool RefusesInit => IsError && Code != ExecErrors.NotSupported;
 }
 
 /// <summary>
-/// Requests and answers as lines of JSON: the messages of Maelstrom's workloads lin-kv and txn-list-append
-/// (doc/protocol.md and doc/workloads.md of jepsen-io/maelstrom), and beyond them <c>delete</c> and <c>scan</c>.
+/// Writes requests and parses replies as JSON lines. The messages are those of Maelstrom's lin-kv and txn-list-append
+/// workloads (doc/protocol.md and doc/workloads.md in jepsen-io/maelstrom), plus <c>delete</c> and <c>scan</c>.
 /// </summary>
 internal static class ExecMessages
 {
-    /// <summary>Number of the first request, which introduces both sides.</summary>
+    /// <summary>The message id of init, which is the first request.</summary>
     public const long Init = 1;
 
-    // Plus signs, which base64 has many of, would be written with six letters each.
+    // The default encoder would escape each plus sign, which is common in base64, as six characters.
     private static readonly JsonWriterOptions Style = new()
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true,
@@ -43,7 +45,7 @@ internal static class ExecMessages
 
     public static Utf8JsonWriter Writer(IBufferWriter<byte> to) => new(to, Style);
 
-    /// <summary>The first line: who is asked, and the addresses of the store.</summary>
+    /// <summary>Writes the init request, which gives the program its node id and the store's addresses.</summary>
     public static void WriteInit(
         Utf8JsonWriter json, IReadOnlyList<string> nodes,
         IReadOnlyDictionary<string, IReadOnlyList<string>>? ports = null)
@@ -119,7 +121,7 @@ internal static class ExecMessages
         _ => "cas",
     };
 
-    /// <summary>Reads a line; its number is 0 when it is no answer.</summary>
+    /// <summary>Parses a line. The result's <c>To</c> is 0 if the line is not a reply.</summary>
     public static ExecReply Read(ReadOnlySpan<byte> line)
     {
         try

@@ -4,12 +4,12 @@ using Testbed.Client;
 
 namespace Testbed.Clients.Exec;
 
-/// <summary>Names the rule of the protocol that a line of a client program breaks.</summary>
+/// <summary>Explains which protocol rule a client program's output violates.</summary>
 internal static class ExecMistakes
 {
     private const string Logs = "it must log to standard error";
 
-    /// <summary>Of a line that belongs to no request.</summary>
+    /// <summary>Diagnoses a line that cannot be matched to any request.</summary>
     public static string OfLine(ReadOnlySpan<byte> line)
     {
         try
@@ -32,7 +32,7 @@ internal static class ExecMistakes
         }
     }
 
-    /// <summary>Of a reply that does not fit its request.</summary>
+    /// <summary>Diagnoses a reply whose type or content does not match its request.</summary>
     public static string OfReply(ExecCall call, in ExecReply reply)
     {
         if (call.Kind == RequestKind.Transaction && reply.Done == call.Kind)
@@ -68,7 +68,7 @@ internal static class ExecMistakes
 
         if (Field(body, "value") is { } value)
         {
-            // Throws where the value is the mistake.
+            // Throws if the value is malformed.
             _ = ExecText.Read(JsonMarshal.GetRawUtf8Value(value));
         }
 

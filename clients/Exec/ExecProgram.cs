@@ -4,13 +4,15 @@ using System.Globalization;
 
 namespace Testbed.Clients.Exec;
 
-/// <summary>The program behind a client: its three streams, its end and its last words.</summary>
+/// <summary>
+/// Manages the process of a client program: its standard streams, its exit and its last error message.
+/// </summary>
 internal sealed class ExecProgram : IDisposable
 {
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(1);
 
-    // Ctrl-C on a terminal goes to all programs in the foreground; this one is still needed while the run
-    // that it serves comes to its end. A signal that is ignored stays ignored across exec.
+    // Ctrl-C goes to the whole foreground process group, but the program is still needed while the run shuts down. An
+    // ignored signal stays ignored across exec.
     private const string Script = "trap '' INT HUP; exec \"$@\"";
 
     private readonly Process _process;
@@ -27,14 +29,14 @@ internal sealed class ExecProgram : IDisposable
         _listener.Start();
     }
 
-    /// <summary>How people know it: the first words of its command.</summary>
+    /// <summary>The name used in messages: the executable and its first argument.</summary>
     public string Name { get; }
 
     public Stream Input => _process.StandardInput.BaseStream;
 
     public Stream Output => _process.StandardOutput.BaseStream;
 
-    /// <summary>Its last words, after a colon; empty when it said nothing.</summary>
+    /// <summary>The program's last error message, prefixed with a colon. Empty if it wrote none.</summary>
     public string Words => _words.Line is { Length: > 0 } line ? ": " + line : "";
 
     public static ExecProgram Start(ExternalClientOptions options, string? logFile)
@@ -73,8 +75,8 @@ internal sealed class ExecProgram : IDisposable
     }
 
     /// <summary>
-    /// Waits for the end that its closed output announces, and makes one if it does not come; says how it
-    /// ended.
+    /// Waits for the program to exit after its output has closed, and kills it if it does not. Returns a phrase that
+    /// describes how it ended.
     /// </summary>
     public string End()
     {
@@ -95,11 +97,11 @@ internal sealed class ExecProgram : IDisposable
         }
         catch (Exception gone) when (gone is InvalidOperationException or Win32Exception)
         {
-            // It has ended by itself.
+            // The process has already exited.
         }
     }
 
-    /// <summary>Closes its input, which asks it to end, and does not ask twice.</summary>
+    /// <summary>Asks the program to exit by closing its input, and kills it after a timeout.</summary>
     public void Stop()
     {
         try
@@ -108,7 +110,7 @@ internal sealed class ExecProgram : IDisposable
         }
         catch (IOException)
         {
-            // It does not read any more.
+            // The program has already closed its end of the pipe.
         }
 
         _process.WaitForExit(EndTimeout);
@@ -166,7 +168,7 @@ internal sealed class ExecProgram : IDisposable
         }
         catch (Exception broken) when (broken is IOException or ObjectDisposedException)
         {
-            // It was ended; what it said last is lost.
+            // The program was stopped, and the rest of its output is lost.
         }
     }
 }

@@ -6,9 +6,8 @@ using System.Text.Unicode;
 namespace Testbed.Clients.Exec;
 
 /// <summary>
-/// Keys and values as strings of JSON: the text itself where the bytes are UTF-8, else <c>base64:</c> and
-/// the bytes in base64. Text that begins with <c>base64:</c> itself travels in base64, so that each string
-/// means one value.
+/// Encodes keys and values as JSON strings. Valid UTF-8 is sent as text, and anything else in base64 with the prefix
+/// <c>base64:</c>. Text that itself starts with that prefix is also encoded, so that no string is ambiguous.
 /// </summary>
 internal static class ExecText
 {
@@ -30,8 +29,8 @@ internal static class ExecText
     }
 
     /// <summary>
-    /// The bytes that a value in JSON stands for; a value that is no string stands for its own
-    /// text. Throws when it is marked as base64 and is none.
+    /// Decodes a JSON value to bytes. A value that is not a string yields its raw JSON text. Throws if the base64
+    /// prefix is followed by invalid base64.
     /// </summary>
     public static ReadOnlyMemory<byte> Read(ReadOnlySpan<byte> value)
     {

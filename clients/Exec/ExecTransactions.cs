@@ -31,7 +31,7 @@ internal static class ExecTransactions
         json.WriteEndArray();
     }
 
-    /// <summary>The steps with what their reads found; null where the answer is about other steps.</summary>
+    /// <summary>Returns the steps with the results of their reads, or null if the reply does not match them.</summary>
     public static ListStep[]? Read(JsonElement? txn, IReadOnlyList<ListStep> asked)
     {
         if (Mistake(txn, asked) is not null)
@@ -43,7 +43,7 @@ internal static class ExecTransactions
             step.Appended is null ? step with { Found = [.. Items(answer[2]).Select(Number)] } : step)];
     }
 
-    /// <summary>The rule that an answer breaks; null: it fits the steps that were asked for.</summary>
+    /// <summary>Returns the rule that a reply violates, or null if it matches the requested steps.</summary>
     public static string? Mistake(JsonElement? txn, IReadOnlyList<ListStep> asked)
     {
         const string rule = "txn_ok must repeat every step of the request, in order";

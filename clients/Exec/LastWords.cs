@@ -2,10 +2,7 @@ using System.Text;
 
 namespace Testbed.Clients.Exec;
 
-/// <summary>
-/// What a program says on standard error: the end of it is kept, and all of it goes into a file when one is
-/// named.
-/// </summary>
+/// <summary>Keeps the tail of a program's standard error, and optionally copies the stream to a log file.</summary>
 internal sealed class LastWords
 {
     private const int KeptBytes = 4096;
@@ -19,8 +16,8 @@ internal sealed class LastWords
     private int _length;
 
     /// <summary>
-    /// The last line that sounds like a cause, or else the last one; empty when nothing was said. Some
-    /// interpreters say more after the cause, such as their version.
+    /// The last line that looks like an error or, failing that, the last line. Empty if there was no output. Some
+    /// interpreters print more after the error, such as their version.
     /// </summary>
     public string Line
     {
@@ -38,7 +35,7 @@ internal sealed class LastWords
         }
     }
 
-    /// <summary>A piece of its text as part of one line: no control characters, not too long.</summary>
+    /// <summary>Prepares text for a one-line message by replacing control characters and truncating it.</summary>
     public static string Plain(string text)
     {
         var plain = string.Concat(text.Select(letter => char.IsControl(letter) ? ' ' : letter)).Trim();
@@ -46,8 +43,7 @@ internal sealed class LastWords
     }
 
     /// <summary>
-    /// Reads to the end, also when the log takes no more: a program whose errors nobody reads would stand
-    /// still.
+    /// Reads the stream to its end, even after the log is full. Otherwise the program would block on the pipe.
     /// </summary>
     public void Follow(Stream from, FileStream? log)
     {

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Testbed.Clients.Http;
 
-/// <summary>How the bytes of a key or value are given to a store.</summary>
+/// <summary>The encoding in which keys or values are sent to a store.</summary>
 public enum ByteEncoding
 {
     Raw,
@@ -27,7 +27,7 @@ internal static class ByteEncodings
     /// <summary>Text that cannot be decoded is returned as it is, so that the check finds a damaged value.</summary>
     public static byte[] Decode(this ByteEncoding encoding, byte[] text) => TryDecode(encoding, text) ?? text;
 
-    /// <summary>The same for a text that may end within a group of characters.</summary>
+    /// <summary>Decodes text that may be truncated in the middle of a character group.</summary>
     public static byte[] DecodeBeginning(this ByteEncoding encoding, byte[] text)
     {
         const int GroupLength = 4;

@@ -5,16 +5,16 @@ using System.Text.RegularExpressions;
 
 namespace Testbed.Clients.Http;
 
-/// <summary>The answers that have a status, and meet all further conditions.</summary>
-/// <param name="Matches">Must be found in the body.</param>
-/// <param name="Lacks">The body must be JSON that has nothing, null or false at this path.</param>
+/// <summary>Matches responses by status code and, optionally, by their body.</summary>
+/// <param name="Matches">A regular expression that must match somewhere in the body.</param>
+/// <param name="Lacks">A JSON path whose value in the body must be missing, null or false.</param>
 public sealed record AnswerPattern(int Status, Regex? Matches = null, string? Lacks = null)
 {
     public bool LooksAtBody => Matches is not null || Lacks is not null;
 }
 
-/// <summary>A response.</summary>
-/// <param name="key">The key of its request, for which {key} stands in paths and patterns.</param>
+/// <summary>An HTTP response from the store.</summary>
+/// <param name="key">The request's key, which replaces {key} in paths and patterns.</param>
 internal sealed class HttpAnswer(int status, HttpBody body, Uri? location, byte[] key)
 {
     private const string KeyPlaceholder = "{" + HttpTemplate.Key + "}";
@@ -25,10 +25,10 @@ internal sealed class HttpAnswer(int status, HttpBody body, Uri? location, byte[
 
     public HttpBody Body => body;
 
-    /// <summary>The body is empty, or begins as JSON and does not end as such.</summary>
+    /// <summary>True if the body is empty, or starts like JSON but cannot be parsed.</summary>
     public bool LooksUnfinished => Text.TrimStart() is "" or ['{' or '[', ..] && _json.Value is null;
 
-    /// <summary>Null unless the answer is a redirect.</summary>
+    /// <summary>The redirect target, or null if the response is not a redirect.</summary>
     public Uri? Location => status is 301 or 302 or 303 or 307 or 308 ? location : null;
 
     public string Text => Encoding.UTF8.GetString(body.Bytes);
@@ -39,7 +39,10 @@ internal sealed class HttpAnswer(int status, HttpBody body, Uri? location, byte[
         && (pattern.Matches is null || Matches(pattern.Matches))
         && (pattern.Lacks is null || Lacks(pattern.Lacks)));
 
-    /// <summary>The string at a path, or without a path the whole body. Null: there is no string.</summary>
+    /// <summary>
+    /// Returns the string at a JSON path, or the whole body if the path is null. Returns null if the path has no
+    /// string.
+    /// </summary>
     public byte[]? ValueAt(string? path)
     {
         if (path is null)
@@ -54,7 +57,7 @@ internal sealed class HttpAnswer(int status, HttpBody body, Uri? location, byte[
         }
         catch (InvalidOperationException)
         {
-            // The string is no Unicode, so it is not what was written. The check will say so.
+            // The string is invalid Unicode, so it was never written. The checker will report it as corrupt.
             return body.Bytes;
         }
     }
@@ -70,13 +73,13 @@ internal sealed class HttpAnswer(int status, HttpBody body, Uri? location, byte[
     private bool Lacks(string path) => _json.Value is not null
         && Find(path).ValueKind is JsonValueKind.Undefined or JsonValueKind.Null or JsonValueKind.False;
 
-    /// <summary>Follows names and indexes, as in kvs.0.value or kvs[0].value.</summary>
+    /// <summary>Evaluates a path of property names and indexes, such as kvs.0.value or kvs[0].value.</summary>
     private JsonElement Find(string path)
     {
         var found = _json.Value ?? default;
         foreach (var written in path.Split(['.', '[', ']'], StringSplitOptions.RemoveEmptyEntries))
         {
-            // After the path is split, since a key may have dots.
+            // Substitute the key after splitting the path, because the key may contain dots.
             var step = written.Replace(KeyPlaceholder, Key, StringComparison.Ordinal);
             if (found.ValueKind == JsonValueKind.Array && int.TryParse(step, CultureInfo.InvariantCulture, out var at))
             {

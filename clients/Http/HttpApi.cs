@@ -1,6 +1,8 @@
 namespace Testbed.Clients.Http;
 
-/// <summary>The requests of a store that speaks HTTP, see docs/guides/http.md. Null: it has no such request.</summary>
+/// <summary>
+/// The requests of an HTTP store. An endpoint is null if the store does not support it. See docs/guides/http.md.
+/// </summary>
 public sealed record HttpApi
 {
     public required HttpEndpoint Read { get; init; }
@@ -17,7 +19,7 @@ public sealed record HttpApi
     /// <summary>A read that a node answers from its own state, and never forwards.</summary>
     public HttpEndpoint? LocalRead { get; init; }
 
-    /// <summary>Answers which prove that a request had no effect, and will have none.</summary>
+    /// <summary>The responses that prove that a request did not and will not take effect.</summary>
     public required IReadOnlyList<AnswerPattern> NoEffect { get; init; }
 
     public required ByteEncoding KeyEncoding { get; init; }
@@ -25,25 +27,25 @@ public sealed record HttpApi
     public required ByteEncoding ValueEncoding { get; init; }
 }
 
-/// <summary>One kind of request, and what its answers mean.</summary>
+/// <summary>Defines one kind of request and how to interpret its responses.</summary>
 public sealed record HttpEndpoint
 {
     public required HttpMethod Method { get; init; }
 
-    /// <summary>Path and query.</summary>
+    /// <summary>The path and query string of the URL.</summary>
     public required HttpTemplate Target { get; init; }
 
     public required IReadOnlyDictionary<string, HttpTemplate> Headers { get; init; }
 
     public HttpTemplate? Body { get; init; }
 
-    /// <summary>The path of the value in an answer of JSON; null: the whole body is the value.</summary>
+    /// <summary>The JSON path of the value in the response. If null, the whole body is the value.</summary>
     public string? ValuePath { get; init; }
 
     public required IReadOnlyList<AnswerPattern> Ok { get; init; }
 
     public required IReadOnlyList<AnswerPattern> Absent { get; init; }
 
-    /// <summary>Answers which say that the condition of a compare-and-set did not hold.</summary>
+    /// <summary>The responses that mean that the condition of a compare-and-set failed.</summary>
     public required IReadOnlyList<AnswerPattern> Conflict { get; init; }
 }

@@ -4,25 +4,32 @@ using System.Net;
 
 namespace Testbed.Clients.Http;
 
-/// <summary>The body of a response, without its content codings.</summary>
+/// <summary>The decompressed body of a response.</summary>
 internal sealed record HttpBody(byte[] Bytes)
 {
-    // Room for an envelope or an error page, and for a value that is encoded and escaped.
+    // The size limit allows for an envelope or an error page, and for the encoding and escaping of a value.
     private const int EnvelopeBytes = 256 * 1024;
     private const int BytesPerValueByte = 8;
     private const int DefaultValueBytes = 8 * 1024 * 1024;
     private const int ReadBytes = 16 * 1024;
 
-    /// <summary>Only the end of the connection ended it, so a cut cannot be noticed (RFC 9112, 6.3).</summary>
+    /// <summary>
+    /// True if the body was delimited only by closing the connection, so truncation is undetectable (RFC 9112, 6.3).
+    /// </summary>
     public bool IsUnframed { get; private init; }
 
-    /// <summary>Why <see cref="Bytes"/> are not the whole body, and what to do; null: they are.</summary>
+    /// <summary>
+    /// Explains why <see cref="Bytes"/> is not the complete body, and how to fix that. Null if it is complete.
+    /// </summary>
     public string? Problem { get; private init; }
 
-    /// <summary>Its own Content-Length says that it is longer than any value.</summary>
+    /// <summary>True if the Content-Length header exceeds the size of any possible value.</summary>
     public bool IsDeclaredTooLong { get; private init; }
 
-    /// <summary>The limit follows the values, so that answers in flight take memory in proportion to them.</summary>
+    /// <summary>
+    /// Returns the size limit for a body. It scales with the value size, which bounds the memory of responses in
+    /// flight.
+    /// </summary>
     public static long LimitFor(long? maxValueBytes) =>
         EnvelopeBytes + (BytesPerValueByte * (maxValueBytes ?? DefaultValueBytes));
 
@@ -85,12 +92,12 @@ internal sealed record HttpBody(byte[] Bytes)
         }
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException)
         {
-            // The bytes go on as they are, so that the check finds a damaged value.
+            // Return the raw bytes, so that the checker reports a corrupt value.
             return this;
         }
     }
 
-    /// <summary>Null for a coding that .NET lacks.</summary>
+    /// <summary>Returns a decompressing stream, or null if .NET does not support the content coding.</summary>
     private Stream? DecoderOf(string coding)
     {
         const int ZlibMethod = 8;
@@ -100,12 +107,12 @@ internal sealed record HttpBody(byte[] Bytes)
             "gzip" or "x-gzip" => new GZipStream(coded, CompressionMode.Decompress),
             "br" => new BrotliStream(coded, CompressionMode.Decompress),
 
-            // Some servers leave out the header of zlib (RFC 9110, 8.4.1.2).
+            // Some servers omit the zlib header (RFC 9110, 8.4.1.2).
             "deflate" when (Bytes[0] & 15) == ZlibMethod => new ZLibStream(coded, CompressionMode.Decompress),
             "deflate" => new DeflateStream(coded, CompressionMode.Decompress),
             "zstd" or "compress" or "x-compress" or "lz4" or "snappy" => null,
 
-            // Some name a charset here, or repeat a label of the upload.
+            // Ignore other values. Some servers put a charset here, or echo a label from the upload.
             _ => coded,
         };
     }

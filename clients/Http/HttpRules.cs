@@ -6,23 +6,25 @@ using Testbed.Operations;
 
 namespace Testbed.Clients.Http;
 
-/// <summary>What follows from one attempt.</summary>
+/// <summary>The result of one attempt, and whether to retry.</summary>
 /// <param name="Result">The operation's result if no other attempt follows.</param>
 internal readonly record struct HttpStep(ClientAnswer Result, bool MayRepeat = false)
 {
-    /// <summary>The node said that it did nothing, as followers do.</summary>
+    /// <summary>True if the node rejected the request without executing it, as a follower does.</summary>
     public bool IsRefusal { get; init; }
 
     public (int Node, string Target)? Redirect { get; init; }
 
-    /// <summary>Why the run cannot judge the store with such answers; null: it can.</summary>
+    /// <summary>Explains why such responses make it impossible to judge the store. Normally null.</summary>
     public string? Fault { get; init; }
 }
 
-/// <summary>What answers mean. Whatever the description does not name leaves a write unknown.</summary>
+/// <summary>
+/// Classifies HTTP responses. If the description does not cover a response, the write's outcome is unknown.
+/// </summary>
 internal sealed class HttpRules
 {
-    // Reasons are counted; a store that words each error anew must not fill the memory.
+    // Errors are counted by reason. This limit bounds the memory if every error message is different.
     private const int MaxReasons = 100;
 
     private readonly HttpApi _api;
@@ -51,11 +53,13 @@ internal sealed class HttpRules
         _ => Unproven(call, "the connection broke"),
     };
 
-    /// <summary>The operation ends with this, so that the summary shows how often it happened.</summary>
+    /// <summary>
+    /// Returns the result for a truncated response. It is not retried, so the summary shows how often this happens.
+    /// </summary>
     public static HttpStep CutOff(HttpCall call) =>
         Unproven(call, "an answer without Content-Length seems cut off") with { MayRepeat = false };
 
-    /// <summary>Whether the answer may have lost an end that would change its meaning.</summary>
+    /// <summary>Returns true if the response may be truncated in a way that changes its meaning.</summary>
     public bool MayBeCutOff(HttpCall call, HttpAnswer answer)
     {
         if (!answer.Body.IsUnframed || answer.Body.Problem is not null)
@@ -81,7 +85,7 @@ internal sealed class HttpRules
             return Unreadable(call, answer);
         }
 
-        // 307 and 308 ask for the same request elsewhere. Other redirects also follow a write that was carried out.
+        // 307 and 308 ask for the same request elsewhere. Other redirects can also follow a successful write.
         if (answer.IsAny(_api.NoEffect) || (answer.Location is not null && (call.IsRead || answer.Status >= 307)))
         {
             return Refusal(answer);
@@ -108,7 +112,7 @@ internal sealed class HttpRules
 
     private HttpStep ValueOf(HttpCall call, HttpAnswer answer)
     {
-        // A value that is longer than any that was written is corrupt, and its beginning shows that to the check.
+        // A value longer than any written value is corrupt. Its prefix is enough for the checker to detect that.
         var path = call.Endpoint.ValuePath;
         var isCorrupt = path is null && answer.Body.IsDeclaredTooLong;
         if (answer.Body.Problem is not null && !isCorrupt)
@@ -137,7 +141,10 @@ internal sealed class HttpRules
     private static HttpStep Unproven(HttpCall call, string reason) =>
         new(new ClientAnswer(call.IsRead ? Outcome.Failed : Outcome.Unknown, reason), MayRepeat: call.IsRead);
 
-    /// <summary>A redirect only chooses among the nodes: the address that it names is never dialled.</summary>
+    /// <summary>
+    /// Handles a rejection or redirect. A redirect only selects one of the known nodes; the client never connects to
+    /// the address in it.
+    /// </summary>
     private HttpStep Refusal(HttpAnswer answer)
     {
         if (answer.Location is not { } location)

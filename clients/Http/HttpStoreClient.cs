@@ -5,8 +5,8 @@ using Testbed.Operations;
 namespace Testbed.Clients.Http;
 
 /// <summary>
-/// The client of an <see cref="HttpApi"/>. It stays with the node that answered last, and goes on to the next when
-/// that fails. A write is sent again only after proof that it had no effect.
+/// The client for an <see cref="HttpApi"/>. It keeps using the node that responded last, and fails over to the next
+/// one. A write is resent only if it provably had no effect.
 /// </summary>
 internal sealed class HttpStoreClient : ExternalClient
 {
@@ -51,7 +51,7 @@ internal sealed class HttpStoreClient : ExternalClient
         [PoolWaits.Counter] = _transport.Waits.Count,
     };
 
-    // HttpClient's calls cost too much for the thread that keeps a load generator's schedule.
+    // HttpClient is too slow to call on the load generator's scheduling thread.
     protected override void Begin(KvOperation operation) => _ = Task.Run(async () =>
         End(operation, await AnswerAsync(operation).ConfigureAwait(false)));
 
@@ -138,7 +138,7 @@ internal sealed class HttpStoreClient : ExternalClient
 
             search?.Doubt(node);
 
-            // A local read that went elsewhere would pass another node's state off as this one's.
+            // A local read must not follow a redirect, or another node's state would be attributed to this node.
             var redirect = isLocal ? null : step.Redirect;
             var next = redirect?.Node ?? (node + 1) % count;
             Interlocked.CompareExchange(ref _preferred, next, node);
@@ -155,7 +155,7 @@ internal sealed class HttpStoreClient : ExternalClient
 
             if (deadline.IsCancellationRequested)
             {
-                // What the store said tells more than the attempt that the deadline cut short.
+                // The store's last response is more informative than the timeout of the final attempt.
                 return result with { Reason = lastAnswer ?? result.Reason };
             }
 
@@ -172,7 +172,8 @@ internal sealed class HttpStoreClient : ExternalClient
         var (delivery, answer) = await _transport.SendAsync(address, target, call, deadline).ConfigureAwait(false);
         if (answer is null or { Status: 400 })
         {
-            // Only such a failure can come from a TLS mismatch, and the search for one shows in the store's log.
+            // Check for a TLS mismatch only after a failure that it could explain, because the check appears in the
+            // store's log.
             _ = _tlsWatch.Value;
         }
 
@@ -196,7 +197,10 @@ internal sealed class HttpStoreClient : ExternalClient
         return (step, true);
     }
 
-    /// <summary>A node that holds a short value gives it again; one that was killed while it sent does not.</summary>
+    /// <summary>
+    /// Repeats a read that looks truncated, and returns true if the responses are identical. A node that really stores
+    /// a short value returns it again, but a node that was killed while sending does not.
+    /// </summary>
     private async Task<bool> IsConfirmedAsync(
         HttpAnswer first, string address, string target, HttpCall call, CancellationToken deadline)
     {

@@ -6,24 +6,24 @@ using System.Text.Unicode;
 
 namespace Testbed.Clients.Http;
 
-/// <summary>Where a text stands in a request, which decides how keys and values are escaped.</summary>
+/// <summary>The part of a request that a template fills. It determines how keys and values are escaped.</summary>
 public enum TextPlace
 {
-    /// <summary>Path, query or form.</summary>
+    /// <summary>A URL path, a query string or a form body.</summary>
     Url,
     Header,
     JsonString,
     PlainBody,
 }
 
-/// <summary>Text as it is sent, or the name of a placeholder.</summary>
+/// <summary>Literal text, or the name of a placeholder.</summary>
 public readonly record struct TemplatePart(string Text, bool IsPlaceholder);
 
 /// <summary>The key and the values of one operation, already encoded.</summary>
 internal readonly record struct HttpArguments(byte[] Key, byte[] Value, byte[] Expected);
 
 /// <summary>A part of a request with placeholders.</summary>
-/// <param name="constants">The values of all placeholders but those of an operation.</param>
+/// <param name="constants">The values of the placeholders that do not depend on the operation.</param>
 public sealed class HttpTemplate(
     IReadOnlyList<TemplatePart> parts, TextPlace place, IReadOnlyDictionary<string, string> constants)
 {
@@ -34,7 +34,10 @@ public sealed class HttpTemplate(
     private static readonly SearchValues<byte> Unreserved =
         SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_~"u8);
 
-    /// <summary>Throws <see cref="ExternalClientException"/> for bytes that the place cannot carry.</summary>
+    /// <summary>
+    /// Expands the placeholders. Throws <see cref="ExternalClientException"/> if a value has bytes that are not allowed
+    /// in this part of the request.
+    /// </summary>
     internal ReadOnlyMemory<byte> Fill(HttpArguments arguments)
     {
         var text = new ArrayBufferWriter<byte>();

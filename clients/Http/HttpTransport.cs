@@ -4,10 +4,14 @@ using Testbed.Transport;
 
 namespace Testbed.Clients.Http;
 
-/// <summary>An operation as a request. It holds copies: the operation's buffers are soon used again.</summary>
+/// <summary>
+/// The request for an operation. It copies the arguments, because the operation's buffers are reused.
+/// </summary>
 internal sealed record HttpCall(HttpEndpoint Endpoint, HttpArguments Arguments, bool IsRead);
 
-/// <summary>Sends a request to one node, a write at most once: through no proxy, and along no redirect.</summary>
+/// <summary>
+/// Sends a request to one node, without using a proxy or following redirects. Writes are sent at most once.
+/// </summary>
 internal sealed class HttpTransport(ClientSecurity security, int poolSize, long maxAnswerBytes) : IDisposable
 {
     private static readonly UriCreationOptions AsWritten =
@@ -16,13 +20,14 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize, long 
     private readonly HttpClient _keeping = NewClient(security, poolSize, Timeout.InfiniteTimeSpan);
     private readonly HttpClient _closing = NewClient(security, poolSize, TimeSpan.Zero);
 
-    // A server of HTTP/1.0 hangs up after each answer, but .NET keeps the connection. The next write would race with
-    // that, and end as unknown. So connections are used again only once a server has shown that it keeps them.
+    // An HTTP/1.0 server closes the connection after each response, but .NET still pools it. The next write would race
+    // with the close and have an unknown outcome. So reuse connections only once a server has shown that it keeps them
+    // open.
     private volatile bool _serversKeepConnections;
 
     public PoolWaits Waits { get; } = new(poolSize);
 
-    /// <summary>The answer is null unless the request was <see cref="Delivery.Answered"/>.</summary>
+    /// <summary>Sends a request. The response is null unless the result is <see cref="Delivery.Answered"/>.</summary>
     public async Task<(Delivery Delivery, HttpAnswer? Answer)> SendAsync(
         string node, string target, HttpCall call, CancellationToken deadline)
     {
@@ -111,10 +116,10 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize, long 
             Timeout = Timeout.InfiniteTimeSpan,
         };
 
-        // Compression would be measured as latency. A description that wants it has its own header, which wins.
+        // Compression would add to the measured latency. A description can override this header.
         client.DefaultRequestHeaders.AcceptEncoding.ParseAdd("identity");
 
-        // Not the handler's Credentials, with which it answers a challenge by sending the request again.
+        // Avoid the handler's Credentials property, which would resend the request after a challenge.
         if ((security.User ?? security.Password) is not null)
         {
             var login = ClientSecurity.BasicLogin(security.User, security.Password);
@@ -125,8 +130,8 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize, long 
     }
 
     /// <summary>
-    /// The handler sends no byte of a request before it has asked for the content. So unused content proves that
-    /// nothing was sent.
+    /// Request content that can be sent only once. The handler sends nothing before it asks for the content, so unused
+    /// content proves that nothing was sent.
     /// </summary>
     private sealed class SingleUseContent(ReadOnlyMemory<byte> body) : HttpContent
     {

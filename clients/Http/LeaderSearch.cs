@@ -1,15 +1,17 @@
 namespace Testbed.Clients.Http;
 
-/// <summary>Asks single nodes whether they lead.</summary>
+/// <summary>Checks whether a given node is the leader.</summary>
 public interface ILeaderProbe : IDisposable
 {
-    /// <summary>False also for a node that does not answer in time.</summary>
+    /// <summary>
+    /// Returns true if the node is the leader. Returns false if it is not, or does not respond in time.
+    /// </summary>
     Task<bool> LeadsAsync(int node);
 }
 
 /// <summary>
-/// Remembers the leader until a write fails there. All writes share one search, so an election costs a few probes and
-/// not one for each write. From any thread.
+/// Caches the leader until a write to it fails. All writes share one search, so an election costs a few probes instead
+/// of one per write. Thread-safe.
 /// </summary>
 internal sealed class LeaderSearch(ILeaderProbe probe, int nodes)
 {
@@ -20,7 +22,7 @@ internal sealed class LeaderSearch(ILeaderProbe probe, int nodes)
     private TaskCompletionSource<int> _found = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int? _leader;
 
-    /// <summary>Null: no node led before the deadline.</summary>
+    /// <summary>Returns the leader, or null if none was found before the deadline.</summary>
     public async Task<int?> FindAsync(CancellationToken deadline)
     {
         while (!deadline.IsCancellationRequested)
@@ -48,7 +50,7 @@ internal sealed class LeaderSearch(ILeaderProbe probe, int nodes)
         }
     }
 
-    /// <summary>Each node is asked at its own pace, so that a silent one does not prolong the downtime.</summary>
+    /// <summary>Probes each node independently, so that an unresponsive node does not prolong the downtime.</summary>
     private Task<int> Search()
     {
         lock (_lock)

@@ -1,14 +1,14 @@
 namespace Testbed.Clients.Http;
 
 /// <summary>
-/// Counts the requests that join a standing queue for the connections to their node. From any thread. Those that pile
-/// up before a node which answers nothing do not count: more connections would not help them.
+/// Counts the requests that wait because a node's connection pool is persistently full. Requests that queue for an
+/// unresponsive node are not counted, because more connections would not help. Thread-safe.
 /// </summary>
 internal sealed class PoolWaits(int poolSize)
 {
     public const string Counter = "pool_waits";
 
-    /// <summary>Fewer waits do not reach the 99th percentile.</summary>
+    /// <summary>Below this fraction of operations, waits do not affect the 99th percentile.</summary>
     private const double MinShare = 0.01;
 
     private readonly Lock _lock = new();
@@ -17,7 +17,7 @@ internal sealed class PoolWaits(int poolSize)
 
     public long Count => Interlocked.Read(ref _count);
 
-    /// <summary>Null unless the waits distort the latencies of so many operations.</summary>
+    /// <summary>Returns a warning if enough operations waited to distort the latencies, and null otherwise.</summary>
     public static string? Warning(IReadOnlyDictionary<string, long> counters, long operations)
     {
         var waits = counters.GetValueOrDefault(Counter);

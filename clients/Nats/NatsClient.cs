@@ -8,9 +8,9 @@ using Testbed.Operations;
 namespace Testbed.Clients.Nats;
 
 /// <summary>
-/// A client of a key-value bucket of NATS JetStream, laid out as NATS' own clients do (its ADR-8). The leader of
-/// the bucket answers reads. Those that ask for a replica are direct gets, which the server hands to any replica.
-/// It sends JetStream's requests itself, because the library's store can only do one kind of read per bucket.
+/// A client for a NATS JetStream key-value bucket, with the same layout as the official clients (NATS ADR-8). Normal
+/// reads go to the bucket's leader. Replica reads are direct gets, which any replica may serve. It calls the JetStream
+/// API directly, because the library's key-value store supports only one kind of read per bucket.
 /// </summary>
 internal sealed class NatsClient : RoutingClient
 {
@@ -46,7 +46,7 @@ internal sealed class NatsClient : RoutingClient
 
     protected override bool NodesForward => true;
 
-    // Followers that still believe in a dead leader leave the answer to it (jsStreamInfoRequest in nats-server).
+    // A follower that has not noticed its leader's death does not respond (jsStreamInfoRequest in nats-server).
     protected override bool DropsProbes => true;
 
     protected override StoreFault FaultOf(Exception exception) => NatsFaults.Of(exception);
@@ -56,7 +56,7 @@ internal sealed class NatsClient : RoutingClient
         await _connections[node].ConnectAsync().AsTask().WaitAsync(cancel).ConfigureAwait(false);
         var info = await AskAsync(node, "$JS.API.STREAM.INFO." + Stream, [], null, cancel).ConfigureAwait(false);
 
-        // A bucket that goes missing later is the store's loss, and is not covered up.
+        // Create the bucket only at the start. Recreating it later would hide data loss.
         if (CodeOf(JsonOf(info)) == NatsFaults.NoStream && !HasServed)
         {
             info = await AskAsync(node, "$JS.API.STREAM.CREATE." + Stream, _bucket, null, cancel).ConfigureAwait(false);
@@ -68,7 +68,7 @@ internal sealed class NatsClient : RoutingClient
     protected override async Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
         int node, StoreCall call, CancellationToken cancel)
     {
-        // The library would keep a request until it has reconnected.
+        // Fail now, because the library would queue the request until it has reconnected.
         if (_connections[node].ConnectionState != NatsConnectionState.Open)
         {
             return (null, NatsFaults.NoConnection);
@@ -149,7 +149,9 @@ internal sealed class NatsClient : RoutingClient
 
     private static int CodeOf(JsonNode? json) => (int?)json?["error"]?["err_code"] ?? 0;
 
-    /// <summary>A key may only have certain characters; other bytes are written as in =2E.</summary>
+    /// <summary>
+    /// Returns the subject for a key. Bytes that NATS does not allow are escaped in hex, such as =2E.
+    /// </summary>
     private static string SubjectOf(byte[] key) => Prefix + string.Concat(key.Select(
         one => char.IsAsciiLetterOrDigit((char)one) || one is (byte)'-' or (byte)'_' ? $"{(char)one}" : $"={one:X2}"));
 
@@ -185,6 +187,9 @@ internal sealed class NatsClient : RoutingClient
         };
     }
 
-    /// <summary>What a key holds: no value if it is absent or deleted, and revision 0 if it never had one.</summary>
+    /// <summary>
+    /// The state of a key. The value is null if the key is absent or deleted, and the revision is 0 if it was never
+    /// written.
+    /// </summary>
     private readonly record struct Entry(byte[]? Value, ulong Revision, StoreFault? Fault = null);
 }

@@ -4,9 +4,10 @@ using NATS.Client.Core;
 namespace Testbed.Clients.Nats;
 
 /// <summary>
-/// Errors of JetStream by their codes (errors.json of nats-server). Only those prove a write undone that are given
-/// before the message is stored (processJetStreamMsg in stream.go). Lack of space or of a leader proves nothing:
-/// one replica may say so while the others store it. Older servers can disagree on 10071 too (nats-server#6194).
+/// Classifies JetStream errors by code (errors.json in nats-server). Only errors raised before the message is stored
+/// prove that a write had no effect (processJetStreamMsg in stream.go). Lack of space or of a leader proves nothing,
+/// because one replica may report it while the others store the message. Older servers can disagree on 10071 too
+/// (nats-server#6194).
 /// </summary>
 internal static class NatsFaults
 {
@@ -17,7 +18,7 @@ internal static class NatsFaults
     private const int WrongLastSequence = 10071;
     private const int WrongLastSequenceInFlight = 10164;
 
-    /// <summary>The server had nobody to give the message to (processInboundClientMsg in client.go).</summary>
+    /// <summary>The server had no subscriber for the message (processInboundClientMsg in client.go).</summary>
     public static StoreFault NoResponders { get; } = new("no responders", NothingDone: true);
 
     public static StoreFault NoConnection { get; } = new("no connection", NothingDone: true);
@@ -32,12 +33,12 @@ internal static class NatsFaults
 
     public static StoreFault Of(Exception exception) => exception switch
     {
-        // The library compares with the server's limit before it sends.
+        // The library checks the server's size limit before sending.
         NatsPayloadTooLargeException => Of(TooLarge),
         NatsException { InnerException: NatsServerException { IsAuthError: true } } =>
             new("no login") { Mistake = "rejected the login; check user and password in client.settings" },
 
-        // The library refuses a server whose TLS does not fit with an exception of the plain type.
+        // The library reports a TLS mismatch as a plain NatsException.
         NatsException { InnerException: { } cause }
             when cause is AuthenticationException || cause.GetType() == typeof(NatsException) =>
             new("no login")

@@ -9,7 +9,9 @@ internal sealed partial class PostgresClient
     private const string RepeatableRead = "REPEATABLE READ";
     private const string Serializable = "SERIALIZABLE";
 
-    /// <summary>The level that the setting names, or else the weakest that keeps the promise.</summary>
+    /// <summary>
+    /// Returns the configured isolation level or, by default, the weakest that satisfies the store's promise.
+    /// </summary>
     private static string LevelOf(ExternalClientOptions options)
     {
         var said = options.Settings.GetValueOrDefault(IsolationSetting) ?? options.Isolation ?? Serializable;
@@ -24,13 +26,13 @@ internal sealed partial class PostgresClient
     }
 
     /// <summary>
-    /// A statement for each step, as an application would send them. Until COMMIT is sent no fault leaves an effect:
-    /// a connection is rolled back when it returns to its pool.
+    /// Runs a transaction with one statement per step, as an application would. A failure before COMMIT is sent has no
+    /// effect, because a connection is rolled back when it returns to the pool.
     /// </summary>
     private async Task<(ClientAnswer? Answer, StoreFault? Fault)> TransactAsync(
         int node, StoreCall call, CancellationToken cancel)
     {
-        // A standby refuses READ WRITE, so none answers in the primary's place. It has no SERIALIZABLE either.
+        // A standby rejects READ WRITE, so it cannot be mistaken for the primary. It also rejects SERIALIZABLE.
         var begin = !call.ReadsReplica ? $"BEGIN ISOLATION LEVEL {_level} READ WRITE"
             : $"BEGIN ISOLATION LEVEL {(_level == Serializable ? RepeatableRead : _level)} READ ONLY";
         var connection = await (call.IsRead ? _reads : _writes)[node].OpenConnectionAsync(cancel).ConfigureAwait(false);

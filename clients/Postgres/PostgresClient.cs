@@ -5,8 +5,8 @@ using Testbed.Operations;
 namespace Testbed.Clients.Postgres;
 
 /// <summary>
-/// A client of PostgreSQL that keeps its keys in one table. Only reads that ask for a replica go to standbys, also
-/// in a pinned client: a standby has no read that sees every commit.
+/// A PostgreSQL client that stores its keys in one table. Only replica reads go to standbys, even in a pinned client,
+/// because a standby cannot guarantee that a read sees every commit.
 /// </summary>
 internal sealed partial class PostgresClient : RoutingClient
 {
@@ -95,8 +95,8 @@ internal sealed partial class PostgresClient : RoutingClient
     }
 
     /// <summary>
-    /// A statement that is given up runs on, and is never cancelled at the server: that would end its wait for a
-    /// standby, and report a commit which no standby has as a success (SyncRepWaitForLSN in syncrep.c).
+    /// Runs one statement. After a timeout, the statement keeps running on the server. Cancelling it would end its wait
+    /// for a standby and report an unreplicated commit as a success (SyncRepWaitForLSN in syncrep.c).
     /// </summary>
     private static async Task<(int Changed, object[] Row)> RunAsync(
         NpgsqlDataSource pool, string sql, byte[][] values, StoreCall? write, CancellationToken cancel)
@@ -130,14 +130,15 @@ internal sealed partial class PostgresClient : RoutingClient
             reader.GetValues(row);
         }
 
-        // The commit comes after the statement's own answer. Disposing the reader would hide a fault in between.
+        // The commit follows the statement's result. Just disposing the reader would hide an error between the two.
         await reader.NextResultAsync().ConfigureAwait(false);
         return (reader.RecordsAffected, row);
     }
 
     /// <summary>
-    /// Without options Npgsql takes PGOPTIONS, which can turn off synchronous commits without a trace in the results.
-    /// Harmless ones displace it. They are not always sent, since connection poolers may refuse any.
+    /// Returns the session options. By default Npgsql uses PGOPTIONS, which could silently disable synchronous commit,
+    /// so a harmless option overrides it. That option is sent only if PGOPTIONS is set, because connection poolers may
+    /// reject all options.
     /// </summary>
     private static string? SessionOptions(ExternalClientOptions options)
     {
@@ -164,7 +165,7 @@ internal sealed partial class PostgresClient : RoutingClient
             MaxAutoPrepare = 8,
             NoResetOnClose = true,
 
-            // A timeout would cancel the statement, too.
+            // A command timeout would cancel the statement on the server; see RunAsync.
             CommandTimeout = 0,
             TcpKeepAliveTime = 5,
         }.ConnectionString);

@@ -4,10 +4,10 @@ using Npgsql;
 namespace Testbed.Clients.Postgres;
 
 /// <summary>
-/// Each request is a transaction of its own, which the server rolls back after an error (the
-/// manual, "Frontend/Backend Protocol", "Extended Query"). Only codes of "PostgreSQL Error Codes" that arise before
-/// the commit count as proof. A closed session proves nothing: one that is ended while it waits for a standby
-/// has committed (SyncRepWaitForLSN in syncrep.c).
+/// Classifies PostgreSQL errors. Each request is its own transaction, which the server rolls back on error (PostgreSQL
+/// manual, "Frontend/Backend Protocol", "Extended Query"). Only errors raised before the commit ("PostgreSQL Error
+/// Codes") prove that a write had no effect. A closed session proves nothing: if it was waiting for a standby, it has
+/// already committed (SyncRepWaitForLSN in syncrep.c).
 /// </summary>
 internal static class PostgresFaults
 {
@@ -22,7 +22,7 @@ internal static class PostgresFaults
                 ? $"says: {error.MessageText}; check user, password and database in client.settings" : null,
         },
 
-        // What the library itself refuses while it logs in: no password, no TLS, a certificate.
+        // Login errors raised by the library itself: a missing password, no TLS support, or a bad certificate.
         NpgsqlException { InnerException: null or AuthenticationException } => new("no login")
         {
             Mistake = $"cannot be used: {exception.GetBaseException().Message.TrimEnd('.')}; check client.settings",
@@ -30,7 +30,7 @@ internal static class PostgresFaults
         _ => new("the connection broke"),
     };
 
-    /// <summary>Null: the error is no conflict between transactions.</summary>
+    /// <summary>Returns the reason for an abort, or null if the error is not a transaction conflict.</summary>
     public static string? WhyAborted(PostgresException error) => (error.InvariantSeverity, error.SqlState) switch
     {
         ("ERROR", PostgresErrorCodes.SerializationFailure) => "aborted: serialization failure",
@@ -42,7 +42,7 @@ internal static class PostgresFaults
     {
         ("ERROR", PostgresErrorCodes.ReadOnlySqlTransaction) => Standby,
 
-        // How a standby refuses to begin a transaction that may write.
+        // A standby returns this code when asked to begin a read-write transaction.
         ("ERROR", PostgresErrorCodes.FeatureNotSupported) => Standby with { Reason = "SQLSTATE " + error.SqlState },
         ("ERROR", PostgresErrorCodes.UndefinedTable) => new("the table is missing", NothingDone: true),
         _ when WhyAborted(error) is not null =>

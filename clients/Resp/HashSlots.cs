@@ -3,15 +3,15 @@ using System.Net;
 
 namespace Testbed.Clients.Resp;
 
-/// <summary>Slots of Redis Cluster and their primary, as one node sees them.</summary>
-/// <param name="Epoch">Of two claims on a slot, that with the higher one holds.</param>
-/// <param name="IsOwn">The node is that primary.</param>
-/// <param name="IsReplicated">The node is a replica of that primary.</param>
+/// <summary>A range of Redis Cluster hash slots and its primary, as reported by one node.</summary>
+/// <param name="Epoch">The config epoch. If two primaries claim a slot, the higher epoch wins.</param>
+/// <param name="IsOwn">True if the reporting node is the primary.</param>
+/// <param name="IsReplicated">True if the reporting node is a replica of the primary.</param>
 internal sealed record HashSlots(int First, int Last, DnsEndPoint Primary, long Epoch, bool IsOwn, bool IsReplicated)
 {
     public const int Count = 16384;
 
-    /// <summary>The CRC-16 (XMODEM) of the key, or of what it has in its first braces.</summary>
+    /// <summary>Computes a key's slot from the CRC-16 (XMODEM) of the key, or of its hash tag in braces.</summary>
     public static int Of(ReadOnlySpan<byte> key)
     {
         if (key.IndexOf((byte)'{') + 1 is > 0 and var open && key[open..].IndexOf((byte)'}') is > 0 and var length)
@@ -30,7 +30,7 @@ internal sealed record HashSlots(int First, int Last, DnsEndPoint Primary, long 
         return crc % Count;
     }
 
-    /// <summary>Reads the reply to <c>CLUSTER NODES</c>, without slots that are on their way.</summary>
+    /// <summary>Parses the reply to <c>CLUSTER NODES</c>, skipping the entries for slot migrations.</summary>
     public static HashSlots[] Parse(string nodes, DnsEndPoint asked)
     {
         // id, address, flags, id of its primary, ping, pong, epoch, link, slots
@@ -49,7 +49,9 @@ internal sealed record HashSlots(int First, int Last, DnsEndPoint Primary, long 
         ];
     }
 
-    /// <summary>Reads host:port as a node writes it: IPv6 has no brackets, and no host means the node's own.</summary>
+    /// <summary>
+    /// Parses host:port in Redis's format: IPv6 has no brackets, and an empty host means the queried node.
+    /// </summary>
     public static DnsEndPoint? Address(string text, DnsEndPoint asked) =>
         text.LastIndexOf(':') is >= 0 and var colon && Number(text[(colon + 1)..]) is > 0 and <= 65535 and var port
             ? new DnsEndPoint(colon == 0 ? asked.Host : text[..colon], (int)port) : null;

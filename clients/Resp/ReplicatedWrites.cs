@@ -4,9 +4,9 @@ using Testbed.Clients.Connections;
 namespace Testbed.Clients.Resp;
 
 /// <summary>
-/// Tells whether so many replicas have the writes of a connection. Those that come while a WAIT is under way share
-/// the next: it speaks for all earlier writes of its connection. What it promises is little: Redis may still choose
-/// a replica without the write for the next primary.
+/// Uses WAIT to check that enough replicas have received a connection's writes. WAIT covers all earlier writes on the
+/// connection, so writes sent during one WAIT share the next. The guarantee is weak: Redis may still promote a replica
+/// that lacks the write.
 /// </summary>
 internal sealed class ReplicatedWrites(RespConnection connection, int replicas)
 {
@@ -21,7 +21,9 @@ internal sealed class ReplicatedWrites(RespConnection connection, int replicas)
 
     public RespConnection Connection => connection;
 
-    /// <summary>Whether enough replicas have all that was sent so far; false also when nobody knows.</summary>
+    /// <summary>
+    /// Returns true if enough replicas have confirmed all writes sent so far, and false if not or unknown.
+    /// </summary>
     public Task<bool> AreReplicatedAsync()
     {
         TaskCompletionSource<bool> round;
@@ -43,7 +45,7 @@ internal sealed class ReplicatedWrites(RespConnection connection, int replicas)
     {
         while (TakeRound() is { } round)
         {
-            // A primary that stands still answers nothing, and another may have taken its place.
+            // Use a client-side timeout too, because a frozen primary never replies and may have been replaced.
             var holders = await connection.AskAsync(PendingCall.After(2 * WaitMillis), _wait).ConfigureAwait(false);
             round.SetResult(holders?.Number >= replicas);
         }

@@ -7,9 +7,9 @@ using Testbed.Operations;
 namespace Testbed.Clients.Resp;
 
 /// <summary>
-/// A client of Redis and of what speaks its protocol. Reads and writes go to the primary, and follow it
-/// when another node takes its place; <see cref="RespRoutes"/> has the exceptions. Writes are sent again only after
-/// an error that proves them undone, see <see cref="RespFault"/>.
+/// A client for Redis and compatible servers. Reads and writes go to the primary and follow failovers; see
+/// <see cref="RespRoutes"/> for the exceptions. Writes are retried only after an error that proves they had no effect;
+/// see <see cref="RespFault"/>.
 /// </summary>
 internal sealed class RespClient : ExternalClient
 {
@@ -18,11 +18,13 @@ internal sealed class RespClient : ExternalClient
     private const string ServiceSetting = "service";
     private const string SentinelPasswordSetting = "sentinel_password";
 
-    // Before an operation is tried again. Without a primary thousands of them wait.
+    // The retry backoff. Thousands of operations may be waiting while there is no primary.
     private const int FirstPauseMillis = 20;
     private const int MaxPauseMillis = 80;
 
-    /// <summary>Followed without a pause: to the slot's primary, and on to where the slot is moving.</summary>
+    /// <summary>
+    /// The number of redirects followed without backoff: one to the slot's primary, and one to its migration target.
+    /// </summary>
     private const int MaxRedirects = 2;
 
     private readonly ClientSecurity _security;
@@ -47,7 +49,7 @@ internal sealed class RespClient : ExternalClient
                 + $"'{SentinelsSetting}' and their name for the primary in '{ServiceSetting}'");
         }
 
-        // The list is empty where the nodes are attached, and nobody knows the ports of their sidecars.
+        // The list is empty for attached nodes, because the ports of their sidecars are unknown.
         var sentinels = (listed ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
         var (nodes, watched) = (Addresses(options.Nodes), Addresses(sentinels));
         if (nodes.Length + watched.Length == 0)
@@ -55,7 +57,7 @@ internal sealed class RespClient : ExternalClient
             throw new ExternalClientException("a Redis client needs the address of at least one node");
         }
 
-        // Sentinels name a node as its peers know it.
+        // Sentinels identify a node by its peer address.
         var numbered = nodes.Index().Concat(Addresses(options.Peers).Index()).ToList();
         _routes = new RespRoutes(
             watched.Length > 0 ? [] : nodes, Addresses(options.OwnNodes), options.PinnedNode is not null,
@@ -148,7 +150,7 @@ internal sealed class RespClient : ExternalClient
         }
     }
 
-    /// <summary>How a write ends that its primary has done.</summary>
+    /// <summary>Waits for the replication of a write that the primary has executed, and returns its result.</summary>
     private static async Task<ClientAnswer> OnceAsync(Task<bool> replicated, long deadline)
     {
         await ((Task)replicated).WaitAsync(PendingCall.Until(deadline))
@@ -183,7 +185,7 @@ internal sealed class RespClient : ExternalClient
         return false;
     }
 
-    // Later it is the store's doing.
+    // A denial indicates wrong credentials only before the first login succeeds. Later it is a store error.
     private void Denied()
     {
         if (!_wasAdmitted)

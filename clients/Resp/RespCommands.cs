@@ -3,7 +3,7 @@ using Testbed.Operations;
 
 namespace Testbed.Clients.Resp;
 
-/// <summary>Operations in Redis' words.</summary>
+/// <summary>Translates operations into Redis commands.</summary>
 internal static class RespCommands
 {
     private static readonly byte[] Get = [.. "GET"u8], Set = [.. "SET"u8], Delete = [.. "DEL"u8];
@@ -26,7 +26,7 @@ internal static class RespCommands
         _ => to.Send(deadline, isAsked, SetIfAbsent, it.Key, it.Value),
     };
 
-    /// <summary>Null: the reply is an error, or none that the command has.</summary>
+    /// <summary>Converts a reply to an outcome. Returns null for an error or an unexpected reply type.</summary>
     public static Outcome? Read(RequestKind kind, in RespReply reply) => (kind, reply.Type) switch
     {
         (RequestKind.Get, '$') => reply.Bytes is null ? Outcome.NotFound : Outcome.Ok,

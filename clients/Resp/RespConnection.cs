@@ -9,12 +9,13 @@ namespace Testbed.Clients.Resp;
 
 internal sealed class RespCall(long deadline) : PendingCall(deadline)
 {
-    /// <summary>Set once it is <see cref="Delivery.Answered"/>.</summary>
+    /// <summary>The reply. Valid once the call is <see cref="Delivery.Answered"/>.</summary>
     public RespReply Reply { get; set; }
 }
 
 /// <summary>
-/// Commands and their replies, which only their order matches. So a command keeps its place after its deadline.
+/// A pipelined RESP connection. Replies are matched to commands by order alone, so a command stays in the queue after
+/// it times out.
 /// </summary>
 internal sealed class RespConnection : PipelinedConnection
 {
@@ -22,15 +23,15 @@ internal sealed class RespConnection : PipelinedConnection
 
     private readonly Queue<RespCall> _calls = new();
 
-    /// <param name="closed">Called when it has been closed, by either side.</param>
+    /// <param name="closed">Called when either side closes the connection.</param>
     public RespConnection(DnsEndPoint server, ClientSecurity security, Action? closed, CancellationToken stop) =>
         RunAsync(server, security.UsesTls ? security.Tls(server.Host) : null, new ByteCounters(), null, stop)
             .ContinueWith(_ => closed?.Invoke(), TaskScheduler.Default);
 
     protected override IEnumerable<PendingCall> Calls => _calls;
 
-    /// <summary>The words are copied before this returns.</summary>
-    /// <param name="isAsked">Follows a redirection by <c>ASK</c>.</param>
+    /// <summary>Sends a command. Its arguments are copied before this returns.</summary>
+    /// <param name="isAsked">True to send <c>ASKING</c> first, as required after an <c>ASK</c> redirect.</param>
     public RespCall Send(long deadline, bool isAsked, params ReadOnlySpan<ReadOnlyMemory<byte>> words)
     {
         var call = new RespCall(deadline);
@@ -51,7 +52,7 @@ internal sealed class RespConnection : PipelinedConnection
         return call;
     }
 
-    /// <summary>The reply; null if none came.</summary>
+    /// <summary>Sends a command and returns its reply, or null if none arrived.</summary>
     public async Task<RespReply?> AskAsync(long deadline, params string[] words)
     {
         var call = Send(deadline, isAsked: false, [.. words.Select(Encoding.UTF8.GetBytes)]);

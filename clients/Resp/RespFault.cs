@@ -2,18 +2,18 @@ using Testbed.Clients.Connections;
 
 namespace Testbed.Clients.Resp;
 
-/// <summary>What an error of Redis, or of the way to it, says about a command.</summary>
-/// <param name="Reason">A constant phrase for people.</param>
-/// <param name="NothingDone">The command had and will have no effect: a write, too, may be sent again.</param>
-/// <param name="IsPassing">The same command may succeed later or elsewhere.</param>
+/// <summary>Classifies a Redis error or a connection error.</summary>
+/// <param name="Reason">A fixed, human-readable phrase.</param>
+/// <param name="NothingDone">True if the command can never take effect, so even a write may be resent.</param>
+/// <param name="IsPassing">True if the error is transient, so a retry on this or another node may succeed.</param>
 internal readonly record struct RespFault(string Reason, bool NothingDone, bool IsPassing)
 {
     private const int MaxWords = 24;
 
     /// <summary>
-    /// Replies with which a server refuses a command before it runs it, by their first word;
-    /// StackExchange.Redis calls them "known not applied" (its docs/Failover.md). True: the state that they complain
-    /// of passes. Every other reply proves nothing.
+    /// The errors that a server returns before executing a command, keyed by their first word. StackExchange.Redis
+    /// calls them "known not applied" (its docs/Failover.md). The value is true if the error is transient. No other
+    /// error proves that a command had no effect.
     /// </summary>
     private static readonly Dictionary<string, bool> Refusals = new(StringComparer.Ordinal)
     {
@@ -28,16 +28,16 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
         ["NOREPLICAS"] = true,
         ["BUSY"] = true,
 
-        // Looked at before the command, too (processCommand in server.c), but nobody changes them meanwhile.
+        // These are also checked before execution (processCommand in server.c), but a retry would not help.
         ["OOM"] = false,
         ["NOAUTH"] = false,
         ["NOPERM"] = false,
     };
 
-    /// <summary>The server does not let this user do it.</summary>
+    /// <summary>True if authentication or authorization failed.</summary>
     public bool IsDenied { get; private init; }
 
-    /// <summary>Why a command has no reply.</summary>
+    /// <summary>Classifies a command that received no reply.</summary>
     public static RespFault Of(Delivery delivery) => delivery switch
     {
         Delivery.Unreachable or Delivery.Refused => new RespFault("no connection", true, true),
@@ -45,14 +45,16 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
         _ => new RespFault("the connection broke", false, true),
     };
 
-    /// <summary>Reads a reply that is an error, or not of the type that its command has.</summary>
+    /// <summary>Classifies an error reply or a reply of an unexpected type.</summary>
     public static RespFault Of(in RespReply reply) =>
         reply.Error is not { } word ? new RespFault("a reply of the wrong type", false, false)
         : Refusals.TryGetValue(word, out var passes)
             ? new RespFault(word, true, passes) { IsDenied = word is "NOAUTH" or "NOPERM" }
         : new RespFault("error of the server: " + Phrase(reply.Text), false, false);
 
-    /// <summary>Reasons are counted, so arguments and words with digits, such as keys, are left out.</summary>
+    /// <summary>
+    /// Removes arguments and words with digits, such as keys, so that similar errors are counted together.
+    /// </summary>
     private static string Phrase(string error)
     {
         var words = error.Split(", with args")[0].Split(' ').Take(MaxWords);

@@ -3,8 +3,8 @@ using Testbed.Clients.Connections;
 
 namespace Testbed.Clients.Resp;
 
-/// <summary>What a node says of itself, and the connection on which it does.</summary>
-/// <param name="Slots">Null: it is not in Redis Cluster.</param>
+/// <summary>The role that a node reported, and the connection on which it did so.</summary>
+/// <param name="Slots">The node's slot map, or null if it is not part of a Redis Cluster.</param>
 internal sealed record RespRole(RespConnection Connection, bool IsReplica, HashSlots[]? Slots);
 
 /// <summary>Stays connected to one server, and asks for its role each second and whenever that is in doubt.</summary>
@@ -12,7 +12,7 @@ internal sealed class RespNode : IDisposable
 {
     private const int AnswerMillis = 1_000;
 
-    /// <summary>A connection that is silent for so long is replaced.</summary>
+    /// <summary>A connection that receives nothing for this long is replaced.</summary>
     private const int MaxSilenceMillis = 30_000;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -28,8 +28,9 @@ internal sealed class RespNode : IDisposable
     private long _silentFrom = long.MaxValue;
 
     /// <param name="number">See <see cref="ClientAnswer.Node"/>.</param>
-    /// <param name="heard">Gets each role before it counts, and says whether the node may be used.</param>
-    /// <param name="denied">Called when the server wants another password.</param>
+    /// <param name="heard">Called with each reported role before it takes effect. Returns true if the node may be
+    /// used.</param>
+    /// <param name="denied">Called when the password is missing or wrong.</param>
     public RespNode(
         DnsEndPoint address, int number, ClientSecurity security, Func<RespRole, bool> heard, Action denied,
         CancellationToken stop)
@@ -43,13 +44,15 @@ internal sealed class RespNode : IDisposable
 
     public int Number { get; }
 
-    /// <summary>Null: there is no connection.</summary>
+    /// <summary>The node's last reported role, or null if it is not connected.</summary>
     public RespRole? Role => _role is { Connection.IsClosed: false } role ? role : null;
 
-    /// <summary>The first attempt to connect has ended.</summary>
+    /// <summary>True once the first connection attempt has finished.</summary>
     public bool WasTried => _wasTried;
 
-    /// <summary>It says so, and has not been silent since an operation failed.</summary>
+    /// <summary>
+    /// True if the node reports that it is the primary and has not gone silent after a failed operation.
+    /// </summary>
     public bool IsPrimary => Role is { IsReplica: false } && Environment.TickCount64 < Volatile.Read(ref _silentFrom);
 
     public void Doubt()
@@ -59,8 +62,8 @@ internal sealed class RespNode : IDisposable
     }
 
     /// <summary>
-    /// Another connection, for what must not share the first: a WAIT holds up all that follows it, and after
-    /// READONLY a deposed primary of Redis Cluster would answer reads.
+    /// Returns a second connection for commands that must not share the first. WAIT blocks all later commands, and
+    /// READONLY would let a demoted Redis Cluster primary serve reads.
     /// </summary>
     public ReplicatedWrites Second(int replicas)
     {
@@ -83,7 +86,10 @@ internal sealed class RespNode : IDisposable
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>A server that does not tell counts as a primary on its own. Null: it gave no answer.</summary>
+    /// <summary>
+    /// Returns true for a replica, or null if the server does not reply. A server that reports no role counts as a
+    /// standalone primary.
+    /// </summary>
     private static async Task<bool?> IsReplicaAsync(RespConnection connection, RespReply info)
     {
         if (!info.IsError)
@@ -125,7 +131,8 @@ internal sealed class RespNode : IDisposable
                     .ConfigureAwait(false);
                 if (await asking.ConfigureAwait(false) is not { } info || cluster is not { } nodes)
                 {
-                    // Other nodes need not wait for a slow one, but a new connection would be no faster.
+                    // Stop making operations wait for this slow node, but keep the connection: a new one would be no
+                    // faster.
                     _wasTried = true;
                     if (millis == MaxSilenceMillis || connection.IsClosed)
                     {

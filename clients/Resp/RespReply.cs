@@ -3,9 +3,9 @@ using System.Text;
 
 namespace Testbed.Clients.Resp;
 
-/// <summary>A reply in version 2 of the protocol.</summary>
-/// <param name="Type">Its first byte.</param>
-/// <param name="Bytes">Of a string or an error; null for the null string and for other types.</param>
+/// <summary>A RESP2 reply.</summary>
+/// <param name="Type">The first byte of the reply, which identifies its type.</param>
+/// <param name="Bytes">The content of a string or an error. Null for a null string and for other types.</param>
 internal readonly record struct RespReply(char Type, byte[]? Bytes = null, long Number = 0, RespReply[]? Items = null)
 {
     private const int MaxDepth = 8;
@@ -17,7 +17,9 @@ internal readonly record struct RespReply(char Type, byte[]? Bytes = null, long 
     /// <summary>The first word of an error; null for other replies.</summary>
     public string? Error => IsError ? Text.Split(' ', 2)[0] : null;
 
-    /// <summary>Reads the first reply and returns its length; 0 if it is not whole. Throws if it is none.</summary>
+    /// <summary>
+    /// Parses the first reply and returns its length, or 0 if it is incomplete. Throws if it is malformed.
+    /// </summary>
     public static int Read(ReadOnlySpan<byte> bytes, out RespReply reply, int depth = 0)
     {
         reply = default;
