@@ -65,7 +65,7 @@ internal sealed class HeaderBlocks
         index is >= 8 and <= 14 ? (":status", Statuses[index - 8])
         : index <= StaticEntries ? ("", "")
         : index - StaticEntries <= Math.Min(_added, MaxEntries) ? _table[(_added + StaticEntries - index) % MaxEntries]
-        : throw new InvalidDataException("a header that is not in the table");
+        : throw new InvalidDataException("the header index is not in the HPACK table");
 
     private static int Integer(ref ReadOnlySpan<byte> block, int mask)
     {

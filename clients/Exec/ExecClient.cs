@@ -198,7 +198,7 @@ internal sealed class ExecClient : ExternalClient
                 {
                     if (length >= MaxLineBytes)
                     {
-                        Nonsense(buffer, FormattableString.Invariant($"a line may have {MaxLineBytes >> 20} MiB"));
+                        Nonsense(buffer, FormattableString.Invariant($"a line must not exceed {MaxLineBytes >> 20} MiB"));
                         break;
                     }
 
@@ -264,7 +264,7 @@ internal sealed class ExecClient : ExternalClient
                 _calls.TryRemove(reply.To, out _);
                 if (ExecAnswers.LacksTransactions(call, reply))
                 {
-                    Blame($"has no transactions ({answer.Reason}); use another --workload");
+                    Blame($"does not support transactions ({answer.Reason}); use another --workload");
                 }
 
                 if (ExecAnswers.IsRetryable(call, reply, answer)
@@ -299,7 +299,7 @@ internal sealed class ExecClient : ExternalClient
     {
         var shown = LastWords.Plain(Encoding.UTF8.GetString(line[..Math.Min(line.Length, ShownBytes)]));
         var cut = line.Length > ShownBytes ? "..." : "";
-        var text = $"wrote '{shown}{cut}' to its standard output, which is no answer; {rule}";
+        var text = $"wrote '{shown}{cut}' to its standard output, which is not a reply; {rule}";
         if (Interlocked.Increment(ref _nonsense) < MaxNonsense && line.Length < MaxLineBytes)
         {
             Blame(text);

@@ -67,7 +67,7 @@ internal sealed class ExecErrors(Func<string, string> redact)
 
     public string Phrase(int code, string? text) =>
         _phrases.TryGetValue((code, text), out var phrase) ? phrase
-        : _phrases.Count >= MaxPhrases ? "one of many errors"
+        : _phrases.Count >= MaxPhrases ? "other errors"
         : _phrases.GetOrAdd((code, text), error => string.Create(CultureInfo.InvariantCulture,
             $"error {error.Code}: {(error.Text is { } said ? LastWords.Plain(redact(said)) : Name(error.Code))}"));
 

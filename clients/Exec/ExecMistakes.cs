@@ -20,11 +20,11 @@ internal static class ExecMistakes
         }
         catch (JsonException)
         {
-            return line.TrimStart(" \t"u8).StartsWith("{"u8) ? "an answer must be valid JSON on one line" : Logs;
+            return line.TrimStart(" \t"u8).StartsWith("{"u8) ? "a reply must be valid JSON on one line" : Logs;
         }
         catch (FormatException)
         {
-            return "a value that begins with base64: must go on in base64";
+            return "the prefix base64: must be followed by valid base64";
         }
         catch (InvalidOperationException)
         {
@@ -42,23 +42,23 @@ internal static class ExecMistakes
 
         if (call.Kind == RequestKind.Scan && reply.Done == call.Kind)
         {
-            return "the entries of scan_ok must be a list of pairs, each a key and its value";
+            return "the entries of scan_ok must be a list of [key, value] pairs";
         }
 
         var request = ExecMessages.TypeOf(call.Kind);
-        return $"the answer to {request} must have the type {request}_ok or error";
+        return $"the reply to {request} must have the type {request}_ok or error";
     }
 
     private static string OfMessage(JsonElement message)
     {
         if (Field(message, "body") is not { ValueKind: JsonValueKind.Object } body)
         {
-            return Field(message, "in_reply_to") is null ? Logs : "the fields of an answer must stand in its body";
+            return Field(message, "in_reply_to") is null ? Logs : "the fields of a reply must be inside its body";
         }
 
         if (Field(body, "type") is not { ValueKind: JsonValueKind.String })
         {
-            return "the type of an answer must be a string, such as read_ok";
+            return "the type of a reply must be a string, such as read_ok";
         }
 
         if (Field(body, "code") is { } code && (code.ValueKind != JsonValueKind.Number || !code.TryGetInt32(out _)))

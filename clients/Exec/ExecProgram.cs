@@ -155,7 +155,7 @@ internal sealed class ExecProgram : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new ExternalClientException($"the log of the client program cannot be written: {e.Message}");
+            throw new ExternalClientException($"cannot write the client program's log: {e.Message}");
         }
     }
 

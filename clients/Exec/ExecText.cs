@@ -50,6 +50,6 @@ internal static class ExecText
         var coded = bytes.AsSpan(Mark.Length, length - Mark.Length);
         return Base64.DecodeFromUtf8InPlace(coded, out var decoded) == OperationStatus.Done
             ? bytes.AsMemory(Mark.Length, decoded)
-            : throw new FormatException("a value is no base64");
+            : throw new FormatException("a value is not valid base64");
     }
 }

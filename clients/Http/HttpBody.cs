@@ -69,7 +69,7 @@ internal sealed record HttpBody(byte[] Bytes)
         return new HttpBody(bytes.ToArray())
         {
             Problem = FormattableString.Invariant(
-                $"the answer is too long, over {limit / 1024} KiB; check that the request asks for one value"),
+                $"the response is too long, over {limit / 1024} KiB; check that the request asks for one value"),
         };
     }
 
@@ -83,7 +83,7 @@ internal sealed record HttpBody(byte[] Bytes)
         using var decoder = DecoderOf(coding);
         if (decoder is null)
         {
-            return this with { Problem = $"the answer is compressed with {coding}; ask for gzip, deflate, br or identity" };
+            return this with { Problem = $"the response is compressed with {coding}; ask for gzip, deflate, br or identity" };
         }
 
         try

@@ -57,7 +57,7 @@ internal sealed class HttpRules
     /// Returns the result for a truncated response. It is not retried, so the summary shows how often this happens.
     /// </summary>
     public static HttpStep CutOff(HttpCall call) =>
-        Unproven(call, "an answer without Content-Length seems cut off") with { MayRepeat = false };
+        Unproven(call, "a response without Content-Length seems truncated") with { MayRepeat = false };
 
     /// <summary>Returns true if the response may be truncated in a way that changes its meaning.</summary>
     public bool MayBeCutOff(HttpCall call, HttpAnswer answer)
@@ -122,7 +122,7 @@ internal sealed class HttpRules
 
         if (answer.ValueAt(path) is not { } value)
         {
-            return new(new ClientAnswer(Outcome.Failed, ReasonOf(answer, $"no string at '{path}' in the answer {answer.Text}")));
+            return new(new ClientAnswer(Outcome.Failed, ReasonOf(answer, $"no string at '{path}' in the response {answer.Text}")));
         }
 
         return new(new ClientAnswer(Outcome.Ok) { Value = _api.ValueEncoding.Decode(value) });
@@ -135,7 +135,7 @@ internal sealed class HttpRules
     private HttpStep Unreadable(HttpCall call, HttpAnswer answer)
     {
         var reason = ReasonOf(answer, answer.Body.Problem!);
-        return Unproven(call, reason) with { MayRepeat = false, Fault = "the client cannot read an answer with " + reason };
+        return Unproven(call, reason) with { MayRepeat = false, Fault = "the client cannot read a response with " + reason };
     }
 
     private static HttpStep Unproven(HttpCall call, string reason) =>
@@ -154,7 +154,7 @@ internal sealed class HttpRules
 
         return _nodes.TryGetValue(AddressOf(location.IdnHost, location.Port), out var node)
             ? Refused("redirected until the deadline") with { Redirect = (node, location.PathAndQuery) }
-            : Refused($"redirected to {location.Authority}, which is no node of the cluster");
+            : Refused($"redirected to {location.Authority}, which is not a node of the cluster");
 
         HttpStep Refused(string why) =>
             new(new ClientAnswer(Outcome.Failed, ReasonOf(answer, why)), MayRepeat: true) { IsRefusal = true };

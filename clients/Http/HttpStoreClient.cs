@@ -34,7 +34,7 @@ internal sealed class HttpStoreClient : ExternalClient
         : base(options)
     {
         _options = options;
-        _api = options.Http ?? throw new ExternalClientException("a client of kind http needs its requests");
+        _api = options.Http ?? throw new ExternalClientException("a client of kind http needs request definitions");
         _rules = new HttpRules(_api, options);
         _leader = options.Leader is { } probe ? new LeaderSearch(probe, options.Nodes.Count) : null;
         _preferred = (int)(options.Seed % (ulong)options.Nodes.Count);
@@ -86,7 +86,7 @@ internal sealed class HttpStoreClient : ExternalClient
         }
         catch (Exception e) when (e is ExternalClientException or RegexMatchTimeoutException or UriFormatException)
         {
-            ReportFault($"client.{name} of the description does not work: {e.Message}");
+            ReportFault($"client.{name} in the description is invalid: {e.Message}");
             return new ClientAnswer(operation.IsRead ? Outcome.Failed : Outcome.Unknown, "the description is wrong");
         }
     }

@@ -106,6 +106,6 @@ public sealed class HttpTemplate(
             Value or Expected => "set client.value_encoding to base64url",
             _ => "remove line breaks and other special characters from it",
         };
-        return new ExternalClientException($"{{{name}}} has bytes that cannot stand in {where}; {advice}");
+        return new ExternalClientException($"{{{name}}} contains bytes that are not allowed in {where}; {advice}");
     }
 }

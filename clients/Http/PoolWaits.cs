@@ -27,7 +27,7 @@ internal sealed class PoolWaits(int poolSize)
         }
 
         return FormattableString.Invariant($"WARNING: {waits:N0} requests waited in the harness for a connection, ")
-            + "which their latencies include; raise pool_size in client.settings";
+            + "which adds to their latency; raise pool_size in client.settings";
     }
 
     public void Enter(string node)

@@ -42,7 +42,7 @@ internal sealed class NatsClient : RoutingClient
     public static IReadOnlyList<string> Settings { get; } =
         [ReplicasSetting, ExternalClientOptions.ReplicaReadsSetting, .. ClientSecurity.Settings];
 
-    protected override string NoServer => "no node reaches a leader of the bucket";
+    protected override string NoServer => "no node can reach the bucket's leader";
 
     protected override bool NodesForward => true;
 
@@ -158,7 +158,7 @@ internal sealed class NatsClient : RoutingClient
     private static NatsConnection Connection(string node, ClientSecurity security)
     {
         var address = Uri.TryCreate("nats://" + node, UriKind.Absolute, out var uri) && uri.Port > 0 ? uri
-            : throw new ExternalClientException($"'{node}' is no address; write host:port");
+            : throw new ExternalClientException($"'{node}' is not a valid address; use host:port");
         var wait = TimeSpan.FromMilliseconds(50);
         return new NatsConnection(new NatsOpts
         {

@@ -26,8 +26,8 @@ internal static class NatsFaults
     public static StoreFault Of(int code) => code switch
     {
         WrongLastSequence or WrongLastSequenceInFlight =>
-            new("the key changed meanwhile", NothingDone: true) { DoubtsNode = false },
-        TooLarge => new("value larger than the server takes", NothingDone: true, IsPassing: false),
+            new("the key was modified concurrently", NothingDone: true) { DoubtsNode = false },
+        TooLarge => new("value too large for the server", NothingDone: true, IsPassing: false),
         _ => new($"JetStream error {code}"),
     };
 
@@ -36,12 +36,12 @@ internal static class NatsFaults
         // The library checks the server's size limit before sending.
         NatsPayloadTooLargeException => Of(TooLarge),
         NatsException { InnerException: NatsServerException { IsAuthError: true } } =>
-            new("no login") { Mistake = "rejected the login; check user and password in client.settings" },
+            new("login failed") { Mistake = "rejected the login; check user and password in client.settings" },
 
         // The library reports a TLS mismatch as a plain NatsException.
         NatsException { InnerException: { } cause }
             when cause is AuthenticationException || cause.GetType() == typeof(NatsException) =>
-            new("no login")
+            new("login failed")
             {
                 Mistake = $"cannot be used: {cause.GetBaseException().Message.TrimEnd('.')}; check client.settings",
             },

@@ -23,7 +23,7 @@ internal static class PostgresFaults
         },
 
         // Login errors raised by the library itself: a missing password, no TLS support, or a bad certificate.
-        NpgsqlException { InnerException: null or AuthenticationException } => new("no login")
+        NpgsqlException { InnerException: null or AuthenticationException } => new("login failed")
         {
             Mistake = $"cannot be used: {exception.GetBaseException().Message.TrimEnd('.')}; check client.settings",
         },
@@ -46,7 +46,7 @@ internal static class PostgresFaults
         ("ERROR", PostgresErrorCodes.FeatureNotSupported) => Standby with { Reason = "SQLSTATE " + error.SqlState },
         ("ERROR", PostgresErrorCodes.UndefinedTable) => new("the table is missing", NothingDone: true),
         _ when WhyAborted(error) is not null =>
-            new("rolled back for a conflict", NothingDone: true) { DoubtsNode = false },
+            new("rolled back after a conflict", NothingDone: true) { DoubtsNode = false },
         ("ERROR", PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.ProgramLimitExceeded) =>
             new("SQLSTATE " + error.SqlState, NothingDone: true, IsPassing: false),
         _ => new("SQLSTATE " + error.SqlState, IsPassing: error.IsTransient),

@@ -67,7 +67,7 @@ internal sealed class RespClient : ExternalClient
             IsUsable);
         _sentinels = watched.Length == 0 ? null : new Sentinels(
             service!, options.Settings.GetValueOrDefault(SentinelPasswordSetting), _security, _routes.Follow,
-            reply => ReportFault($"a Sentinel answers {reply}; check {SentinelPasswordSetting} in client.settings"));
+            reply => ReportFault($"a Sentinel replied {reply}; check {SentinelPasswordSetting} in client.settings"));
         _background = Task.WhenAll(watched.Distinct().Select(address => _sentinels!.WatchAsync(address, _stop.Token))
             .Append(WatchTlsAsync(_security, [.. options.Nodes, .. sentinels], _stop.Token)));
     }
@@ -92,7 +92,7 @@ internal sealed class RespClient : ExternalClient
         }
         else
         {
-            End(operation, new ClientAnswer(Outcome.Failed, "Redis has no order of keys to scan"));
+            End(operation, new ClientAnswer(Outcome.Failed, "Redis does not support ordered scans"));
         }
     }
 
@@ -157,7 +157,7 @@ internal sealed class RespClient : ExternalClient
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !replicated.IsCompleted ? new ClientAnswer(Outcome.Unknown, RespFault.Of(Delivery.Late).Reason)
             : await replicated.ConfigureAwait(false) ? new ClientAnswer(Outcome.Ok)
-            : new ClientAnswer(Outcome.Unknown, "too few replicas have it");
+            : new ClientAnswer(Outcome.Unknown, "too few replicas confirmed the write");
     }
 
     private (RespNode Node, bool IsAsked)? Redirection(RespNode from, in RespReply reply)
@@ -180,8 +180,8 @@ internal sealed class RespClient : ExternalClient
             return true;
         }
 
-        ReportFault($"the client setting '{WaitSetting}' does not work with Redis Cluster: a WAIT reaches "
-            + "one shard, and says nothing of the writes to the others; leave it out");
+        ReportFault($"the client setting '{WaitSetting}' does not work with Redis Cluster, because WAIT covers "
+            + "only one shard; remove the setting");
         return false;
     }
 
@@ -191,7 +191,7 @@ internal sealed class RespClient : ExternalClient
         if (!_wasAdmitted)
         {
             ReportFault(_security.Password is null
-                ? "the server asks for a password (NOAUTH); give password in client.settings"
+                ? "the server requires a password (NOAUTH); set password in client.settings"
                 : "the server rejected the password (WRONGPASS); check user and password in client.settings");
         }
     }
@@ -203,5 +203,5 @@ internal sealed class RespClient : ExternalClient
         setting is null ? 0
         : int.TryParse(setting, NumberStyles.None, CultureInfo.InvariantCulture, out var replicas) ? replicas
         : throw new ExternalClientException(
-            $"'{WaitSetting}' is a number of replicas, such as 1, and not '{setting}'");
+            $"'{WaitSetting}' must be a number of replicas, such as 1, not '{setting}'");
 }

@@ -50,7 +50,7 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
         reply.Error is not { } word ? new RespFault("a reply of the wrong type", false, false)
         : Refusals.TryGetValue(word, out var passes)
             ? new RespFault(word, true, passes) { IsDenied = word is "NOAUTH" or "NOPERM" }
-        : new RespFault("error of the server: " + Phrase(reply.Text), false, false);
+        : new RespFault("server error: " + Phrase(reply.Text), false, false);
 
     /// <summary>
     /// Removes arguments and words with digits, such as keys, so that similar errors are counted together.
