@@ -4,7 +4,9 @@ using Testbed.Operations;
 
 namespace Testbed.Clients;
 
-/// <summary>An operation with copies of its buffers: a library may still send what was given up.</summary>
+/// <summary>
+/// An operation with copies of its buffers, because a library may still send a request after it timed out.
+/// </summary>
 internal sealed class StoreCall(KvOperation operation)
 {
     public RequestKind Kind { get; } = operation.Kind;
@@ -14,7 +16,7 @@ internal sealed class StoreCall(KvOperation operation)
     public byte[] Value { get; } =
         operation.Kind is RequestKind.Put or RequestKind.CompareAndSet ? operation.Value.ToArray() : [];
 
-    /// <summary>What a compare-and-set needs the key to hold; null: to be absent.</summary>
+    /// <summary>The value that a compare-and-set expects, or null if the key must be absent.</summary>
     public byte[]? Expected { get; } = operation.ExpectsValue ? operation.Expected.ToArray() : null;
 
     public IReadOnlyList<ListStep> Steps { get; } = operation.Steps;
@@ -27,23 +29,23 @@ internal sealed class StoreCall(KvOperation operation)
     public bool IsWritten { get; set; }
 }
 
-/// <summary>What an error says about a request.</summary>
-/// <param name="Reason">A constant phrase for people.</param>
-/// <param name="NothingDone">It proves that a write had and will have no effect.</param>
-/// <param name="IsPassing">The same request may succeed later or elsewhere.</param>
+/// <summary>The classification of a request's error.</summary>
+/// <param name="Reason">A fixed, human-readable phrase.</param>
+/// <param name="NothingDone">True if the error proves that a write did not and will not take effect.</param>
+/// <param name="IsPassing">True if the error is transient, so a retry on this or another node may succeed.</param>
 internal sealed record StoreFault(string Reason, bool NothingDone = false, bool IsPassing = true)
 {
-    /// <summary>False where the node did its job, so that no other is looked for.</summary>
+    /// <summary>True if the client should look for another node. False if the node worked correctly.</summary>
     public bool DoubtsNode { get; init; } = IsPassing;
 
-    /// <summary>One line for the user, where the client's settings are to blame.</summary>
+    /// <summary>A one-line message for the user if the client's settings caused the error. Otherwise null.</summary>
     public string? Mistake { get; init; }
 }
 
 /// <summary>
-/// A client that sends to one node until that fails, and then looks for a node that serves. Operations wait for
-/// the search, so an outage costs probes of each node and not one attempt per operation. A write is sent again
-/// only after a fault that proves it undone.
+/// The base class for clients that use one node until it fails, and then search for a healthy one. Operations wait for
+/// the search, so an outage causes probes of each node instead of one attempt per operation. A write is retried only
+/// after an error that proves it had no effect.
 /// </summary>
 internal abstract class RoutingClient : ExternalClient
 {
@@ -63,17 +65,17 @@ internal abstract class RoutingClient : ExternalClient
         : base(options) => _options = options.Nodes.Count > 0 ? options
             : throw new ExternalClientException("the client needs the address of at least one node");
 
-    /// <summary>Some node has served before.</summary>
+    /// <summary>True once any node has passed a probe.</summary>
     protected bool HasServed => _hasServed;
 
-    /// <summary>Why an operation fails for which no node was found.</summary>
+    /// <summary>The failure reason for an operation that found no healthy node.</summary>
     protected abstract string NoServer { get; }
 
-    /// <summary>True where any node passes requests on, so that a pinned client never needs another.</summary>
+    /// <summary>True if every node forwards requests, so that a pinned client never needs another node.</summary>
     protected abstract bool NodesForward { get; }
 
     /// <summary>
-    /// True where a node may never answer a probe. The next one then does not wait for it: that wait would count as
+    /// True if a node may never respond to a probe. Probes then overlap, because waiting for a timeout would count as
     /// the store's downtime.
     /// </summary>
     protected virtual bool DropsProbes => false;
@@ -83,14 +85,18 @@ internal abstract class RoutingClient : ExternalClient
     public override IReadOnlyDictionary<string, long> Counters() =>
         new Dictionary<string, long> { ["resends"] = Interlocked.Read(ref _repeats) };
 
-    /// <summary>Whether a node takes writes now; makes the table or bucket if there is none.</summary>
+    /// <summary>
+    /// Returns true if a node currently accepts writes. Creates the table or bucket if it is missing.
+    /// </summary>
     protected abstract Task<bool> ServesAsync(int node, CancellationToken cancel);
 
-    /// <summary>One attempt, which ends when it is cancelled. Either answer or fault is null.</summary>
+    /// <summary>
+    /// Makes one attempt, and returns either a result or an error. Must return promptly when cancelled.
+    /// </summary>
     protected abstract Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
         int node, StoreCall call, CancellationToken cancel);
 
-    /// <summary>Reads what the library throws.</summary>
+    /// <summary>Classifies an exception from the client library.</summary>
     protected abstract StoreFault FaultOf(Exception exception);
 
     public static int? CountOf(ExternalClientOptions options, string setting) =>
@@ -98,7 +104,7 @@ internal abstract class RoutingClient : ExternalClient
         : int.TryParse(text, CultureInfo.InvariantCulture, out var count) && count > 0 ? count
         : throw new ExternalClientException($"the client setting {setting} is a whole number from 1 on, not '{text}'");
 
-    /// <summary>Looks for a node in the background; the last call of a constructor.</summary>
+    /// <summary>Starts searching for a healthy node in the background. Call it last in a derived constructor.</summary>
     protected void Search()
     {
         var server = _server;
@@ -108,7 +114,7 @@ internal abstract class RoutingClient : ExternalClient
         }
     }
 
-    // The libraries' calls cost too much for the thread that keeps a load generator's schedule.
+    // The client libraries are too slow to call on the load generator's scheduling thread.
     protected override void Begin(KvOperation operation) => _ = Task.Run(async () =>
         End(operation, await AnswerAsync(operation).ConfigureAwait(false)));
 
@@ -194,7 +200,7 @@ internal abstract class RoutingClient : ExternalClient
         {
             var probe = ProbeAsync(node, server);
 
-            // The first search makes the table or bucket, so its probes never overlap.
+            // The first search creates the table or bucket, so its probes must not overlap.
             if (!DropsProbes || !_hasServed)
             {
                 await probe.ConfigureAwait(false);

@@ -4,7 +4,7 @@ using Testbed.Client;
 
 namespace Testbed.Clients.Resp;
 
-/// <summary>Which node gets an operation: the primary of its key, a pinned node, or replicas in turn.</summary>
+/// <summary>Routes each operation to its key's primary, to a pinned node, or round-robin to the replicas.</summary>
 internal sealed class RespRoutes
 {
     private readonly Func<DnsEndPoint, Func<RespRole, bool>, RespNode> _connect;
@@ -14,7 +14,7 @@ internal sealed class RespRoutes
     private readonly bool _isPinned;
     private readonly Lock _lock = new();
 
-    // Those of which one is the primary: all that were listed, or the one that Sentinels name.
+    // The possible primaries: all configured nodes, or only the one that the Sentinels report.
     private volatile RespNode[] _candidates = [];
 
     // The primary of each slot; null outside Redis Cluster.
@@ -22,8 +22,9 @@ internal sealed class RespRoutes
     private RespNode?[]? _claims;
     private uint _turn;
 
-    /// <param name="candidates">Empty: <see cref="Follow"/> names the primary.</param>
-    /// <param name="own">The pinned node alone, or all.</param>
+    /// <param name="candidates">The possible primaries. Empty if the primary is set through
+    /// <see cref="Follow"/>.</param>
+    /// <param name="own">The pinned node, or all nodes if the client is not pinned.</param>
     public RespRoutes(
         DnsEndPoint[] candidates, DnsEndPoint[] own, bool isPinned,
         Func<DnsEndPoint, Func<RespRole, bool>, RespNode> connect, Func<RespRole, bool> isUsable)
@@ -33,17 +34,19 @@ internal sealed class RespRoutes
         _candidates = [.. candidates.Select(At)];
     }
 
-    /// <summary>The node, to which there is a connection from now on.</summary>
+    /// <summary>Returns the node at an address, and connects to it on first use.</summary>
     public RespNode At(DnsEndPoint address) => _known.GetOrAdd(address, at => new(() => _connect(at, Heard))).Value;
 
-    /// <summary>Leaves the former primary at once: it may go on acknowledging writes.</summary>
+    /// <summary>
+    /// Switches to a new primary and disconnects from the old one, which might still acknowledge writes.
+    /// </summary>
     public void Follow(DnsEndPoint primary)
     {
         (var former, _candidates) = (_candidates, [_connect(primary, _isUsable)]);
         Array.ForEach(former, node => node.Dispose());
     }
 
-    /// <summary>Has all nodes asked for their roles.</summary>
+    /// <summary>Queries the role of every node again.</summary>
     public void Doubt()
     {
         foreach (var node in _candidates.Concat(_known.Select(each => each.Value.Value)))
@@ -52,12 +55,12 @@ internal sealed class RespRoutes
         }
     }
 
-    /// <summary>Null: no node can take it now.</summary>
+    /// <summary>Returns the node for an operation, or null if none is available.</summary>
     public RespNode? Choose(KvOperation operation)
     {
         if (_isPinned)
         {
-            // A session fails with its node, also where that would only send it on.
+            // A session fails while its node is down, even for operations that would be redirected elsewhere.
             var own = _own.Value[0];
             return own.Role is not { } role ? null
                 : (operation.IsRead ? Answers(role, operation) : role is { IsReplica: false, Slots: null }) ? own
@@ -74,7 +77,10 @@ internal sealed class RespRoutes
             : Array.TrueForAll(_own.Value, node => node.WasTried) ? Primary(operation) : null;
     }
 
-    /// <summary>In a cluster, a node has the keys of its shard only, and a replica answers only if told to.</summary>
+    /// <summary>
+    /// Returns true if the node can serve this read. In Redis Cluster, a node has only its own shard's keys, and a
+    /// replica serves only replica reads.
+    /// </summary>
     private static bool Answers(RespRole role, KvOperation read) =>
         role.Slots is not { } all || (HashSlots.Of(read.Key.Span) is var slot && Array.Exists(all, slots =>
             slots.First <= slot && slot <= slots.Last && (slots.IsOwn || (slots.IsReplicated && read.ReadsReplica))));
@@ -88,7 +94,7 @@ internal sealed class RespRoutes
 
         foreach (var node in _candidates)
         {
-            // Where several claim to be the primary, all clients choose the same.
+            // Check in a fixed order, so that all clients choose the same node if several claim to be the primary.
             if (!node.WasTried || node.IsPrimary)
             {
                 return node.WasTried ? node : null;
@@ -104,7 +110,7 @@ internal sealed class RespRoutes
         {
             lock (_lock)
             {
-                // Both arrays are kept: they are large enough to make the collector stop all threads.
+                // Reuse both arrays. They are so large that allocating them would cause blocking garbage collections.
                 Array.Clear(_claims ??= new RespNode?[HashSlots.Count]);
                 var all = _known.SelectMany(each => each.Value.Value.Role is { } other
                     && other.Connection != role.Connection ? other.Slots ?? [] : []).Concat(role.Slots);

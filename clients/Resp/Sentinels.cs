@@ -4,33 +4,36 @@ using Testbed.Clients.Connections;
 namespace Testbed.Clients.Resp;
 
 /// <summary>
-/// Keeps asking Redis Sentinels who the primary is. The nodes cannot tell: a deposed primary calls itself master
-/// for some ten seconds.
+/// Polls Redis Sentinels for the current primary. The nodes themselves are unreliable for this, because a deposed
+/// primary still reports itself as master for about ten seconds.
 /// </summary>
-/// <param name="password">Theirs; null: they have none.</param>
-/// <param name="security">The TLS of the nodes, which is theirs, too.</param>
-/// <param name="named">Gets each new primary, one at a time.</param>
-/// <param name="denied">Gets the reply of a Sentinel that wants another password.</param>
+/// <param name="password">The Sentinels' password, or null if they have none.</param>
+/// <param name="security">The TLS settings, which the Sentinels share with the nodes.</param>
+/// <param name="named">Called with each new primary. Calls are serialized.</param>
+/// <param name="denied">Called with a Sentinel's error if the password is missing or wrong.</param>
 internal sealed class Sentinels(
     string service, string? password, ClientSecurity security, Action<DnsEndPoint> named, Action<string> denied)
 {
     private const int AnswerMillis = 2_000;
 
-    /// <summary>A failover looks up to this much longer than it was.</summary>
+    /// <summary>The polling interval. It adds up to this much to the measured failover time.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _lock = new();
     private volatile Opinion? _current;
     private volatile string _whyNone = "no connection to a Sentinel";
 
-    /// <summary>Why no Sentinel has named a primary; null once one has.</summary>
+    /// <summary>The reason why no primary is known yet, or null once a Sentinel has reported one.</summary>
     public string? WhyNone => _current is null ? _whyNone : null;
 
-    /// <summary>A Sentinel that is cut off still names the former primary, with an older epoch.</summary>
+    /// <summary>
+    /// Returns the report with the higher epoch. A partitioned Sentinel still reports the old primary, with an older
+    /// epoch.
+    /// </summary>
     public static Opinion Newest(Opinion? current, Opinion heard) =>
         current is null || heard.Epoch > current.Epoch ? heard : current;
 
-    /// <summary>Asks one Sentinel until the end, and connects again whenever that fails.</summary>
+    /// <summary>Polls one Sentinel until stopped, and reconnects after each failure.</summary>
     public async Task WatchAsync(DnsEndPoint sentinel, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
@@ -43,8 +46,8 @@ internal sealed class Sentinels(
 
             do
             {
-                // The epoch first: a failover between the two answers must not give it to the former address.
-                // The state has an address, too, but the former one until all replicas follow.
+                // Read the epoch first, so that a failover between the two replies cannot pair the new epoch with the
+                // old address. The first reply has an address too, but it is stale until all replicas are reconfigured.
                 var state = await AskAsync(connection, "SENTINEL", "MASTER", service).ConfigureAwait(false);
                 var address = await AskAsync(connection, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", service)
                     .ConfigureAwait(false);
@@ -72,7 +75,9 @@ internal sealed class Sentinels(
         }
     }
 
-    /// <summary>The texts of a reply that is a list; none for any other.</summary>
+    /// <summary>
+    /// Sends a command and returns the strings of its array reply. Any other reply yields an empty array.
+    /// </summary>
     private async Task<string[]> AskAsync(RespConnection connection, params string[] words)
     {
         var reply = await connection.AskAsync(PendingCall.After(AnswerMillis), words).ConfigureAwait(false);
@@ -92,6 +97,6 @@ internal sealed class Sentinels(
         return [.. (reply?.Items ?? []).Select(item => item.Text)];
     }
 
-    /// <summary>Whom one Sentinel takes for the primary, and since which failover.</summary>
+    /// <summary>The primary and the config epoch that one Sentinel reports.</summary>
     internal sealed record Opinion(long Epoch, DnsEndPoint Primary);
 }

@@ -4,14 +4,14 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// N clients, each with one operation outstanding. The end of one operation is the start of the client's
-/// next: one timestamp for both.
+/// Runs a closed loop of N clients, each with one outstanding operation. The end timestamp of one operation is also the
+/// start timestamp of that client's next.
 /// </summary>
 internal sealed class ClosedLoopPhase(
     LoadEngine engine, StreamPart stream, int clients, long durationNanos, OperationBudget budget)
     : LoadPhase(engine, clients, pauseMicros: 1_000)
 {
-    /// <summary>A slice is so many times as long as it takes to end one, during which clients stand idle.</summary>
+    /// <summary>The minimum ratio of a time slice to the drain at its end, during which clients are idle.</summary>
     private const int SlicePerDrain = 25;
 
     private readonly long _endNanos = engine.Clock.NowNanos + durationNanos;
@@ -59,7 +59,7 @@ internal sealed class ClosedLoopPhase(
     {
         if (outcome == Outcome.Failed)
         {
-            // Failures can come back at once; without a pause a client would send nothing but those.
+            // Back off, because a request can fail immediately and the client would otherwise spin on failures.
             Rest(slot);
             return;
         }

@@ -4,16 +4,16 @@ using Testbed.Operations;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// Clients of a store that know nothing of each other, and take operations in turn. Each has streams of its
-/// own, and its own belief who leads. Some wrong answers show only so: a deposed leader's stale read needs
-/// one client that still asks it, and another that has already written elsewhere.
+/// Distributes operations round-robin over independent clients of a store. Each has its own connections and its own
+/// view of the leader. Some anomalies need this: a stale read from a deposed leader requires one client that still uses
+/// that node, and another that has already written to the new leader.
 /// </summary>
 internal sealed class Connections : IKvClient
 {
-    /// <summary>The maximum in one process; each built-in one has a thread.</summary>
+    /// <summary>The maximum number of clients per process. Each built-in client has its own thread.</summary>
     public const int Max = 64;
 
-    // Generators count up the low bits of the seed.
+    // Clients vary the high bits of the seed, because generators vary the low bits.
     private const int SeedShift = 32;
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(15);
@@ -21,13 +21,15 @@ internal sealed class Connections : IKvClient
     private readonly IKvClient[] _clients;
     private readonly Lazy<IKvClient>[] _pinned;
 
-    // Those that carry the load. One that only compares replicas may fail without spoiling a run.
+    // The clients that carry the load. A client that only compares replicas may fail without invalidating the run.
     private readonly IKvClient[] _working;
     private readonly bool _hasTransactions;
     private uint _submitted;
 
-    /// <param name="options">Those of the first. The others differ in the seed, which is the identity.</param>
-    /// <param name="pins">Operations of sessions come, each for the client of its node.</param>
+    /// <param name="options">The first client's options. The others differ only in the seed, which identifies a
+    /// client.</param>
+    /// <param name="pins">True if operations belong to sessions, which each use the client pinned to their
+    /// node.</param>
     public Connections(int count, KvClientOptions options, Func<KvClientOptions, IKvClient> connect, bool pins = false)
     {
         IKvClient Connect(int number, int? node) => connect(options with
@@ -41,7 +43,7 @@ internal sealed class Connections : IKvClient
         _working = pins ? [.. _clients, .. _pinned.Select(client => client.Value)] : _clients;
     }
 
-    /// <summary>Why one of them is of no use any more, such as a program that died; null: all work.</summary>
+    /// <summary>The reason why a client is unusable, such as a crashed program. Null if all clients work.</summary>
     public string? Fault => _working.Select(one => one.Fault).FirstOrDefault(why => why is not null);
 
     /// <summary>Adds up counters of the same name.</summary>
@@ -49,14 +51,14 @@ internal sealed class Connections : IKvClient
         counters.GroupBy(counter => counter.Key, StringComparer.Ordinal)
             .ToDictionary(each => each.Key, each => each.Sum(counter => counter.Value));
 
-    /// <summary>The client that is pinned to a node; made when it is first needed.</summary>
+    /// <summary>Returns the client that is pinned to a node, and creates it on first use.</summary>
     public IKvClient To(int node) => _pinned[node].Value;
 
-    /// <summary>Waits until the clients of sessions have started, as a program may take seconds to.</summary>
+    /// <summary>Waits until the pinned clients are ready. A client program can take seconds to start.</summary>
     public Task AwaitPinnedAsync() =>
         Task.WhenAll(_working.Skip(_clients.Length).Select(client => ProbeAsync(client, StartTimeout)));
 
-    /// <summary>A read that shows whether the store answers.</summary>
+    /// <summary>Sends a read to check whether the store responds.</summary>
     public Task<KvResult> ProbeAsync() => ProbeAsync(this, null);
 
     /// <summary>Compiles the clients' failure handling, so that the first fault costs the same as the rest.</summary>
@@ -78,7 +80,7 @@ internal sealed class Connections : IKvClient
         _ => _clients[Interlocked.Increment(ref _submitted) % _clients.Length],
     };
 
-    // A client program may know transactions and nothing else.
+    // A client program may support only transactions.
     private Task<KvResult> ProbeAsync(IKvClient client, TimeSpan? timeout) => _hasTransactions
         ? client.TransactAsync([new ListStep(0, "readiness")], timeout)
         : client.GetAsync("readiness"u8.ToArray(), timeout);

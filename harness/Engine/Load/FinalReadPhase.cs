@@ -4,9 +4,9 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// Reads every key that was ever written, so that the history says what the cluster holds in the end. That
-/// takes as long as it takes while all keys answer. Where they do not, it ends after a while: asking each of
-/// them again and again would take hours, and not change the verdict.
+/// Reads every key that was ever written, so that the history records the cluster's final state. There is no time limit
+/// while reads succeed. If they fail, the phase times out, because retrying every key could take hours and would not
+/// change the verdict.
 /// </summary>
 internal sealed class FinalReadPhase(LoadEngine engine, int concurrency, long pauseMicros, int attempts)
     : ListPhase(engine, engine.Written.All().Select(Read).GetEnumerator(), concurrency, pauseMicros, attempts)
@@ -17,7 +17,7 @@ internal sealed class FinalReadPhase(LoadEngine engine, int concurrency, long pa
     private long _answeredNanos = engine.Clock.NowNanos;
     private long _answered;
 
-    /// <summary>Keys without an answer, those that were never asked for included.</summary>
+    /// <summary>The number of keys that could not be read, including those never attempted.</summary>
     public long Unanswered => Engine.Written.Count - _answered;
 
     public override void Ended(LoadSlot slot, Outcome outcome)
@@ -27,7 +27,7 @@ internal sealed class FinalReadPhase(LoadEngine engine, int concurrency, long pa
             (_answered, _answeredNanos) = (_answered + 1, slot.EndNanos);
         }
 
-        // Once a key was given up, further answers buy no more time.
+        // Once a key has exhausted its attempts, successful reads no longer extend the deadline.
         if (slot.EndNanos - (Engine.Counters.Unfinished > 0 ? _begunNanos : _answeredNanos) > TimeoutNanos)
         {
             Stop();

@@ -3,19 +3,17 @@ using Testbed.Results;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// Where the load generator reports what happened. One call at a time (from changing threads, each call after
-/// the one before it), so an implementation needs no locks. It must not block: the next operation waits for
-/// it, and so may all sockets of the process.
+/// Receives the load generator's results. Calls come from different threads but never overlap, so an implementation
+/// needs no locks. It must not block, because that delays the next operation and possibly all sockets of the process.
 /// </summary>
 internal interface IOperationSink
 {
-    /// <summary>True while the load is to stand still, since too much of what it reported waits.</summary>
+    /// <summary>True while the sink's backlog is so large that the load must pause.</summary>
     bool IsFull => false;
 
-    /// <summary>Takes what happened since the last call; the spans are used again afterwards.</summary>
-    /// <param name="events">
-    /// Requests that were sent, or have ended. An invocation's time is never before that of an earlier end.
-    /// </param>
-    /// <param name="operations">Operations of the workload that ended, or were shed.</param>
+    /// <summary>Accepts the results since the last call. The spans are reused after this returns.</summary>
+    /// <param name="events">The invocations and completions of requests. An invocation's timestamp is never earlier
+    /// than that of a preceding completion.</param>
+    /// <param name="operations">The workload operations that completed or were shed.</param>
     void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations);
 }

@@ -4,13 +4,13 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Load;
 
-/// <summary>What a run does to a store, and how the store's answers are judged.</summary>
+/// <summary>Defines the operations of a run and how their results are checked.</summary>
 internal interface IWorkload
 {
-    /// <summary>Its properties: the records that are loaded first, names of keys, sizes of values.</summary>
+    /// <summary>The workload's properties, such as the initial records, the key names and the value sizes.</summary>
     WorkloadSpec Spec { get; }
 
-    /// <summary>The generator: one seed gives one stream, on any machine.</summary>
+    /// <summary>Creates the operation stream. A given seed produces the same stream on every machine.</summary>
     IOperationStream CreateStream(ulong seed);
 
     IOperationShape CreateShape(uint writer);
@@ -18,27 +18,33 @@ internal interface IWorkload
     HistoryCheck Check(History history);
 
     /// <summary>
-    /// For <c>--fail-fast</c>: takes the events of a history as it grows, and returns the first violation.
+    /// Creates the streaming check for <c>--fail-fast</c>, which consumes history events and returns the first
+    /// violation.
     /// </summary>
     Func<HistoryEvent, StreamingViolation?> CreateWatch(bool allowsMisses);
 }
 
 /// <summary>
-/// Which requests an operation consists of: those of the stream, the inserts that load the records, and the
-/// reads of all keys at the end. Called for every request, so it should not allocate.
+/// Turns an operation into one or more requests. It handles the workload's operations, the initial inserts and the
+/// final reads. It is called for every request, so it should not allocate.
 /// </summary>
 internal interface IOperationShape
 {
     /// <summary>
-    /// The engine's owner: fills in the first request of <see cref="LoadSlot.Work"/>. Its key is set.
+    /// Prepares the first request of <see cref="LoadSlot.Work"/>, whose key is already set. Called by the thread that
+    /// owns the engine.
     /// </summary>
     void Begin(LoadSlot slot);
 
     /// <summary>
-    /// On the client's loop, beside other slots: looks at an answer that is ok, which is gone afterwards.
+    /// Inspects a successful response, whose buffer is valid only during this call. Called on the client's thread,
+    /// possibly for several slots concurrently.
     /// </summary>
     void Inspect(LoadSlot slot);
 
-    /// <summary>The engine's owner: fills in the next request; false when the operation is over.</summary>
+    /// <summary>
+    /// Prepares the next request, or returns false if the operation is complete. Called by the thread that owns the
+    /// engine.
+    /// </summary>
     bool TryContinue(LoadSlot slot);
 }

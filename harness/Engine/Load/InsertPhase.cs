@@ -3,12 +3,12 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Load;
 
-/// <summary>A record as the store has acknowledged it.</summary>
+/// <summary>A record whose insert the store has acknowledged.</summary>
 internal sealed record LoadedRecord(byte[] Key, byte[] Value);
 
 /// <summary>
-/// Loads the records. An attempt that failed or is unknown is made again with a value of its own. The first record that
-/// is given up ends the phase, since the run is void without it.
+/// Loads the initial records. An insert with a failed or unknown outcome is retried with a new value. The phase stops
+/// as soon as one record exhausts its attempts, because the run is void without it.
 /// </summary>
 internal sealed class InsertPhase(
     LoadEngine engine, IEnumerator<WorkloadOperation> inserts, int concurrency, long pauseMicros, int attempts)
@@ -16,10 +16,10 @@ internal sealed class InsertPhase(
 {
     private long _loadedNanos = engine.Clock.NowNanos;
 
-    /// <summary>The phase also ends once no record was loaded for so long; null: only attempts count.</summary>
+    /// <summary>Stops the phase if no insert succeeds for this long. If null, only the attempt limit applies.</summary>
     public long? PatienceNanos { get; init; }
 
-    /// <summary>Gets a copy of each record; null: none is kept.</summary>
+    /// <summary>If not null, receives a copy of each loaded record.</summary>
     public List<LoadedRecord>? Loaded { get; init; }
 
     public override void Ended(LoadSlot slot, Outcome outcome)

@@ -3,11 +3,11 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// Key names and their hashes, made once for the first records: looking one up costs a fifth of making it.
+/// Caches the key names and hashes of the first records. A lookup is five times faster than computing them.
 /// </summary>
 internal sealed class KeyTable
 {
-    /// <summary>Maximum names kept (24 MB of the usual ones).</summary>
+    /// <summary>The maximum number of cached names, which is 24 MB at the usual key length.</summary>
     private const long MaxKept = 512 * 1024;
 
     private readonly KeyFormat _format;
@@ -28,7 +28,9 @@ internal sealed class KeyTable
         }
     }
 
-    /// <summary>The key's name, in the table or in <paramref name="buffer"/>, and its hash.</summary>
+    /// <summary>
+    /// Returns a key's name and hash. A name that is not cached is written to <paramref name="buffer"/>.
+    /// </summary>
     public ReadOnlyMemory<byte> Name(long key, byte[] buffer, out ulong hash)
     {
         if ((ulong)key < (ulong)_entries.Length)

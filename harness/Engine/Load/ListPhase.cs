@@ -3,9 +3,7 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Load;
 
-/// <summary>
-/// A fixed list of operations, each tried until it gives an answer or its attempts are used up.
-/// </summary>
+/// <summary>Runs a fixed list of operations, and retries each until it succeeds or exhausts its attempts.</summary>
 internal abstract class ListPhase(
     LoadEngine engine, IEnumerator<WorkloadOperation> list, int concurrency, long pauseMicros, int attempts)
     : LoadPhase(engine, concurrency, pauseMicros)

@@ -8,11 +8,11 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// Sends operations and takes their completions, without threads of its own. Whoever has news (a client's
-/// loop with a completion, the pacer with an arrival that is due) calls <see cref="Pump"/>; one caller at a
-/// time becomes the owner and does everything there is to do, the others leave their news and go. So all
-/// state but the list of finished slots has one writer, no caller ever blocks, and a client that completes
-/// inline does not recurse.
+/// Sends operations and processes their completions. The engine has no threads of its own: a client's thread calls
+/// <see cref="Pump"/> after a completion, and the pacer calls it when an arrival is due. One caller at a time becomes
+/// the owner and does all pending work, while other callers enqueue their completions and return. As a result, all
+/// state except the list of finished slots has a single writer, no caller blocks, and a client that completes inline
+/// causes no recursion.
 /// </summary>
 internal sealed class LoadEngine
 {
@@ -25,7 +25,7 @@ internal sealed class LoadEngine
     private readonly LoadSlot[] _slots;
     private readonly Stack<LoadSlot> _free;
 
-    // Sessions take turns, so that all of them, and all nodes, have work at any rate.
+    // Sessions are used in FIFO order, so that every session and node gets work even at a low rate.
     private readonly Queue<LoadSlot> _idleSessions = new();
     private LoadSlot? _finished;
     private LoadPhase? _phase;
@@ -61,7 +61,7 @@ internal sealed class LoadEngine
 
     public RunClock Clock { get; }
 
-    /// <summary>The clock, where the load takes turns with other loads; null otherwise.</summary>
+    /// <summary>The time-sliced clock if this load is interleaved with other loads. Otherwise null.</summary>
     public SliceClock? Slices { get; }
 
     public IOperationShape Shape { get; }
@@ -72,10 +72,10 @@ internal sealed class LoadEngine
 
     public int InFlight => Volatile.Read(ref _inFlight);
 
-    /// <summary>True when completions wait to be taken.</summary>
+    /// <summary>True if completions are waiting to be processed.</summary>
     public bool HasFinished => Volatile.Read(ref _finished) is not null;
 
-    /// <summary>Begins a phase; the one before it is done.</summary>
+    /// <summary>Starts a phase. The previous phase must have finished.</summary>
     public void Start(LoadPhase phase)
     {
         _reporter.Counters = new LoadReport { StartNanos = Clock.NowNanos };
@@ -84,8 +84,8 @@ internal sealed class LoadEngine
     }
 
     /// <summary>
-    /// Does what there is to do, unless another thread is at it and will. While the sink is full all is left
-    /// for a later call.
+    /// Does all pending work, unless another thread owns the engine and will do it. While the sink is full, the work is
+    /// left for a later call.
     /// </summary>
     public void Pump()
     {
@@ -94,8 +94,8 @@ internal sealed class LoadEngine
             RunOwned();
             Interlocked.Exchange(ref _owner, 0);
 
-            // A slot that finished after the last look and before the release found an owner and left: look
-            // again.
+            // Check again after releasing ownership. A thread that enqueued a slot just before the release saw an owner
+            // and returned without processing it.
             if (Volatile.Read(ref _finished) is null || _sink.IsFull)
             {
                 return;
@@ -103,7 +103,7 @@ internal sealed class LoadEngine
         }
     }
 
-    /// <summary>From any thread: the slot's request ended.</summary>
+    /// <summary>Enqueues a slot whose request has completed. Thread-safe.</summary>
     public void Finished(LoadSlot slot)
     {
         var head = Volatile.Read(ref _finished);
@@ -122,7 +122,7 @@ internal sealed class LoadEngine
         Pump();
     }
 
-    /// <summary>Gives up what is still in flight: it counts as unknown.</summary>
+    /// <summary>Abandons all operations in flight. Their outcome is recorded as unknown.</summary>
     public void Abandon()
     {
         _abandon = true;
@@ -130,7 +130,7 @@ internal sealed class LoadEngine
     }
 
     /// <summary>
-    /// True when the phase has begun all it will and everything ended; then its counters may be read.
+    /// Returns true once the phase has nothing left to start and nothing in flight. Its counters are then safe to read.
     /// </summary>
     public bool IsQuiet()
     {
@@ -151,13 +151,13 @@ internal sealed class LoadEngine
         return quiet;
     }
 
-    /// <summary>Throws what the sink or the client threw, if they did.</summary>
+    /// <summary>Rethrows the first exception from the sink or the client, if there was one.</summary>
     public void ThrowIfFailed() => _failure?.Throw();
 
-    /// <summary>Owner: a slot that is free; false when there is none.</summary>
+    /// <summary>Takes a free slot, or returns false if there is none. Only the owning thread may call this.</summary>
     public bool TryTake(out LoadSlot slot) => _idleSessions.TryDequeue(out slot!) || _free.TryPop(out slot!);
 
-    /// <summary>Owner: the slot is not needed any more.</summary>
+    /// <summary>Returns a slot to the pool. Only the owning thread may call this.</summary>
     public void Release(LoadSlot slot)
     {
         if (_options.PinnedNodes > 0 && slot.Number < _options.Clients)
@@ -170,11 +170,13 @@ internal sealed class LoadEngine
         }
     }
 
-    /// <summary>Owner: records an operation that was not sent because too many are in flight.</summary>
+    /// <summary>
+    /// Records an operation that was not sent because too many are in flight. Only the owning thread may call this.
+    /// </summary>
     public void Shed(in WorkloadOperation operation, long intendedNanos, long nowNanos) =>
         _reporter.Shed(operation, intendedNanos, nowNanos);
 
-    /// <summary>Owner: sends an operation's first request.</summary>
+    /// <summary>Sends an operation's first request. Only the owning thread may call this.</summary>
     public void Begin(LoadSlot slot, in WorkloadOperation operation, long intendedNanos, long startNanos)
     {
         slot.Work = operation;
@@ -184,7 +186,7 @@ internal sealed class LoadEngine
         slot.Connection = _nextConnection;
         _nextConnection = (_nextConnection + 1) % _options.Connections;
 
-        // Each generator has keys of its own, which must be seen through all nodes.
+        // Each generator has its own keys, so its sessions must cover all nodes.
         var isWorkload = _phase is not ListPhase;
         (slot.Session, slot.PinnedNode) = !isWorkload || _options.PinnedNodes == 0 ? default((int?, int?))
             : ((slot.Number * _options.Parts) + _options.Part, (slot.Number + _options.Part) % _options.PinnedNodes);
@@ -204,8 +206,8 @@ internal sealed class LoadEngine
 
     private void Send(LoadSlot slot, long nowNanos)
     {
-        // A request that follows another one begins when that ended; but the history wants no beginning
-        // before an end it has been told, and the request is sent later than any of those.
+        // A follow-up request nominally starts when its predecessor ended. But in the history, an invocation must not
+        // predate an already recorded completion. The later time is valid because the request is sent after it.
         slot.RequestNanos = Math.Max(nowNanos, _latestEndNanos);
         slot.TimeoutMicros = _options.TimeoutMicros;
         if (slot.RecordedAs is not (null or HistoryKind.Read))
@@ -243,8 +245,8 @@ internal sealed class LoadEngine
         }
     }
 
-    // Thrown on a client's loop it would take the process down; the phase's task throws it instead. What is
-    // in flight is still waited for, but not reported any more.
+    // An exception on a client's thread would crash the process, so the phase's task rethrows it instead. Operations in
+    // flight are still awaited, but no longer reported.
     private void Fail(Exception exception)
     {
         _failure ??= ExceptionDispatchInfo.Capture(exception);
@@ -258,7 +260,7 @@ internal sealed class LoadEngine
             return false;
         }
 
-        // The list is last in, first out; histories and restarts should follow the order of completion.
+        // Reverse the LIFO list, so that the history and the next operations follow completion order.
         LoadSlot? inOrder = null;
         for (var slot = Interlocked.Exchange(ref _finished, null); slot is not null;)
         {
@@ -315,7 +317,7 @@ internal sealed class LoadEngine
         var outcome = _reporter.Ended(slot);
         if (Slices is { } slices && !outcome.IsAnswer())
         {
-            // An outage must pass on the run's clock, or it would look shorter than it was.
+            // Extend this load's time slice during an outage. Otherwise the outage would look shorter than it was.
             slices.ExtendTurn(slot.EndNanos + SliceTurns.MeanSliceNanos);
         }
 
@@ -332,8 +334,7 @@ internal sealed class LoadEngine
                 continue;
             }
 
-            // The client still holds the slot and may end it later: it is never used again, so that nothing
-            // is mixed up.
+            // The client still holds the slot and may complete it later, so replace the slot instead of reusing it.
             slot.InFlight = false;
             slot.Abandoned = true;
             Volatile.Write(ref _inFlight, _inFlight - 1);

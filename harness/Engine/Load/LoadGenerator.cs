@@ -4,19 +4,19 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// Drives a workload against a cluster: loads the records, runs the operations open or closed loop, reads all
-/// keys in the end. One phase at a time; the stream of operations goes on from run to run. Cancelling ends a
-/// phase early, with its report, once what is in flight has ended.
+/// Drives a workload against a cluster: loads the records, runs the operations in an open or closed loop, and finally
+/// reads all keys. Phases run one at a time, and each continues the same operation stream. A cancelled phase waits for
+/// its operations in flight and still returns its report.
 /// </summary>
 internal sealed class LoadGenerator
 {
-    // How long operations beyond their timeout are waited for before they count as unknown for good.
+    // How long to wait past an operation's timeout before abandoning it as unknown.
     private const long DrainGraceMicros = 10_000_000;
     private const long StopGraceMicros = 1_000_000;
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(2);
 
-    // Beside a pacer the pump only watches for the end.
+    // When a pacer sends the operations, the pump loop only needs to detect the end of the phase.
     private static readonly TimeSpan PacedTick = TimeSpan.FromMilliseconds(100);
     private readonly LoadOptions _options;
     private readonly WorkloadSpec _spec;
@@ -27,7 +27,7 @@ internal sealed class LoadGenerator
     private readonly int _loadConcurrency;
     private readonly List<LoadedRecord> _firstRecords = [];
 
-    /// <summary>A generator; it uses the client and sink but owns neither.</summary>
+    /// <summary>Creates a generator. It does not take ownership of the client or the sink.</summary>
     public LoadGenerator(
         IKvClient client, IWorkload workload, LoadOptions options, IOperationSink sink, RunClock clock)
     {
@@ -42,7 +42,7 @@ internal sealed class LoadGenerator
     }
 
     /// <summary>
-    /// Operations in flight now; the client must allow this many (<see cref="PeakInFlight"/>).
+    /// The number of operations now in flight. The client must allow up to <see cref="PeakInFlight"/>.
     /// </summary>
     public int InFlight => _engine.InFlight;
 
@@ -51,16 +51,16 @@ internal sealed class LoadGenerator
 
     public WorkloadSpec Spec => _spec;
 
-    /// <summary>The keys that anybody tried to write. Between phases only.</summary>
+    /// <summary>The keys that any generator tried to write. Read this only between phases.</summary>
     public IEnumerable<long> WrittenKeys => _engine.Written.All();
 
-    /// <summary>How many those keys are; also during a phase.</summary>
+    /// <summary>The number of written keys. Safe to read during a phase.</summary>
     public long WrittenKeyCount => _engine.Written.Count;
 
     internal LoadEngine Engine => _engine;
 
     /// <summary>
-    /// Another generator tries to write a key, which is read in the end, too. Between phases only.
+    /// Includes a key that another generator tried to write in the final read. Call this only between phases.
     /// </summary>
     public void MarkWritten(long key) => _engine.Written.Mark(key);
 
@@ -68,7 +68,7 @@ internal sealed class LoadGenerator
 
     private IEnumerable<WorkloadOperation> Inserts => OperationStream.Inserts(_spec, _options.Seed);
 
-    /// <summary>What <see cref="LoadFirstRecordsAsync"/> has loaded.</summary>
+    /// <summary>The records inserted by <see cref="LoadFirstRecordsAsync"/>.</summary>
     public IReadOnlyList<LoadedRecord> FirstRecords => _firstRecords;
 
     /// <summary>Inserts a few records ahead of the others, and keeps copies of them.</summary>
@@ -79,7 +79,7 @@ internal sealed class LoadGenerator
     public Task<LoadReport> LoadRecordsAsync(CancellationToken cancel) =>
         RunPhaseAsync(CreateInsertPhase, cancel);
 
-    /// <summary>Makes so many operations of the workload in a closed loop, or as many as fit into the time.</summary>
+    /// <summary>Runs the given number of operations in a closed loop, or stops at the time limit.</summary>
     public async Task<LoadReport> PreconditionAsync(long count, long maxNanos, CancellationToken cancel)
     {
         var budget = new OperationBudget(count, 0);
@@ -88,11 +88,11 @@ internal sealed class LoadGenerator
     }
 
     /// <summary>
-    /// Runs the workload for a time, or until <see cref="LoadOptions.OperationCount"/> operations have begun
-    /// if that comes first; then waits for what is in flight.
+    /// Runs the workload for the given time, or until <see cref="LoadOptions.OperationCount"/> operations have started.
+    /// Then waits for the operations in flight.
     /// </summary>
     /// <param name="countFromNanos">Operations before this time (a warm-up) do not count.</param>
-    /// <param name="startNanos">When it begins; null: at once.</param>
+    /// <param name="startNanos">The start time, or null to start immediately.</param>
     public async Task<LoadReport> RunAsync(
         long nanos, long countFromNanos, long? startNanos, CancellationToken cancel)
     {
@@ -109,7 +109,7 @@ internal sealed class LoadGenerator
             .ConfigureAwait(false);
         if (IsOpenLoop && !budget.IsSpent)
         {
-            // It lasts its time, however early the last arrival came: goodput is counted over all of it.
+            // Wait for the full duration even after the last arrival, because goodput is computed over all of it.
             await _engine.Clock.DelayUntilAsync((startNanos ?? report.StartNanos) + nanos, cancel)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -118,10 +118,10 @@ internal sealed class LoadGenerator
     }
 
     /// <summary>
-    /// Reads every key that was ever written until it gives an answer; for the history, after faults are
-    /// healed. Keys that gave none are counted as unfinished.
+    /// Reads every key that was ever written, with retries, to complete the history after the faults are healed. Keys
+    /// that cannot be read are counted as unfinished.
     /// </summary>
-    /// <param name="attempts">Attempts per key; null: those of the options.</param>
+    /// <param name="attempts">The number of attempts per key, or null to use the configured number.</param>
     public async Task<LoadReport> ReadAllAsync(int? attempts, CancellationToken cancel)
     {
         var phase = CreateFinalReadPhase(attempts);
@@ -158,13 +158,13 @@ internal sealed class LoadGenerator
 
     private async Task<LoadReport> RunPhaseAsync(Func<LoadPhase> create, CancellationToken cancel)
     {
-        // Off the caller's thread: a client that completes inline keeps the pumping thread busy to the end.
+        // Leave the caller's thread, because a client that completes inline would occupy it for the whole phase.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var phase = create();
         _engine.Start(phase);
         await using var registration = cancel.Register(phase.Stop).ConfigureAwait(false);
 
-        // The pacer sleeps on the machine's clock. On any other, the ticks of the pump send what is due.
+        // The pacer works only with the system clock. With any other clock, the pump loop sends the due operations.
         var pacer = phase is OpenLoopPhase open && _engine.Clock.Time == TimeProvider.System
             ? OpenLoopPacer.RunAsync(_engine, open, _options.RatePerSecond!.Value / _options.Parts) : null;
         await PumpAsync(phase, isPaced: pacer is not null).ConfigureAwait(false);
@@ -193,7 +193,7 @@ internal sealed class LoadGenerator
             }
             else
             {
-                // An operation that is tried again gets its whole time again.
+                // Reset the deadline, so that a retried operation gets its full timeout.
                 giveUpNanos = null;
             }
 

@@ -4,55 +4,55 @@ namespace Testbed.Harness.Load;
 
 internal sealed record LoadOptions
 {
-    /// <summary>Offered operations per second of the open loop; null: closed loop.</summary>
+    /// <summary>The offered rate of the open loop, in operations per second. Null selects a closed loop.</summary>
     public double? RatePerSecond { get; init; }
 
-    /// <summary>Which part of the stream this generator carries out, from 0.</summary>
+    /// <summary>The zero-based index of the part of the stream that this generator runs.</summary>
     public int Part { get; init; }
 
-    /// <summary>How many generators share the stream; the rate is that of all together.</summary>
+    /// <summary>The number of generators that share the stream. The rate is their total.</summary>
     public int Parts { get; init; } = 1;
 
-    /// <summary>Operations after which a run ends; null: its time alone ends it.</summary>
+    /// <summary>The number of operations after which a run ends. If null, only the duration limits the run.</summary>
     public long? OperationCount { get; init; }
 
     public ArrivalKind Arrival { get; init; } = ArrivalKind.Poisson;
 
-    /// <summary>Clients of the closed loop, each with one operation outstanding.</summary>
+    /// <summary>The number of closed-loop clients, each with one outstanding operation.</summary>
     public int Clients { get; init; } = 64;
 
-    /// <summary>Independent clients of the store, which take the operations in turn.</summary>
+    /// <summary>The number of independent store clients, which receive operations round-robin.</summary>
     public int Connections { get; init; } = 1;
 
     /// <summary>
-    /// Above 0: clients are sessions, spread over so many nodes. The open loop has <see cref="Clients"/> of them,
-    /// and more while those are all busy.
+    /// If positive, clients are sessions, each pinned to one of this many nodes. The open loop uses
+    /// <see cref="Clients"/> sessions, and adds more while all are busy.
     /// </summary>
     public int PinnedNodes { get; init; }
 
-    /// <summary>The workload's reads may be answered by replicas; the final read never is.</summary>
+    /// <summary>True if replicas may serve the workload's reads. This never applies to the final read.</summary>
     public bool ReadsReplicas { get; init; }
 
-    /// <summary>Maximum operations outstanding in the open loop; what comes on top is shed.</summary>
+    /// <summary>The maximum number of outstanding operations in the open loop. Excess operations are shed.</summary>
     public int MaxInFlight { get; init; } = 4096;
 
-    /// <summary>Operations outstanding while records are loaded and in the final read.</summary>
+    /// <summary>The number of concurrent operations in the load phase and the final read.</summary>
     public int LoadConcurrency { get; init; } = 64;
 
-    /// <summary>Time after which the client gives up an operation.</summary>
+    /// <summary>The client's timeout for one operation.</summary>
     public long TimeoutMicros { get; init; } = 1_000_000;
 
     public required ulong Seed { get; init; }
 
     /// <summary>
-    /// Writer number in the identity of values; each generator of one history needs its own, from 1.
+    /// The writer id embedded in each value, starting at 1. It must be unique among the generators of a history.
     /// </summary>
     public uint Writer { get; init; } = 1;
 
-    /// <summary>Attempts per record of the load phase; every one writes a value of its own.</summary>
+    /// <summary>The number of attempts per record in the load phase. Each attempt writes a different value.</summary>
     public int InsertAttempts { get; init; } = 20;
 
-    /// <summary>Loading ends once no record was loaded for so long; null: only the attempts count.</summary>
+    /// <summary>Stops loading if no insert succeeds for this long. If null, only the attempt limit applies.</summary>
     public long? InsertPatienceNanos { get; init; }
 
     /// <summary>Lowers <see cref="LoadConcurrency"/> while records are loaded.</summary>
@@ -63,10 +63,10 @@ internal sealed record LoadOptions
     /// <summary>Pause before a failed load insert or final read is tried again.</summary>
     public long RetryPauseMicros { get; init; } = 50_000;
 
-    /// <summary>Maximum bytes in value buffers; the operations in flight are bounded to keep it.</summary>
+    /// <summary>The maximum total size of the value buffers. Concurrency is reduced to stay within it.</summary>
     public long MaxBufferBytes { get; init; } = 1L << 30;
 
-    /// <summary>The schedule of the open loop; throws when there is none.</summary>
+    /// <summary>Creates the arrival schedule of the open loop. Throws if no rate is set.</summary>
     internal ArrivalSchedule CreateSchedule() => Arrival == ArrivalKind.Constant
         ? ArrivalSchedule.Constant(RatePerSecond!.Value)
         : ArrivalSchedule.Poisson(RatePerSecond!.Value, Seed);

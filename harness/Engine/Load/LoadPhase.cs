@@ -3,37 +3,37 @@ using Testbed.Operations;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// What the engine is to do for a while. All but <see cref="Stop"/> is called by the engine's owner.
+/// Decides which operations the engine starts during one phase. Only the thread that owns the engine may call its
+/// methods, except <see cref="Stop"/>.
 /// </summary>
 internal abstract class LoadPhase(LoadEngine engine, int concurrency, long pauseMicros)
 {
     private readonly Queue<LoadSlot> _resting = new(concurrency);
     private volatile bool _stopping;
 
-    /// <summary>True when nothing more will be begun.</summary>
+    /// <summary>True if the phase will start no more operations.</summary>
     public abstract bool IsExhausted { get; }
 
-    /// <summary>True once stopped.</summary>
     public bool IsStopping => _stopping;
 
     protected LoadEngine Engine { get; } = engine;
 
-    /// <summary>Operations that may be outstanding or resting.</summary>
+    /// <summary>The maximum number of operations that are outstanding or backing off.</summary>
     protected int Concurrency { get; } = concurrency;
 
     protected int Taken { get; private set; }
 
     protected bool AnyResting => _resting.Count > 0;
 
-    /// <summary>From any thread: begin nothing more.</summary>
+    /// <summary>Prevents further operations from starting. Thread-safe.</summary>
     public void Stop() => _stopping = true;
 
-    /// <summary>Begins what is due; false when there was nothing.</summary>
+    /// <summary>Starts the operations that are due. Returns false if there were none.</summary>
     public abstract bool Dispatch();
 
     public abstract void Ended(LoadSlot slot, Outcome outcome);
 
-    /// <summary>A slot was given up; it will not come back.</summary>
+    /// <summary>Records that a slot was abandoned and will never be released.</summary>
     public void Gone() => Taken--;
 
     protected bool TryTake(out LoadSlot slot)
@@ -55,14 +55,14 @@ internal abstract class LoadPhase(LoadEngine engine, int concurrency, long pause
         Engine.Release(slot);
     }
 
-    /// <summary>The slot pauses. The pause is the same for all, so the queue is in order.</summary>
+    /// <summary>Starts a slot's backoff. All backoffs are equally long, so the queue stays sorted.</summary>
     protected void Rest(LoadSlot slot)
     {
         slot.ReadyNanos = slot.EndNanos + (pauseMicros * 1000);
         _resting.Enqueue(slot);
     }
 
-    /// <summary>A slot whose pause is over, or any once the phase stops.</summary>
+    /// <summary>Takes a slot whose backoff has elapsed, or any waiting slot if the phase is stopping.</summary>
     protected bool TryWake(long nowNanos, out LoadSlot slot)
     {
         if (_resting.TryPeek(out slot!) && (_stopping || slot.ReadyNanos <= nowNanos))

@@ -3,12 +3,12 @@ using Testbed.Client;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// What one phase of load did; written by the engine's owner while it lasts. Times are nanoseconds since the
-/// run's start.
+/// The counters of one load phase, updated by the thread that owns the engine. Times are in nanoseconds since the start
+/// of the run.
 /// </summary>
 internal sealed record LoadReport
 {
-    /// <summary>Operations the schedule wanted (closed loop: those attempted).</summary>
+    /// <summary>The number of scheduled operations. In a closed loop, it equals the number attempted.</summary>
     public long Offered { get; set; }
 
     public long Attempted { get; set; }
@@ -16,15 +16,15 @@ internal sealed record LoadReport
     public long NotFound { get; set; }
 
     /// <summary>
-    /// Load phase: records not known to be inserted. Final read: keys that never gave an answer.
+    /// The number of records without a confirmed insert or, in the final read, of keys that could not be read.
     /// </summary>
     public long Unfinished { get; set; }
 
-    /// <summary>Bytes of the values that reads returned whole.</summary>
+    /// <summary>The total size of the intact values that reads returned.</summary>
     public long ReadBytes { get; set; }
 
     /// <summary>
-    /// Of those, bytes of values no longer than <see cref="KvClientOptions.WholeValueBytes"/>.
+    /// The part of <c>ReadBytes</c> from values no longer than <see cref="KvClientOptions.WholeValueBytes"/>.
     /// </summary>
     public long TinyReadBytes { get; set; }
 
@@ -33,9 +33,9 @@ internal sealed record LoadReport
     /// <summary>When the last operation ended.</summary>
     public long EndNanos { get; set; }
 
-    /// <summary>True when <see cref="LoadOptions.OperationCount"/> ended it, not time.</summary>
+    /// <summary>True if the phase reached <see cref="LoadOptions.OperationCount"/> before its time limit.</summary>
     public bool CountReached { get; init; }
 
-    /// <summary>True when it was cancelled before its end.</summary>
+    /// <summary>True if the phase was stopped early.</summary>
     public bool Interrupted { get; init; }
 }

@@ -6,26 +6,26 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// One operation in flight and its buffers, used again and again. Filled and read by the engine's owner;
-/// between submission and completion it belongs to the client.
+/// A reusable operation and its buffers. It belongs to the client between submission and completion, and otherwise to
+/// the thread that owns the engine.
 /// </summary>
 internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, int maxKeyBytes) : KvOperation
 {
     private byte[] _value = [];
     private byte[] _expected = [];
 
-    /// <summary>Its place among the engine's slots.</summary>
+    /// <summary>The slot's index in the engine.</summary>
     public readonly int Number = number;
 
-    /// <summary>The session of the operation under way, and the node it stays with; null: it has none.</summary>
+    /// <summary>The current operation's session and that session's node. Both are null without sessions.</summary>
     public int? Session, PinnedNode;
 
-    /// <summary>Which of the store's clients carries the operation under way.</summary>
+    /// <summary>The index of the store client that executes the current operation.</summary>
     public int Connection;
 
     /// <summary>
-    /// Number of the logical client in the history; a new one after an unknown outcome. The slot has one for each
-    /// connection, because a process is held to session guarantees, which a store owes only within one client.
+    /// The logical process id in the history. It is replaced after an unknown outcome. The slot has one id per
+    /// connection, because session guarantees are checked per process but only hold within one client.
     /// </summary>
     public int Process
     {
@@ -37,18 +37,18 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, i
 
     public long IntendedNanos;
 
-    /// <summary>When its first request was sent.</summary>
+    /// <summary>The time at which the operation's first request was sent.</summary>
     public long StartNanos;
 
-    /// <summary>When the request under way was sent.</summary>
+    /// <summary>The time at which the current request was sent.</summary>
     public long RequestNanos;
 
-    /// <summary>When the request under way ended; written on the client's loop.</summary>
+    /// <summary>The time at which the current request completed. Written on the client's thread.</summary>
     public long EndNanos;
 
     public ulong KeyHash;
 
-    /// <summary>What the history calls the request under way; null: it is left out.</summary>
+    /// <summary>The current request's kind in the history, or null if it is not recorded.</summary>
     public HistoryKind? RecordedAs;
 
     /// <summary>Identity of the value being written, or of the value read; 0 for none.</summary>
@@ -57,27 +57,27 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, i
     /// <summary>Identity of the value that a compare-and-set expects; else 0.</summary>
     public ulong ExpectedIdentity;
 
-    /// <summary>What the value read looks like; written on the client's loop.</summary>
+    /// <summary>The result of the integrity check on the value read. Written on the client's thread.</summary>
     public RecordCheck Check;
 
-    /// <summary>True when the first request of two already needed parity.</summary>
+    /// <summary>True if the first of the operation's two requests was a degraded read, which needed parity.</summary>
     public bool FirstDegraded;
 
-    /// <summary>True while a request is with the client.</summary>
+    /// <summary>True from the submission of a request until its completion is processed.</summary>
     public bool InFlight;
 
-    /// <summary>The client never ended it; a late completion is ignored.</summary>
+    /// <summary>True if the engine stopped waiting for the client. A late completion is ignored.</summary>
     public bool Abandoned;
 
-    /// <summary>Attempts at this operation, for phases that try again.</summary>
+    /// <summary>The number of attempts at this operation so far, in phases that retry.</summary>
     public int Attempts;
 
-    /// <summary>When a resting slot goes on.</summary>
+    /// <summary>The time at which the slot's backoff ends.</summary>
     public long ReadyNanos;
 
     public LoadSlot? NextFinished;
 
-    /// <summary>Room for a key that is not in the table.</summary>
+    /// <summary>A buffer for a key that is not cached in the key table.</summary>
     public byte[] KeyBuffer { get; } = new byte[maxKeyBytes];
 
     /// <summary>
@@ -93,12 +93,12 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, i
         return new Memory<byte>(_value, 0, bytes);
     }
 
-    /// <summary>Says what the next request is, to the client and to the history.</summary>
+    /// <summary>Resets the slot for the next request, and sets its kind for the client and for the history.</summary>
     public void Request(RequestKind kind, HistoryKind? recordedAs, ulong identity = 0) =>
         (Kind, RecordedAs, Identity, Check, ExpectedIdentity, ExpectsValue, Expected) =
             (kind, recordedAs, identity, RecordCheck.Whole, 0, false, default);
 
-    /// <summary>Room for the value that a compare-and-set expects.</summary>
+    /// <summary>Sets the value that a compare-and-set expects, and returns the buffer to fill with it.</summary>
     public Span<byte> Expect(ulong identity, int bytes)
     {
         _expected = _expected.Length < bytes ? new byte[bytes] : _expected;
@@ -111,7 +111,7 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, i
         EndNanos = engine.Clock.NowNanos;
         if (Outcome == Outcome.Ok)
         {
-            // Here rather than under the owner: values are checked on the client's loops, and none is kept.
+            // Check the value here on the client's thread, so that it need not be kept for the engine's owner.
             engine.Shape.Inspect(this);
         }
 

@@ -1,24 +1,23 @@
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// The thread that wakes the engine when an operation is due: it sleeps up to the intended start and spins
-/// only for gaps too short to sleep. Completions dispatch due operations too, so under load it has little to
-/// do.
+/// Runs a thread that wakes the engine when an operation is due. It sleeps until the intended start, and spins only if
+/// the gap is too short for sleeping. Completions also dispatch due operations, so it has little to do under load.
 /// </summary>
 internal static class OpenLoopPacer
 {
-    /// <summary>Shorter waits than this are spun at low rates.</summary>
+    /// <summary>At low rates, the pacer spins instead of sleeping for waits shorter than this.</summary>
     private const long SpinNanos = 15_000;
 
-    /// <summary>
-    /// At high rates it wakes no more often than this and sends what has become due together.
-    /// </summary>
+    /// <summary>The minimum sleep at high rates. Operations that become due meanwhile are sent as a batch.</summary>
     private const long BatchNanos = 50_000;
 
     /// <summary>Longest sleep, so that a stop is noticed.</summary>
     private const long LongestNanos = 10_000_000;
 
-    /// <summary>Ends within 10 ms of the phase; whatever it throws ends the phase, too.</summary>
+    /// <summary>
+    /// Starts the pacer, which exits within 10 ms after the phase ends. An exception also stops the phase.
+    /// </summary>
     public static Task RunAsync(LoadEngine engine, OpenLoopPhase phase, double ratePerSecond) =>
         Task.Factory.StartNew(
             () => Run(engine, phase, minSleepNanos: ratePerSecond > 1e9 / BatchNanos / 2 ? BatchNanos : 0),
@@ -30,7 +29,7 @@ internal static class OpenLoopPacer
         {
             Thread.CurrentThread.Name = "load pacer";
 
-            // Linux ignores this; there the threads in the background give way instead.
+            // Linux ignores this. There, the background threads lower their own priority instead.
             Thread.CurrentThread.Priority = ThreadPriority.AboveNormal;
             using var sleeper = new PreciseSleeper();
             while (!phase.IsExhausted)
@@ -43,7 +42,7 @@ internal static class OpenLoopPacer
                     engine.Pump();
                     if (phase.NextNanos == next)
                     {
-                        // Another thread owns the engine and will see to it.
+                        // Another thread owns the engine and will send the operation.
                         Thread.Yield();
                     }
                 }

@@ -4,13 +4,13 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// Operations at the times a schedule says, however long others take. What comes late is still sent, its
-/// latency counted from the intended start; what finds no slot is shed at once, so there is no backlog to
-/// replay.
+/// Starts operations on a schedule, regardless of how long earlier ones take. A late operation is still sent, and its
+/// latency is measured from its intended start. An operation that finds no free slot is shed immediately, so no backlog
+/// builds up.
 /// </summary>
 internal sealed class OpenLoopPhase : LoadPhase
 {
-    /// <summary>Operations begun in a row before completions are looked at.</summary>
+    /// <summary>The maximum number of operations started before completions are processed.</summary>
     private const int Burst = 64;
 
     private readonly StreamPart _stream;
@@ -33,7 +33,7 @@ internal sealed class OpenLoopPhase : LoadPhase
         Advance();
     }
 
-    /// <summary>When the next operation is due; from any thread.</summary>
+    /// <summary>The time at which the next operation is due. Safe to read from any thread.</summary>
     public long NextNanos => Volatile.Read(ref _nextNanos);
 
     public override bool IsExhausted => IsStopping || NextNanos >= _endNanos;
@@ -51,7 +51,8 @@ internal sealed class OpenLoopPhase : LoadPhase
             var now = Engine.Clock.NowNanos;
             if (now < intended)
             {
-                // Turns change in a gap between operations, so no arrival is held back and no queue is emptied.
+                // Switch to another load only while idle, so that the switch neither delays an arrival nor drains a
+                // queue.
                 if (Taken == 0 && Engine.Slices is { } slices && slices.IsTurnOver(now))
                 {
                     slices.Turns.Pass(slices);
@@ -62,7 +63,7 @@ internal sealed class OpenLoopPhase : LoadPhase
 
             if (Taken == Concurrency && Engine.HasFinished)
             {
-                // A slot is free in all but name: take it back before anything is shed.
+                // A finished slot is waiting to be processed. Reclaim it before shedding anything.
                 return true;
             }
 
@@ -93,7 +94,8 @@ internal sealed class OpenLoopPhase : LoadPhase
     public override void Ended(LoadSlot slot, Outcome outcome) => Release(slot);
 
     /// <summary>
-    /// Finds the next arrival; those of other generators pass, and count against the number wanted.
+    /// Advances to this generator's next arrival. Arrivals of other generators are skipped, but count against the
+    /// budget.
     /// </summary>
     private void Advance()
     {

@@ -1,7 +1,7 @@
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// How many operations a phase may begin from some time on; those before it (a warm-up) do not count.
+/// Limits the number of operations that a phase may start. Warm-up operations before <c>fromNanos</c> do not count.
 /// </summary>
 internal sealed class OperationBudget(long? count = null, long fromNanos = 0)
 {
@@ -10,7 +10,7 @@ internal sealed class OperationBudget(long? count = null, long fromNanos = 0)
     /// <summary>True once the last operation has begun.</summary>
     public bool IsSpent => _left == 0;
 
-    /// <summary>An operation begins; true when it is the last one.</summary>
+    /// <summary>Counts the start of an operation. Returns true if it was the last one allowed.</summary>
     public bool Spend(long nanos)
     {
         _left -= nanos >= fromNanos ? 1 : 0;

@@ -6,24 +6,22 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Load;
 
-/// <summary>
-/// Says what an ended request or operation means, to the counters, the metrics and the history.
-/// </summary>
+/// <summary>Records requests and completed operations in the counters, the metrics and the history.</summary>
 internal sealed class OperationReporter(IOperationSink sink)
 {
     private const string NeverEnded = "the client never ended it";
     private const int BatchLength = 128;
 
-    // A sink's lock costs more than what is added under it, so all goes in batches.
+    // Report in batches, because taking the sink's lock costs more than adding one entry.
     private readonly HistoryEvent[] _events = new HistoryEvent[BatchLength];
     private readonly CompletedOperation[] _operations = new CompletedOperation[BatchLength];
     private int _eventCount;
     private int _operationCount;
 
-    /// <summary>Counters of the phase under way.</summary>
+    /// <summary>The counters of the current phase.</summary>
     public LoadReport Counters { get; set; } = new();
 
-    /// <summary>A request is about to be sent.</summary>
+    /// <summary>Records a request's invocation in the history, just before it is sent.</summary>
     public void Sending(LoadSlot slot)
     {
         if (slot.RecordedAs is { } kind)
@@ -33,8 +31,8 @@ internal sealed class OperationReporter(IOperationSink sink)
     }
 
     /// <summary>
-    /// A request ended: appends it to the history. True when its effect is unknown, so its process is used
-    /// up.
+    /// Records a request's completion in the history. Returns true if its outcome is unknown, in which case its process
+    /// id must not be reused.
     /// </summary>
     public bool Answered(LoadSlot slot)
     {
@@ -43,7 +41,7 @@ internal sealed class OperationReporter(IOperationSink sink)
             return false;
         }
 
-        // "Not found" is an answer. A value of another key has an identity, which the checker will trace.
+        // "Not found" counts as a success. So does reading another key's value, whose id the checker will trace.
         var type = OutcomeOf(slot) switch
         {
             Outcome.NotFound when slot.Kind == RequestKind.CompareAndSet => HistoryEventType.Fail,
@@ -56,10 +54,10 @@ internal sealed class OperationReporter(IOperationSink sink)
         return type == HistoryEventType.Info;
     }
 
-    /// <summary>An operation ended, with its last request.</summary>
+    /// <summary>Records the metrics of an operation after its last request, and returns its outcome.</summary>
     public Outcome Ended(LoadSlot slot)
     {
-        // A miss stays one whatever becomes of its fill. Otherwise a cache that refuses writes would always hit.
+        // A miss counts as a miss even if its fill fails. Otherwise a cache that refuses writes would show only hits.
         var outcome = IsFill(slot) ? Outcome.NotFound : OutcomeOf(slot);
         if (outcome == Outcome.Ok && slot.Kind == RequestKind.Get)
         {
@@ -86,7 +84,7 @@ internal sealed class OperationReporter(IOperationSink sink)
         return outcome;
     }
 
-    /// <summary>The client never ended the request: a write counts as unknown for good.</summary>
+    /// <summary>Records a request that the client never completed. A write's outcome remains unknown.</summary>
     public void Abandoned(LoadSlot slot, long nowNanos)
     {
         if (slot.RecordedAs is { } kind)
@@ -97,7 +95,7 @@ internal sealed class OperationReporter(IOperationSink sink)
         Metrics(slot, Outcome.Unknown, nowNanos, degraded: false, NeverEnded);
     }
 
-    /// <summary>An operation was not sent because too many are in flight.</summary>
+    /// <summary>Records an operation that was not sent because too many are in flight.</summary>
     public void Shed(in WorkloadOperation operation, long intendedNanos, long nowNanos) =>
         NextOperation() = new CompletedOperation
         {
@@ -108,7 +106,7 @@ internal sealed class OperationReporter(IOperationSink sink)
             EndNanos = nowNanos,
         };
 
-    /// <summary>Hands the sink what was held back.</summary>
+    /// <summary>Passes the buffered events and operations to the sink.</summary>
     public void Flush()
     {
         (var events, var operations, _eventCount, _operationCount) = (_eventCount, _operationCount, 0, 0);
@@ -159,7 +157,7 @@ internal sealed class OperationReporter(IOperationSink sink)
 
     private void Record(LoadSlot slot, HistoryKind kind, long nanos, HistoryEventType type)
     {
-        // A read that gave no answer says nothing.
+        // Only a successful read has a value.
         var value = kind == HistoryKind.Read && type != HistoryEventType.Ok ? 0 : slot.Identity;
         NextEvent() = new HistoryEvent(slot.Process, type, kind, slot.Work.Key, value, nanos)
         {
@@ -178,11 +176,11 @@ internal sealed class OperationReporter(IOperationSink sink)
         Outcome.Ok => slot.Check == RecordCheck.Whole ? Outcome.Ok : Outcome.Corrupt,
         Outcome.NotFound when slot.Kind != RequestKind.Put => Outcome.NotFound,
 
-        // A refusal is an answer like any other: the expected value was not found.
+        // A failed comparison is a normal result: the expected value was not found.
         Outcome.PreconditionFailed when slot.Kind == RequestKind.CompareAndSet => Outcome.NotFound,
         Outcome.Failed or Outcome.Aborted => slot.Outcome,
 
-        // A read has no effect that could be unknown.
+        // A read has no side effects, so it counts as failed rather than unknown.
         _ => slot.IsRead ? Outcome.Failed : Outcome.Unknown,
     };
 }

@@ -4,9 +4,8 @@ using System.Runtime.InteropServices;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// Sleeps for tens of microseconds, where Thread.Sleep knows milliseconds only: nanosleep with the kernel's
-/// timer slack lowered to 1 us for this thread (Linux), nanosleep (macOS), a high-resolution waitable timer
-/// (Windows).
+/// Sleeps with a precision of tens of microseconds; Thread.Sleep supports only milliseconds. It uses nanosleep on Linux
+/// (with the thread's timer slack lowered to 1 us) and macOS, and a high-resolution waitable timer on Windows.
 /// </summary>
 internal sealed class PreciseSleeper : IDisposable
 {
@@ -16,7 +15,7 @@ internal sealed class PreciseSleeper : IDisposable
     private const uint Infinite = 0xFFFFFFFF;
     private readonly nint _timer;
 
-    /// <summary>For the calling thread.</summary>
+    /// <summary>Creates a sleeper for use on the calling thread.</summary>
     public PreciseSleeper()
     {
         if (OperatingSystem.IsWindows())
@@ -29,7 +28,7 @@ internal sealed class PreciseSleeper : IDisposable
         }
         else if (OperatingSystem.IsLinux())
         {
-            // Refused in some sandboxes; then sleeps are 50 us longer, which the schedule lag shows.
+            // Some sandboxes deny this. Sleeps then take 50 us longer, which shows up as schedule lag.
             _ = PrCtl(SetTimerSlack, 1000, 0, 0, 0);
         }
     }

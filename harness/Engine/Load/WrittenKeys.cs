@@ -3,7 +3,7 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Load;
 
-/// <summary>Which keys the generator ever tried to write: a bit per record number.</summary>
+/// <summary>A bitmap of the keys that the generator has tried to write, indexed by record number.</summary>
 internal sealed class WrittenKeys
 {
     private ulong[] _bits = new ulong[1024];

@@ -7,14 +7,14 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Workloads;
 
-/// <summary>Transactions on lists. Each read shows the order of all appends before it.</summary>
+/// <summary>A workload of list-append transactions. Each read reveals the order of all earlier appends.</summary>
 internal sealed class AppendWorkload(WorkloadSpec spec) : IWorkload
 {
     public const string Defaults = "recordcount=10 readproportion=0.5 appendproportion=0.5";
 
     public static IReadOnlyList<OperationType> Types { get; } = [OperationType.Read, OperationType.Append];
 
-    /// <summary>Nothing is loaded: a list comes to be with its first append.</summary>
+    /// <summary>The workload's properties. No records are loaded, because the first append creates a list.</summary>
     public WorkloadSpec Spec { get; } = spec with { InsertCount = 0 };
 
     public IOperationStream CreateStream(ulong seed) => new TransactionStream(spec, seed);
@@ -34,7 +34,7 @@ internal sealed class AppendWorkload(WorkloadSpec spec) : IWorkload
             var isRead = work.Type == OperationType.Read;
             slot.Request(RequestKind.Transaction, isRead ? HistoryKind.Read : HistoryKind.Append);
 
-            // The final read names a key alone.
+            // An operation of the final read has only a key, so wrap it in a single read step.
             slot.Work = work with { Steps = work.Steps ?? [new ListStep(work.Key, keys.Text(work.Key))] };
             slot.Steps = slot.Work.Steps;
         }

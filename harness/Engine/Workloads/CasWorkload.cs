@@ -6,7 +6,7 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Workloads;
 
-/// <summary>Reads, writes, compare-and-sets and deletes that meet on a few keys.</summary>
+/// <summary>A workload of reads, writes, compare-and-sets and deletes that contend for a few keys.</summary>
 internal sealed class CasWorkload(WorkloadSpec spec) : YcsbWorkload(spec)
 {
     public const string Defaults = "recordcount=10 valuesize=128 writeallfields=true readproportion=0.4 "
@@ -18,9 +18,9 @@ internal sealed class CasWorkload(WorkloadSpec spec) : YcsbWorkload(spec)
     public override IOperationShape CreateShape(uint writer) => new Shape(base.CreateShape(writer), Spec.InsertStart);
 
     /// <summary>
-    /// A compare-and-set expects the value that was last sent for its key, so most succeed however many operations
-    /// are in flight. Some expect the one before: they race with its successor, or else must be refused. None
-    /// expects an absent key: beside deletes, only an exponential search could check that.
+    /// Chooses the expected value of each compare-and-set. Most expect the value last sent for the key, so they succeed
+    /// even at high concurrency. Some expect the previous value, so they either race with the latest write or must
+    /// fail. None expects an absent key, because checking that together with deletes takes exponential time.
     /// </summary>
     private sealed class Shape(IOperationShape plain, long firstKey) : IOperationShape
     {
@@ -68,7 +68,9 @@ internal sealed class CasWorkload(WorkloadSpec spec) : YcsbWorkload(spec)
         private static bool IsOutdated(LoadSlot slot) =>
             slot.Work.Type == OperationType.CompareAndSet && slot.Work.Sequence % OutdatedEvery == 0;
 
-        /// <summary>Generators have not seen the records loaded, and guess what the harness wrote.</summary>
+        /// <summary>
+        /// Returns a key's recent values. A generator does not see the load phase, so it guesses the initial value.
+        /// </summary>
         private Values ValuesOf(LoadSlot slot)
         {
             var loaded = new Value(RecordValue.Identity(1, slot.Work.Key - firstKey + 1), slot.Work.ValueBytes);

@@ -4,7 +4,7 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Workloads;
 
-/// <summary>The workloads beside YCSB's, for the harness and its generators alike.</summary>
+/// <summary>The registry of non-YCSB workloads, shared by the harness and its generators.</summary>
 internal static class KnownWorkloads
 {
     public static IReadOnlyList<Known> All { get; } =

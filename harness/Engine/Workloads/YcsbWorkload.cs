@@ -7,9 +7,7 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Workloads;
 
-/// <summary>
-/// YCSB's core workload. Every write has a value of its own, so each key is checked as a register.
-/// </summary>
+/// <summary>YCSB's core workload. Every write has a unique value, so each key can be checked as a register.</summary>
 internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
 {
     public WorkloadSpec Spec => spec;
@@ -36,7 +34,10 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
         };
     }
 
-    /// <summary>A read-modify-write, an update of one field and a filled miss are a get and then a put.</summary>
+    /// <summary>
+    /// Maps YCSB operations to requests. A read-modify-write, a single-field update and a cache fill each consist of a
+    /// get followed by a put.
+    /// </summary>
     private sealed class Shape(KeyFormat keys, int fieldCount, uint writer) : IOperationShape
     {
         private long _writes;
@@ -50,7 +51,7 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
                     slot.Request(RequestKind.Get, HistoryKind.Read);
                     break;
                 case OperationType.Scan:
-                    // No claim is made on scans.
+                    // Scans are not checked for consistency, so they are left out of the history.
                     slot.Request(RequestKind.Scan, recordedAs: null);
                     slot.ScanLimit = slot.Work.ScanLength;
                     break;
@@ -81,7 +82,7 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
 
         public bool TryContinue(LoadSlot slot)
         {
-            // A read-modify-write needs the record; an update writes a whole one if there is none.
+            // If the record is missing, a read-modify-write stops, but an update writes a complete new record.
             var goesOn = slot.Kind == RequestKind.Get && slot.Outcome switch
             {
                 Outcome.Ok => slot.Work.Type != OperationType.Read && slot.Check == RecordCheck.Whole,
@@ -102,7 +103,7 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
             var value = slot.ValueBuffer(isPartial ? slot.Result.Length : slot.Work.ValueBytes);
             if (isPartial)
             {
-                // The record read lies in the slot's buffer already.
+                // The record that was read is already in the slot's buffer.
                 RecordValue.Merge(value.Span, slot.Work.Field, fieldCount, slot.Identity, slot.KeyHash);
             }
             else
@@ -118,7 +119,7 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
             var check = RecordCheck.Whole;
             for (var i = 0; i < entries.Count && check == RecordCheck.Whole; i++)
             {
-                // Past the last key of this run, what others wrote need not look like this run's.
+                // A scan can reach keys that this run did not write. Their values may have any format.
                 var entry = entries[i];
                 if (keys.IsOwn(entry.Key.Span))
                 {
