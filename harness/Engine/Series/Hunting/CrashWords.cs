@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>Extracts the words that distinguish one crash from another from the last lines of a log. Pure.</summary>
+/// <summary>Extracts the words that identify a crash from the last lines of a log.</summary>
 internal static partial class CrashWords
 {
     private const int MaxWords = 12;
@@ -14,7 +14,7 @@ internal static partial class CrashWords
         var message = MessageOf(string.Join('\n', lines));
         var words = Word().Matches(VariablePart().Replace(message, " "));
 
-        // Users have given the alarm's phrase to --known, so it remains the name wherever it identifies the message.
+        // Existing --known lists use the alarm's phrase, so keep it as the name if it is specific enough.
         var phrase = AlarmPhrase(lines);
         var isSpecific = phrase is not null
             && message.Contains(phrase, StringComparison.Ordinal) && !GenericPhrase().IsMatch(phrase);
@@ -32,7 +32,7 @@ internal static partial class CrashWords
 
     private static string MessageOf(string log)
     {
-        // Of exceptions without a header, the last one is fatal: the store may have handled the earlier ones.
+        // If no exception has a header, use the last one, because the store may have handled the earlier ones.
         var report = ReportWithHeader().Matches(log).FirstOrDefault() ?? BareException().Matches(log).LastOrDefault();
         return report is null ? "" : string.Join(' ', report.Groups["text"].Captures.Select(part => part.Value));
     }

@@ -3,8 +3,8 @@ using Testbed.Faults;
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>
-/// Deals each of its cards once before any comes again. A hunt has too few runs for independent draws, which would
-/// leave some choices out.
+/// Draws items at random without replacement, and refills when empty. A hunt has so few runs that independent draws
+/// would miss some choices.
 /// </summary>
 internal sealed class Deck<T>(IReadOnlyList<T> cards, FaultRandom random)
 {

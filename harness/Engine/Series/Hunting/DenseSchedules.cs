@@ -3,8 +3,8 @@ using Testbed.Faults;
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>
-/// Fills the runs of a hunt with episodes, actions, faults at events and glitches. It remembers what earlier runs
-/// had, so that everything gets its turn. Pure.
+/// Fills the schedules of a hunt with episodes, actions, event-triggered faults and glitches. It tracks the choices of
+/// earlier runs, so that every choice is eventually covered. Performs no I/O.
 /// </summary>
 internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
 {
@@ -22,11 +22,13 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
         ],
         random);
 
-    /// <summary>A store that keeps its promises keeps them under any number of such faults.</summary>
+    /// <summary>
+    /// Returns true if the fault destroys no data, so a correct store must survive any number of them.
+    /// </summary>
     public static bool KeepsData(FaultKind kind) =>
         kind is { Harm: not DataHarm.Damages, Empties: false, RunsOut: false };
 
-    /// <summary>False: the run can have no episode.</summary>
+    /// <summary>Fills a schedule with a mix of faults. Returns false if no episode could be added.</summary>
     public bool Fill(Schedule schedule, Pace pace, StoreKnowledge known, bool hasFiles)
     {
         var episodes = new Episodes(schedule, pace.FailoverNanos, pace.RestartNanos, () => NextKind(schedule));
@@ -34,7 +36,7 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
         var hasEpisodes = schedule.Faults.Count > 0;
         AddActions(schedule, pace);
 
-        // A pattern that depends on its timing needs to be left alone.
+        // Add nothing else to a third of the runs, because extra faults disturb timing-sensitive patterns.
         if (schedule.OneIn(3))
         {
             return hasEpisodes;
@@ -52,7 +54,9 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
         return hasEpisodes;
     }
 
-    /// <summary>Only late answers, again and again. Any other fault would upset their timing.</summary>
+    /// <summary>
+    /// Repeats only the <c>LateAnswers</c> episode, because any other fault would disturb its timing.
+    /// </summary>
     public static void FillWithLateAnswers(Schedule schedule, Pace pace)
     {
         var episodes = new Episodes(schedule, pace.FailoverNanos, pace.RestartNanos, () => null);
@@ -62,7 +66,9 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
         }
     }
 
-    /// <summary>Leaders whose logs diverge, again and again. A blackout shows what reached their disks.</summary>
+    /// <summary>
+    /// Repeats the <c>DivergingLogs</c> episode. Occasional blackouts reveal which entries were persisted.
+    /// </summary>
     public static void FillWithDivergingLogs(Schedule schedule, Pace pace)
     {
         var episodes = new Episodes(schedule, pace.FailoverNanos, pace.RestartNanos, () => null);
@@ -81,7 +87,9 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
         }
     }
 
-    /// <summary>Most faults of a run that has reached a log line, and further ones that begin at that line.</summary>
+    /// <summary>
+    /// Reuses most faults of a run that produced a given log line, and adds faults triggered by that line.
+    /// </summary>
     public static void FillWithVariation(Schedule schedule, Pace pace, IEnumerable<string> faults, FaultTrigger line)
     {
         foreach (var fault in faults.Where(_ => !schedule.OneIn(6)))
@@ -92,7 +100,7 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
         new Episodes(schedule, pace.FailoverNanos, pace.RestartNanos, () => null).FollowUp(line);
     }
 
-    /// <summary>The next of all kinds that this run can have; null: there is none.</summary>
+    /// <summary>Draws the next fault kind that this run supports. Returns null if there is none.</summary>
     public FaultKind? NextKind(Schedule schedule)
     {
         if (!schedule.Kinds.Any(kind => KeepsData(kind) && !kind.IsAction))
@@ -120,7 +128,10 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
         }
     }
 
-    /// <summary>Few patterns, so that each often meets the others (Groce and others, swarm testing).</summary>
+    /// <summary>
+    /// Adds episodes from a small random subset of the patterns, so that they interact often (swarm testing, Groce et
+    /// al.).
+    /// </summary>
     private void AddEpisodes(Schedule schedule, Pace pace, Episodes episodes)
     {
         Episode lostSync = scope.Events.Contains(EventKind.Sync) ? episodes.LostSync : episodes.Blackout;
@@ -142,10 +153,12 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
         }
     }
 
-    /// <summary>Of file events and log lines, those that were aimed at least often, and of these the rarest.</summary>
+    /// <summary>
+    /// Chooses the file events and log lines to use as triggers. Prefers the least used, and then the rarest.
+    /// </summary>
     private List<FaultTrigger> NextAims(StoreKnowledge known, bool hasFiles)
     {
-        // Files are watched only in runs that wait for one of their events, so the first aims are at any.
+        // Files are watched only in runs with a file trigger, so wildcard triggers are needed to discover events.
         FaultTrigger[] anyFile = [new(EventKind.Rename, "*"), new(EventKind.Removal, "*")];
         var ranked = known.Events.Keys.Concat(anyFile).Distinct()
             .Where(trigger => scope.Events.Contains(trigger.Kind) && (hasFiles || !trigger.Kind.IsOnFile()))
@@ -154,7 +167,7 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
             .ThenBy(trigger => trigger.Event, StringComparer.Ordinal)
             .ToList();
 
-        // A store with many kinds of events gets more aims at a time, since each comes less often.
+        // A store with many kinds of events gets more triggers per run, because each kind occurs less often.
         var aims = ranked.GroupBy(trigger => trigger.Kind.IsOnFile())
             .SelectMany(alike => alike.Take(Math.Clamp(alike.Count() / 6, 2, 6)))
             .ToList();

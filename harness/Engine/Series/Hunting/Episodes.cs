@@ -5,14 +5,14 @@ using static Testbed.Harness.Series.Hunting.Schedule;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>Adds a few faults that belong together, from a time on. Returns when they are over.</summary>
+/// <summary>Adds a group of related faults, starting at the given time. Returns the time at which they end.</summary>
 internal delegate long Episode(long atNanos);
 
 /// <summary>
-/// The patterns of faults that a hunt strings together. Their times are multiples of how long this store takes to fail
-/// over and to restart, so that a quick store gets many faults and a slow one gets long ones. Pure.
+/// The fault patterns from which a hunt builds its schedules. Their times scale with the store's failover and restart
+/// times, so a fast store gets many faults and a slow store gets long ones. Performs no I/O.
 /// </summary>
-/// <param name="nextKind">Deals all kinds in turn, for faults that come singly.</param>
+/// <param name="nextKind">Supplies the kind of each standalone fault, cycling through all kinds.</param>
 internal sealed class Episodes(Schedule schedule, long failoverNanos, long restartNanos, Func<FaultKind?> nextKind)
 {
     private const long Milli = 1_000_000;
@@ -27,7 +27,7 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         return atNanos + (kind is { EndsAtOnce: true } ? 0 : lasts);
     }
 
-    /// <summary>A fault that is too short for an election. It only delays, drops or reorders some messages.</summary>
+    /// <summary>Adds a fault too short to cause an election. It only delays, drops or reorders some messages.</summary>
     public long Glitch(long atNanos)
     {
         var kind = schedule.AnyKind(Pause, Reset, Reset, Partition, SlowLink, Starve, SlowDisk);
@@ -38,7 +38,9 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         return atNanos + lasts;
     }
 
-    /// <summary>The leader goes on taking writes that it cannot commit, while the others elect a new one.</summary>
+    /// <summary>
+    /// Isolates the leader, which keeps accepting writes that it cannot commit while the others elect a new one.
+    /// </summary>
     public long DeposedLeader(long atNanos)
     {
         var lasts = Failovers(1.5, 3.5);
@@ -63,8 +65,9 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
     }
 
     /// <summary>
-    /// One leader after another is cut off, and takes writes that it cannot commit. So a majority is left only when a
-    /// deposed leader returns, which may restart and lead again. Some successors have time to repair the logs.
+    /// Isolates successive leaders, so that each accepts writes that it cannot commit. A majority then exists only when
+    /// a deposed leader returns, and that node may restart and lead again. Some successors get enough time to repair
+    /// the logs.
     /// </summary>
     public long DivergingLogs(long atNanos)
     {
@@ -90,7 +93,9 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         return atNanos + lasts + failoverNanos;
     }
 
-    /// <summary>Slows every link a little, so that a fault can come between two steps of a new leader.</summary>
+    /// <summary>
+    /// Slows every link slightly, so that a fault can hit between two steps of a new leader's takeover.
+    /// </summary>
     public void SlowAllLinks()
     {
         // A link gets the delay of both its nodes, and a write must still be answered within its timeout.
@@ -102,7 +107,9 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         }
     }
 
-    /// <summary>The node of an event restarts soon after it. Then the leader goes, so that the node may lead.</summary>
+    /// <summary>
+    /// Restarts a node soon after its event. Then isolates or pauses the leader, so that the node can be elected.
+    /// </summary>
     public void FollowUp(FaultTrigger trigger)
     {
         foreach (var nth in (int[])[1, 3])
@@ -114,7 +121,9 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         }
     }
 
-    /// <summary>A follower falls far behind. As it comes back, it or the leader may fail.</summary>
+    /// <summary>
+    /// Makes a follower fall far behind. The leader may then fail around the time of the follower's return.
+    /// </summary>
     public long LaggingFollower(long atNanos)
     {
         var kind = schedule.AnyKind(Kill, Kill, Partition, Pause);
@@ -125,7 +134,8 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
             return atNanos + lasts + restartNanos;
         }
 
-        // Before its return the leader goes, so that it votes while it is behind. After it, while it catches up.
+        // If the leader fails before the follower returns, the follower votes with a stale log. If it fails afterwards,
+        // it interrupts the catch-up.
         var back = atNanos + lasts + (kind.EndsNode ? restartNanos / 2 : 0);
         var next = back + Failovers(-0.3, 0.5);
         var nextLasts = Failovers(1, 2.5);
@@ -158,7 +168,10 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         return from + longest + restartNanos + failoverNanos;
     }
 
-    /// <summary>A sync never ends, while the node's other threads go on and may acknowledge what it was for.</summary>
+    /// <summary>
+    /// Cuts the power during a blocked sync. Until then, the node's other threads keep running and may acknowledge the
+    /// unsynced write.
+    /// </summary>
     public long LostSync(long atNanos)
     {
         var wait = Invariant($"on sync * nth {schedule.Any(1, 2, 5)} within {Time(failoverNanos + restartNanos)} {Losing()}");
@@ -178,8 +191,8 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
     }
 
     /// <summary>
-    /// The leader's links get slower and slower, and it stands still for a while. So it wakes to answers that were
-    /// sent in its old term, after others have elected a new leader.
+    /// Slows the leader's links in two steps and then pauses it. When it resumes, it receives responses from its old
+    /// term, although the others have elected a new leader.
     /// </summary>
     public long LateAnswers(long atNanos)
     {
@@ -197,7 +210,9 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         return end;
     }
 
-    /// <summary>Hits the node of an event, in each third of the run at most once.</summary>
+    /// <summary>
+    /// Injects a fault into the node on which an event occurs, at most once in each third of the run.
+    /// </summary>
     public void AimAt(FaultTrigger trigger, long fromNanos)
     {
         var kind = trigger.Kind.IsOnFile()
@@ -205,7 +220,7 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         var lasts = kind is { EndsNode: true } ? 50 * Milli : Failovers(0.5, 2);
         var every = Math.Max(lasts + Milli, (schedule.Limits.DurationNanos - fromNanos) / 3);
 
-        // Work that begins at an event often has its dangerous moment a little later.
+        // The vulnerable moment often comes shortly after the event, so sometimes delay the fault.
         var after = schedule.OneIn(3) ? schedule.Between(1, 30, Milli) / Milli * Milli : 0;
         var losing = kind == PowerOff ? " " + Losing() : "";
         var wait = trigger with { Nth = schedule.Any(1, 1, 2, 3), AfterNanos = after };
@@ -213,14 +228,20 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         TakeAway(kind, "same", first, lasts, $"{wait} every {Time(every)}{losing}");
     }
 
-    /// <summary>A partition between a node and the others leaves the node free for further faults.</summary>
+    /// <summary>
+    /// Makes a node unavailable. If outages are allowed, a partition targets the node's links, so that the node itself
+    /// can receive further faults.
+    /// </summary>
     private void TakeAway(FaultKind? kind, string role, long atNanos, long lastsNanos, string words = "")
     {
         var target = kind == Partition && schedule.Limits.AllowOutage ? role + "|others" : role;
         schedule.Add(kind, target, atNanos, lastsNanos, words);
     }
 
-    /// <summary>At an event a write is often under way, and only then can it be torn.</summary>
+    /// <summary>
+    /// Chooses the arguments of an event-triggered power cut. Only a write in progress can be torn, and an event makes
+    /// one likely.
+    /// </summary>
     private string Losing() => schedule.Any("losing 50ms", "losing 50ms tearing 50%");
 
     private string ArgumentsOf(FaultKind? kind)

@@ -6,10 +6,14 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>Repeats a run that failed, leaves out faults, and counts how often the fewest show the failure.</summary>
+/// <summary>
+/// Repeats a failed run, shrinks its fault plan, and measures how often the smallest plan reproduces the failure.
+/// </summary>
 internal sealed class Examination
 {
-    /// <summary>The rest of the time is for counting.</summary>
+    /// <summary>
+    /// The fraction of the time spent on shrinking. The rest is spent measuring the reproduction rate.
+    /// </summary>
     private const double ShrinkingShare = 0.7;
 
     private readonly RunSeries _series;
@@ -22,7 +26,7 @@ internal sealed class Examination
     private TriedPlan? _fewest;
     private bool _isSmallest;
 
-    /// <param name="isWanted">False for a failure of the same kind that must not pass for this one.</param>
+    /// <param name="isWanted">Returns false for a similar failure that must not count as a reproduction.</param>
     public Examination(RunSeries series, HuntedRun first, Cause suspect, Func<Cause, Summary, bool> isWanted)
     {
         _series = series;
@@ -35,10 +39,10 @@ internal sealed class Examination
         IsConfirmed = Suspects.IsCertain(suspect);
     }
 
-    /// <summary>False: it may have been the machine.</summary>
+    /// <summary>True if the failure is confirmed. Otherwise the test machine may have caused it.</summary>
     public bool IsConfirmed { get; private set; }
 
-    /// <summary>The run with the fewest faults that has shown the failure.</summary>
+    /// <summary>The run that reproduced the failure with the fewest faults.</summary>
     public FinishedRun Shown => _repeater.Shown!;
 
     public Cause Cause => CauseIn(Shown.Summary) ?? _suspect;
@@ -50,7 +54,7 @@ internal sealed class Examination
     };
 
     /// <summary>Repeats the whole run until it confirms the failure.</summary>
-    /// <param name="until">On the clock of the series: no repeat begins later.</param>
+    /// <param name="until">The elapsed time of the series after which no repeat starts.</param>
     public async Task RepeatAsync(int tries, TimeSpan until)
     {
         var counter = ShrinkerUntil(until, tries);
@@ -68,7 +72,7 @@ internal sealed class Examination
             return;
         }
 
-        // A symptom that showed at once is ruled out sooner.
+        // If every repeat reproduced the failure, fewer tries are enough to rule out a plan.
         var triesPerPlan = _whole.Shown == _whole.Runs ? Math.Min(2, tries) : tries;
         var shrinker = ShrinkerUntil(_series.Elapsed + ((until - _series.Elapsed) * ShrinkingShare), triesPerPlan);
         var fewer = await shrinker.FewerAsync(_whole, _repeater.Suspected).ConfigureAwait(false);
@@ -80,7 +84,7 @@ internal sealed class Examination
             return;
         }
 
-        // The runs that chose these faults would flatter them, so they do not count.
+        // Count from zero, because the runs that selected this plan would bias its reproduction rate upwards.
         _fewest = await counter.ConfirmAsync(new TriedPlan(fewer.Faults, 0, 0)).ConfigureAwait(false);
     }
 

@@ -5,7 +5,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>How long a store took to replace a leader that a fault had taken away. Pure.</summary>
+/// <summary>The measured times that a store took to replace a leader after a fault. Immutable.</summary>
 internal sealed record Failovers
 {
     /// <summary>Election timeouts are random, but those of one store differ by less than this factor.</summary>
@@ -13,13 +13,13 @@ internal sealed record Failovers
 
     private ImmutableList<long> Times { get; init; } = [];
 
-    /// <summary>The median time until another leader was seen; null: none was seen.</summary>
+    /// <summary>The median time until a new leader was observed, or null if none was.</summary>
     public long? MedianNanos => Times.IsEmpty ? null : Times.Sort()[Times.Count / 2];
 
-    /// <summary>The longest that a leader was away without a successor; null: no leader was.</summary>
+    /// <summary>The longest leader outage that produced no successor, or null if there was none.</summary>
     public long? LongestVacancyNanos { get; private init; }
 
-    /// <summary>The leader was taken away, but never for long enough to be replaced.</summary>
+    /// <summary>True if the leader was made unavailable, but never for long enough to be replaced.</summary>
     public bool NeedLongerFault => Times.IsEmpty && LongestVacancyNanos is not null;
 
     public Failovers With(RunData run)
@@ -49,9 +49,9 @@ internal sealed record Failovers
     }
 
     /// <summary>
-    /// A leader that steps down, or whose connections close, can be replaced at once. Counting that would shorten the
-    /// faults until none outlasts an election timeout. A hunt's first failover is the yardstick, since that leader only
-    /// falls silent.
+    /// Returns true if the leader was replaced without an election timeout, as happens when it steps down or its
+    /// connections close. Counting such times would shorten the faults until none outlasts the timeout. The hunt's
+    /// first failover is the reference, because that leader only stops responding.
     /// </summary>
     private bool IsHandover(long nanos)
     {

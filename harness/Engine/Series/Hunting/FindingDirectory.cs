@@ -10,10 +10,10 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>Makes of a run a directory for a store's maintainers, without secrets or paths of this machine.</summary>
+/// <summary>Exports a run as a directory for the store's maintainers, without secrets or local paths.</summary>
 internal static partial class FindingDirectory
 {
-    /// <summary>Returns what the summary of the hunt says of it.</summary>
+    /// <summary>Writes the directory, and returns the finding for the hunt's summary.</summary>
     public static Finding Write(
         string directory, HuntedRun found, FindingName name, Examination examination, ChartPainter? painter)
     {
@@ -30,7 +30,7 @@ internal static partial class FindingDirectory
         var data = RunData.Load(run.FullPath) with { DirectoryPath = "" };
         using var history = HistoryReader.Read(run.HistoryPath);
 
-        // The copy's cause and reaction have no paths in them.
+        // Take the cause and the reaction from the copy, in which local paths have been removed.
         var cause = data.Summary.Causes[found.Result.Summary.Causes.ToList().IndexOf(examination.Cause)];
         var command = string.Join(' ', arguments.Select(ShellWord.Quote).Prepend("harness"));
         var finding = new Finding(name.ToString(), cause, data, examination.Recurrence, command)
@@ -95,7 +95,7 @@ internal static partial class FindingDirectory
         return example with { Violation = violation };
     }
 
-    /// <summary>Those of the run, with paths that begin in the directory.</summary>
+    /// <summary>Returns the run's command-line arguments, with paths relative to the finding's directory.</summary>
     private static string[] Arguments(RunOptions run, SystemFile? description, StoreFiles files)
     {
         var spec = run.Spec.OfRun.Without(Flags.Results, Flags.Strategy, Flags.BasePort);
@@ -107,7 +107,7 @@ internal static partial class FindingDirectory
         static string In(string name) => $"{StoreFiles.Name}/{name}";
     }
 
-    /// <summary>A run's files hold no secrets, but they do hold paths.</summary>
+    /// <summary>Copies a run and removes local paths. A run's files are already free of secrets.</summary>
     private static RunDirectory CopyOf(RunDirectory run, string to, SystemFile? description)
     {
         string[] known = [run.FullPath, description?.Here ?? Environment.CurrentDirectory, AppContext.BaseDirectory];
@@ -137,7 +137,9 @@ internal static partial class FindingDirectory
         return RunDirectory.Open(to);
     }
 
-    /// <summary>Keeps of each path of this machine its last part, or what follows a known directory.</summary>
+    /// <summary>
+    /// Shortens each local path to the part after a known directory, or otherwise to its last component.
+    /// </summary>
     internal static string WithoutPaths(string text, IEnumerable<string> known)
     {
         text = known.Select(Path.TrimEndingDirectorySeparator).Where(path => path.Length > 1)
