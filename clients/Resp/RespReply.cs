@@ -62,7 +62,7 @@ internal readonly record struct RespReply(char Type, byte[]? Bytes = null, long 
                 reply = new RespReply(type, Items: items);
                 return length;
             default:
-                throw new InvalidDataException("no reply of Redis' protocol");
+                throw new InvalidDataException("invalid RESP reply");
         }
     }
 }

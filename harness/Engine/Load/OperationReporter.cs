@@ -9,7 +9,7 @@ namespace Testbed.Harness.Load;
 /// <summary>Records requests and completed operations in the counters, the metrics and the history.</summary>
 internal sealed class OperationReporter(IOperationSink sink)
 {
-    private const string NeverEnded = "the client never ended it";
+    private const string NeverEnded = "the client never completed the operation";
     private const int BatchLength = 128;
 
     // Report in batches, because taking the sink's lock costs more than adding one entry.
