@@ -94,7 +94,7 @@ internal sealed class Cluster : ICluster
     public IReadOnlyList<string> Notes => [.. Host.Notes, .. Syncs?.Notes ?? [], .. InstrumentationNotes()];
 
     public string? WhyNoLeader => Array.Find(_nodes, node => node.State == NodeState.Up) is { } asked
-        && Probe.LeaderFailureAt(Site.Nodes[asked.Index].Address) is { } failure ? $"at {asked.Name} {failure.Why}" : null;
+        && Probe.LeaderFailureAt(Site.Nodes[asked.Index].Address) is { } failure ? $"on {asked.Name}, {failure.Why}" : null;
 
     public IReadOnlyList<string> Losses => [.. _nodes.Select(node => node.Loss).OfType<string>()];
 
@@ -155,7 +155,7 @@ internal sealed class Cluster : ICluster
                     throw;
                 }
 
-                options.Tell("another process took a port meanwhile; all nodes are started again on others");
+                options.Tell("another process took one of the ports; restarting all nodes on different ports");
             }
         }
     }

@@ -45,6 +45,6 @@ internal static class ClusterFactory
             _ when options.System.MaxNodes == 0 => null,
             ClusterKind.Process => each => new ProcessHost(each),
             _ => options.Platform is { } platform ? platform.CreateHost
-                : throw new ClusterStartException($"a cluster of the kind '{kind.Name()}' needs its platform"),
+                : throw new ClusterStartException($"no platform is configured for the cluster kind '{kind.Name()}'"),
         };
 }

@@ -116,7 +116,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
 
     /// <summary>Does what makes the node end by itself, and waits until it has; that is no crash.</summary>
     public Task<NodeEnd> EndByAsync(Func<Task> cause, CancellationToken cancel) =>
-        ActAsync(() => EndAsync(Living("ended"), cause, bySignal: false, cancel), cancel);
+        ActAsync(() => EndAsync(Living("terminated"), cause, bySignal: false, cancel), cancel);
 
     public Task<FaultEvidence> PauseAsync(CancellationToken cancel) => ActAsync(
         async () =>
@@ -144,7 +144,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
 
     /// <summary>The same for a heal, which may have been cut short before and is then called again.</summary>
     public Task<FaultEvidence> EnsureRunningAsync(CancellationToken cancel) => ActAsync(
-        () => IsRunning ? Task.FromResult<FaultEvidence>("it serves already") : RestartAsync(cancel), cancel);
+        () => IsRunning ? Task.FromResult<FaultEvidence>("already running") : RestartAsync(cancel), cancel);
 
     /// <summary>Kills it and removes its data: it starts as a new member from now on.</summary>
     public Task<FaultEvidence> WipeAsync(CancellationToken cancel) => ActAsync(
@@ -152,9 +152,9 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         {
             _joins = true;
             var killed = _state == NodeState.Down
-                ? "it was down" : await KillNowAsync(cancel).ConfigureAwait(false);
+                ? "already down" : await KillNowAsync(cancel).ConfigureAwait(false);
             await cluster.Host.WipeAsync(index, cancel).ConfigureAwait(false);
-            return killed.Then("its data removed");
+            return killed.Then("data removed");
         },
         cancel);
 
@@ -217,14 +217,14 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             // It may be waiting for a quorum that will never come.
             if (waited > LonelyStartTimeout && !HasFailed && cluster.HasTooFewLeft)
             {
-                throw new ClusterStartException($"{Name} runs, but too few other nodes are left for it to serve");
+                throw new ClusterStartException($"{Name} is running, but too few other nodes are left for it to become ready");
             }
 
             if (waited > system.StartTimeout)
             {
                 throw await FailedAsync(
                     StartStage.Ready,
-                    $"runs but was not ready within {(int)system.StartTimeout.TotalSeconds} s"
+                    $"is running but was not ready within {(int)system.StartTimeout.TotalSeconds} s"
                         + (failure is null ? "" : ": " + failure.Why),
                     life.Trouble).ConfigureAwait(false);
             }
@@ -236,7 +236,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         await (cluster.Site.Links?.RefreshPortsAsync(cancel) ?? Task.CompletedTask).ConfigureAwait(false);
         if (!TryBecome(NodeState.Up))
         {
-            throw await FailedAsync(StartStage.Launch, $"came up and ended again: {LastExit}").ConfigureAwait(false);
+            throw await FailedAsync(StartStage.Launch, $"exited right after it started: {LastExit}").ConfigureAwait(false);
         }
 
         HasFailed = false;
@@ -265,8 +265,8 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             _isReportedAlive = true;
             cluster.ReportFlaw(
                 $"{Name} is {(state == NodeState.Down ? "down" : "paused")}, but its port still answers: faults "
-                + "do not reach a server that a service manager, a container engine or another machine runs. "
-                + "Start the server itself, or exec it from your script",
+                + "do not reach a server that runs under a service manager, in a container or on another machine. "
+                + "Start the server directly, or exec it from your script",
                 index);
         }
     }
@@ -327,7 +327,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         }
         catch (ClusterStartException) when (_life == _killedWhileStarting && LastExit is { IsOwn: false })
         {
-            return "it was started, and the next fault came before it served";
+            return "restarted, but the next fault hit before it was ready";
         }
         catch (ClusterStartException e)
         {
@@ -357,7 +357,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             await cause().ConfigureAwait(false);
             var exit = await ExitWithinAsync(life, ExitTimeout, cancel).ConfigureAwait(false)
                 ?? throw new NodeControlException(
-                    FormattableString.Invariant($"{Name} was still there after {ExitTimeout.TotalSeconds} s"));
+                    FormattableString.Invariant($"{Name} was still running after {ExitTimeout.TotalSeconds} s"));
             await watching.ConfigureAwait(false);
             return exit;
         }
@@ -386,7 +386,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             return;
         }
 
-        var what = $"{Name} {exit.Cause ?? $"ended by itself with {exit}"}";
+        var what = $"{Name} {exit.Cause ?? $"exited unexpectedly with {exit}"}";
         if (!exit.IsLost)
         {
             var lastLine = await life.LastLogLineAsync().ConfigureAwait(false);
@@ -487,7 +487,7 @@ internal sealed record NodeKilled(NodeEnd Exit, string Where) : FaultEvidence
 internal sealed record NodeStopped(NodeEnd? Exit, TimeSpan Took, string Where, string Request) : FaultEvidence
 {
     protected override FormattableString Words => Exit is null
-        ? $"did not end within {Took.TotalSeconds} s of {Request}, then killed{AfterComma(Where)}"
+        ? $"did not exit within {Took.TotalSeconds} s of {Request}, then killed{AfterComma(Where)}"
         : (FormattableString)$"{Exit} {Took.TotalMilliseconds:F0} ms after {Request}{AfterComma(Where)}";
 }
 

@@ -53,7 +53,7 @@ internal static class DataDirectories
         if (Directory.Exists(data))
         {
             throw new NodeControlException(
-                $"the data of {node} cannot be removed: {directory} is not a cluster's own");
+                $"the data of {node} cannot be removed: {directory} is not marked as a Testbed data directory");
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
 
     /// <summary>The lowest number that no member has, as whoever leads knows them.</summary>
     public async Task<int> FreeNumberAsync(CancellationToken cancel) =>
-        FreeNumber(await UntilAsync(_ => true, "no node leads", cancel).ConfigureAwait(false));
+        FreeNumber(await UntilAsync(_ => true, "no leader was found", cancel).ConfigureAwait(false));
 
     /// <summary>
     /// Lets a node join: a learner first, that votes once it has caught up. <paramref name="start"/> starts
@@ -42,7 +42,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         await start(cancel).ConfigureAwait(false);
         await UntilAsync(s => s.IncarnationIn("learners", node) > 0 || s.Voter(node) > 0,
             Invariant($"n{node} did not become a learner"), cancel).ConfigureAwait(false);
-        progress(Invariant($"n{node} learns ({Stopwatch.GetElapsedTime(begun).TotalSeconds:F2} s)"));
+        progress(Invariant($"n{node} is a learner ({Stopwatch.GetElapsedTime(begun).TotalSeconds:F2} s)"));
         await AskAsync(MembersChange.Promote, node, "", cancel).ConfigureAwait(false);
         await UntilAsync(s => s.Voter(node) > 0 && s.AreMembersSettled,
             Invariant($"n{node} did not become a voter"), cancel).ConfigureAwait(false);
@@ -76,7 +76,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
     public async Task<FaultEvidence> ReplacedAsync(int node, long former, CancellationToken cancel)
     {
         var status = await UntilAsync(s => s.Voter(node) > former && s.AreMembersSettled,
-            Invariant($"no later life of n{node} votes"), cancel).ConfigureAwait(false);
+            Invariant($"no new incarnation of n{node} became a voter"), cancel).ConfigureAwait(false);
         return new MemberReplaced(node, former, status.Voter(node));
     }
 
@@ -110,7 +110,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
     private async Task AskAsync(MembersChange change, int node, string address, CancellationToken cancel)
     {
         var begun = Stopwatch.GetTimestamp();
-        var last = "no node answers";
+        var last = "no node responds";
         while (Stopwatch.GetElapsedTime(begun) < WaitTimeout)
         {
             foreach (var at in addresses())
@@ -133,7 +133,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
             await Task.Delay(Poll, cancel).ConfigureAwait(false);
         }
 
-        throw new NodeControlException($"given up after {WaitTimeout.TotalSeconds:F0} s: {last}");
+        throw new NodeControlException($"gave up after {WaitTimeout.TotalSeconds:F0} s: {last}");
     }
 
     /// <summary>
@@ -188,12 +188,12 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
 
 internal sealed record MemberVotes(int Node, TimeSpan Took) : FaultEvidence
 {
-    protected override FormattableString Words => $"n{Node} votes after {Took.TotalSeconds:F2} s";
+    protected override FormattableString Words => $"n{Node} became a voter after {Took.TotalSeconds:F2} s";
 }
 
 internal sealed record MemberRemoved(int Node, TimeSpan Took) : FaultEvidence
 {
-    protected override FormattableString Words => $"n{Node} is no member any more, after {Took.TotalSeconds:F2} s";
+    protected override FormattableString Words => $"n{Node} was removed from the cluster after {Took.TotalSeconds:F2} s";
 }
 
 internal sealed record MemberReplaced(int Node, long FormerLife, long Life) : FaultEvidence

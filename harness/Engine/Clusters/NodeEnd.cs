@@ -63,7 +63,7 @@ internal sealed record NodeEnd(int? Code) : FaultEvidence
 
     protected override FormattableString Words => Code switch
     {
-        null => $"{Cause ?? Interference ?? "gone without an exit code"}",
+        null => $"{Cause ?? Interference ?? "unknown exit code"}",
         _ when OutOfMemory => $"exit code {Code}, killed for memory (OOM)",
         _ when IsPortTaken => $"exit code {Code} (port in use)",
         _ when Interference is not null => $"exit code {Code} ({Interference})",

@@ -39,7 +39,7 @@ internal static class WireCheck
 
             if (await probe.WireRefusalAsync(address, cancel).ConfigureAwait(false) is { } refusal)
             {
-                return $"{address}: {refusal}; use harness and nodes of one version";
+                return $"{address}: {refusal}; use the same version for the harness and the nodes";
             }
 
             if (!any)

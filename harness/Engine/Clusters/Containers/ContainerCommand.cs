@@ -9,7 +9,7 @@ internal sealed record ContainerCommand(
     {
         if (node.Program is not null)
         {
-            throw new ClusterStartException("a node in a container runs its image, and no other program");
+            throw new ClusterStartException("a node in a container can only run the program in its image");
         }
 
         var system = options.System;

@@ -99,7 +99,7 @@ internal sealed class DurableState
 
             if (file.Kind != FileKind.Link && InodeAttributes.IsSynchronous(file.Handle))
             {
-                return $"has chattr +S or +D on {path}, by which changes become durable unseen";
+                return $"has chattr +S or +D on {path}, so changes become durable without a visible sync";
             }
         }
 
@@ -234,7 +234,7 @@ internal sealed class DurableState
         if (!_copies.Allows(mapped))
         {
             throw new IOException(FormattableString.Invariant(
-                $"it syncs {mapped >> 20} MiB of the mapping of {file.LastName?.Text ?? "a file"} too often to be copied each time"));
+                $"it syncs {mapped >> 20} MiB of the mapping of {file.LastName?.Text ?? "a file"} too often for the harness to copy it each time"));
         }
 
         file.Contents?.Sync(range);

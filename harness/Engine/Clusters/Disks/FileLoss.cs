@@ -59,7 +59,7 @@ internal sealed record FileLoss(string Path, long UnsyncedBytes, NameFate Name, 
             clauses.Add($"{Size(UnsyncedBytes)} written");
             clauses.Add(History switch
             {
-                { IsSyncHeld: true } => "its sync had not ended",
+                { IsSyncHeld: true } => "sync still in progress",
                 { SyncedAt: { } synced } => $"last synced {When(synced)}",
                 { WasEmpty: true } => "never synced",
                 _ => "not synced since the start",
@@ -69,7 +69,7 @@ internal sealed record FileLoss(string Path, long UnsyncedBytes, NameFate Name, 
         if (Name == NameFate.Back)
         {
             clauses.Add(History.RemovedAt is { } removed ? $"removed {When(removed)}" : "replaced");
-            clauses.Add("back because its directory was not synced");
+            clauses.Add("restored because its directory was not synced");
         }
         else if (History.RenamedFrom is { } former && former != Path)
         {
@@ -86,7 +86,7 @@ internal sealed record FileLoss(string Path, long UnsyncedBytes, NameFate Name, 
 
         string When(long time) => origin is { } begun && time >= begun
             ? Invariant($"at {Stopwatch.GetElapsedTime(begun, time).TotalSeconds:F1} s")
-            : "before the measured time";
+            : "before the measurement";
     }
 
     private static string Size(long bytes) => bytes switch

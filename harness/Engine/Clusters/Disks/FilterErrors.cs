@@ -8,10 +8,10 @@ namespace Testbed.Harness.Clusters.Disks;
 internal sealed class FilterErrors(Func<bool> serves, TimeProvider time)
 {
     public const string Interrupted =
-        "a signal interrupted a system call that waited for the harness, so it may have failed with EINTR; "
+        "a signal interrupted a system call that was waiting for the harness, so it may have failed with EINTR; "
         + "install the store's signal handlers with SA_RESTART";
 
-    public const string RefusedRing = "the harness refused io_uring to the store, since a power-off cannot follow it";
+    public const string RefusedRing = "the harness blocked io_uring for the store, because power-off cannot track io_uring writes";
 
     /// <summary>A node that lives this long after an error has coped with it.</summary>
     public static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(3);

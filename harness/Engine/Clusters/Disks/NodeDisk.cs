@@ -53,7 +53,7 @@ internal sealed class NodeDisk : IDisposable
         }
     }
 
-    public void GiveUp(Exception cause) => GiveUp($"has files that the harness cannot follow ({cause.Message})");
+    public void GiveUp(Exception cause) => GiveUp($"has files that the harness cannot track ({cause.Message})");
 
     public void GiveUp(string doubt)
     {

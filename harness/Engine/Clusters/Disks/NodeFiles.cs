@@ -103,7 +103,7 @@ internal sealed class NodeFiles(string root, IEnumerable<string> spared) : IDisp
     {
         if (new FileInfo(directory).LinkTarget is not null)
         {
-            throw new IOException($"{directory} is a symbolic link, and none is followed");
+            throw new IOException($"{directory} is a symbolic link, which the harness does not follow");
         }
     }
 

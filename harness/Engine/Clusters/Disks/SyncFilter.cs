@@ -174,8 +174,8 @@ internal static class SyncFilter
         }
         catch (IOException e)
         {
-            return $"syncs cannot be watched here ({e.Message}): a sandbox forbids it, or has a listener of its own, "
-                + "as WSL2 with mirrored networking has";
+            return $"syncs cannot be watched here ({e.Message}): a sandbox forbids it, or has its own seccomp listener, "
+                + "as WSL2 with mirrored networking does";
         }
     }
 

@@ -86,9 +86,9 @@ internal sealed partial class SyncTally
         reordered.RemoveAll(file => unsyncedPaths.Contains(file.Path));
         if (reordered.Count > 0)
         {
-            _missingDirectorySync = "the loss may rest on an order that POSIX allows, but that ext4, XFS and btrfs often do not show: "
-                + $"{node} lost changes of names although it synced something later ({FileLoss.Describe(reordered, MeasuredFrom)}); "
-                + "a sync of the directory rules that out";
+            _missingDirectorySync = "the loss may depend on a reordering that POSIX allows, but that ext4, XFS and btrfs often avoid: "
+                + $"{node} lost directory changes despite a later sync of another file ({FileLoss.Describe(reordered, MeasuredFrom)}); "
+                + "sync the directory to prevent this";
         }
     }
 

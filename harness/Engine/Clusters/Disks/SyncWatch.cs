@@ -229,7 +229,7 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
         {
             life.Bypass = call.Call.Name;
             tally.Uncounted = call.Call.Name;
-            disk?.GiveUp($"uses {life.Bypass}, by which data can become durable unseen; turn that off in its settings");
+            disk?.GiveUp($"uses {life.Bypass}, which can make data durable without a visible sync; turn that off in its settings");
         }
 
         disk?.EndWriteOf(call.Thread);

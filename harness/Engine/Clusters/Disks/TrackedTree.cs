@@ -20,10 +20,10 @@ internal sealed class TrackedTree : IPresentNames, IDisposable
         // There, a directory cannot be renamed while a file in it is open, and the tree keeps all files open.
         if (new DriveInfo(RootPath).DriveFormat is "9p" or "v9fs")
         {
-            throw new IOException($"{directory} is shared by 9P, as a Windows drive is in WSL2; use a disk of Linux");
+            throw new IOException($"{directory} is on a 9P share, such as a Windows drive in WSL2; use a Linux file system");
         }
 
-        Root = Track(RootPath) ?? throw new IOException($"{directory} is gone");
+        Root = Track(RootPath) ?? throw new IOException($"{directory} no longer exists");
     }
 
     public string RootPath { get; }

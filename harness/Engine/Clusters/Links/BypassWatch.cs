@@ -18,7 +18,7 @@ internal sealed record Bypass(int? From, int To, int Port, string? Name)
 
     public override string ToString() => (From, Name) switch
     {
-        (null, _) => $"n{To} takes UDP at {Placeholder}, and the link proxy carries only TCP",
+        (null, _) => $"n{To} receives UDP on {Placeholder}, but the link proxy carries only TCP",
         (Client, _) => Invariant($"the client connects directly to port {Port} of n{To}, bypassing the link proxy; ")
             + "make it use only the addresses in its init message, or have nodes advertise {reach_client}",
         (_, null) => Invariant($"n{From} dials port {Port} of n{To} directly, which the description does not name; ")
@@ -114,7 +114,7 @@ internal sealed class BypassWatch(
             var begun = Stopwatch.GetTimestamp();
             foreach (var bypass in Find(places, await look().ConfigureAwait(false), links))
             {
-                var detail = Invariant($"fault {fault.Id} ({fault.Kind}) was not whole: {bypass}");
+                var detail = Invariant($"fault {fault.Id} ({fault.Kind}) was incomplete: {bypass}");
                 _found.TryAdd(bypass.Name ?? "", new Cause(CauseKind.FaultNotAsPlanned, detail) { Fault = fault.Id });
             }
 

@@ -48,7 +48,7 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
         {
-            throw new NodeControlException("the link proxy is gone: " + e.Message);
+            throw new NodeControlException("lost the connection to the link proxy: " + e.Message);
         }
         catch (OperationCanceledException)
         {
@@ -109,6 +109,6 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
             lines.Add(line);
         }
 
-        throw new NodeControlException("the link proxy is gone");
+        throw new NodeControlException("lost the connection to the link proxy");
     }
 }

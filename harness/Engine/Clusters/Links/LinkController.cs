@@ -91,7 +91,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                 return silent.Count == 0 || isOneWay
                     ? new LinksHealed(links.Without(silent), took, waited, delays) : null;
             },
-            within => $"no bytes flowed over the links of {links.Name} for {within} after they were mended",
+            within => $"no bytes flowed over the links of {links.Name} for {within} after they were healed",
             cancel).ConfigureAwait(false);
     }
 
@@ -166,7 +166,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                 double RateOf(IReadOnlyList<LinkPair> pairs) =>
                     (now.Sum(pairs).Bytes - before.Sum(pairs).Bytes) / counted.Elapsed.TotalSeconds;
             },
-            within => $"nothing on the links of {links.Name} took longer or had to wait within {within}; asked for: {asked}",
+            within => $"no traffic on the links of {links.Name} was delayed or throttled within {within}; requested: {asked}",
             cancel).ConfigureAwait(false);
 
         // Of some pieces every fourth or so takes that much of the jitter.
@@ -182,7 +182,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
             var count = answer.Sum(line => ProxyCounters.Number(line.Split(' ')[^1]));
             return count > 0 ? new LinksReset(links.Name, count) : null;
         },
-        within => $"there was no connection of {links.Name} to be reset for {within}",
+        within => $"{links.Name} had no connection to reset for {within}",
         cancel);
 
     /// <param name="look">Gets the time so far, and whether this is the last look.</param>

@@ -37,7 +37,7 @@ internal sealed record LinksSlow(string Name, PairDelays Towards, PairDelays Fro
     public double? NodeRate { get; init; }
 
     protected override FormattableString Words =>
-        $"bytes take {Directions(Name, Towards, From, Median)}{Rates}; asked for: {Asked}";
+        $"delay of {Directions(Name, Towards, From, Median)}{Rates}; requested: {Asked}";
 
     private string Rates => Carries("the busiest link", LinkRate) + Carries("its busier direction", NodeRate);
 
@@ -62,19 +62,19 @@ internal sealed record LinksHealed(LinkSet Links, TimeSpan Took, PairCounters? W
     public override TimeSpan Lag => Waited is null && Delays is null ? TimeSpan.Zero : Took;
 
     public override string? Refutation => Delays is { AreEnough: true } slow && slow.Late > slow.Pieces / 2
-        ? Invariant($"the link proxy did not keep the delay: {100 * slow.Late / slow.Pieces} % of its transfers took ")
+        ? Invariant($"the link proxy exceeded the requested delay: {100 * slow.Late / slow.Pieces} % of its transfers took ")
             + "over 1.5 times as long; ask for a longer delay, or lower the load on this machine"
         : null;
 
-    protected override FormattableString Words => Links.All.Count == 0 ? $"lifted; its links stay cut by other faults"
-        : (FormattableString)$"bytes flow {Way} {Links.Name} again {Took.TotalMilliseconds:F0} ms after the links were mended; {Meanwhile}";
+    protected override FormattableString Words => Links.All.Count == 0 ? $"removed; the links are still cut by other faults"
+        : (FormattableString)$"bytes flow {Way} {Links.Name} again {Took.TotalMilliseconds:F0} ms after the links were healed; {Meanwhile}";
 
     private string Way => Links.From.Count == 0 ? "to" : Links.Towards.Count == 0 ? "from" : "to and from";
 
     private string Meanwhile => (Waited, Delays) switch
     {
-        ({ } cut, _) => $"{Size(cut.WaitingBytes)} had waited on {Connections(cut.Held)}",
-        (_, { } slow) => Invariant($"they had taken {slow.MeanMillis:F1} ms on average, {slow.MaxMillis:F1} ms at most"),
-        _ => "new connections carry them",
+        ({ } cut, _) => $"{Size(cut.WaitingBytes)} had been held back on {Connections(cut.Held)}",
+        (_, { } slow) => Invariant($"the delay was {slow.MeanMillis:F1} ms on average, {slow.MaxMillis:F1} ms at most"),
+        _ => "new connections were opened",
     };
 }

@@ -20,7 +20,7 @@ internal sealed record LinkSet(string Name, IReadOnlyList<LinkPair> Towards, IRe
     public static LinkSet Of(PlannedFault fault, int node, int nodes)
     {
         var reach = fault.Kind.Links
-            ?? throw new InvalidOperationException($"{fault.Kind} is no fault of links");
+            ?? throw new InvalidOperationException($"{fault.Kind} is not a link fault");
         var (target, parties) = (fault.Target, Enumerable.Range(0, nodes + 1).ToList());
         var pairs = (from sink in parties
                      from source in parties

@@ -64,5 +64,5 @@ internal sealed class ProxyCounters(IEnumerable<string> lines)
             : throw NotUnderstood(line);
 
     private static NodeControlException NotUnderstood(string text) =>
-        new("the link proxy's answer was not understood: " + text);
+        new("cannot parse the link proxy's response: " + text);
 }

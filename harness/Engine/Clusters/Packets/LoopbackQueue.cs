@@ -25,7 +25,7 @@ internal sealed class LoopbackQueue(Func<int, IEnumerable<int>> portsOf) : IPack
                 .FirstOrDefault();
             if (band == 0)
             {
-                throw new NodeControlException("packets of so many nodes cannot be told apart at once");
+                throw new NodeControlException("too many nodes have a packet fault at the same time");
             }
 
             if (_bands.IsEmpty)

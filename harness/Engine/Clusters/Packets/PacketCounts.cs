@@ -21,7 +21,7 @@ internal readonly partial record struct PacketCounts(long Passed, long Dropped, 
     }
 
     public override string ToString() => FormattableString.Invariant(
-        $"of {Passed + Dropped} packets {Part(Dropped)} were lost, {Part(Reordered)} overtook others");
+        $"of {Passed + Dropped} packets {Part(Dropped)} were lost, {Part(Reordered)} were reordered");
 
     private string Part(long some) =>
         some == 0 ? "0" : FormattableString.Invariant($"{some} ({100.0 * some / (Passed + Dropped):0.0} %)");

@@ -40,7 +40,7 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
     }
 
     private IPacketQueue Queue => queue()
-        ?? throw new NodeControlException("the cluster was started without a way to lose packets");
+        ?? throw new NodeControlException("the cluster was started without support for packet faults");
 
     private async Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
@@ -60,7 +60,7 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
                 if (Stopwatch.GetElapsedTime(begun) > timeout)
                 {
                     throw new NodeControlException(string.Create(CultureInfo.InvariantCulture,
-                        $"netem {netem} had nothing to do within {timeout.TotalSeconds} s: {counts}"));
+                        $"netem {netem} did not take effect within {timeout.TotalSeconds} s: {counts}"));
                 }
 
                 await Task.Delay(Poll, cancel).ConfigureAwait(false);
@@ -92,5 +92,5 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
 
 internal sealed record PacketsHit(PacketCounts Counts, string Netem, bool IsOver) : FaultEvidence
 {
-    protected override FormattableString Words => $"{(IsOver ? "netem removed; " : "")}{Counts}; asked for: {Netem}";
+    protected override FormattableString Words => $"{(IsOver ? "netem removed; " : "")}{Counts}; requested: {Netem}";
 }

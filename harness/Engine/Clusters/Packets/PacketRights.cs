@@ -63,7 +63,7 @@ internal static class PacketRights
         // Without such a network, or where it may not be changed, nothing is known.
         complaint.Length == 0 || complaint.StartsWith("unshare", StringComparison.Ordinal)
         || complaint.Contains(Forbidden, StringComparison.Ordinal) ? null
-            : $"packets are lost by the kernel's {queue}, and this machine's kernel has none; as root, load it with "
+            : $"packet faults need the {queue} qdisc, which this machine's kernel lacks; as root, load it with "
                 + $"'modprobe sch_{queue}' (Fedora: package kernel-modules-extra), or use slow-link or reset";
 
     /// <summary>What a program says against a command; empty where it obeys or is not there.</summary>

@@ -9,7 +9,7 @@ namespace Testbed.Harness.Clusters.Packets;
 internal static class TrafficControl
 {
     /// <summary>What to do where it is not installed.</summary>
-    public const string NotThere = "packets are lost by Linux and its program tc; install iproute2";
+    public const string NotThere = "packet faults need Linux and the tc program; install iproute2";
 
     /// <summary>The whole path of the program; null where it is not installed.</summary>
     public static string? Program => OperatingSystem.IsLinux() ? ProgramSearch.Find("tc", "/") : null;
@@ -21,8 +21,8 @@ internal static class TrafficControl
         Program is not { } program ? NotThere
         : PacketRights.Lacks(program, cluster)
         ?? (cluster == ClusterKind.Process && !PacketRights.HasOwnNetwork(program)
-            ? "processes share this machine's network, whose packets are others' too; add --cluster docker, or run in a "
-                + "network of your own: unshare --map-root-user --net sh -c 'ip link set lo up; harness run ...'"
+            ? "processes share this machine's network, so other programs' packets would be affected; add --cluster docker, or run in a "
+                + "separate network namespace: unshare --map-root-user --net sh -c 'ip link set lo up; harness run ...'"
             : null);
 
     /// <summary>

@@ -124,13 +124,13 @@ internal sealed record ClusterState
         Strategy = Strategy,
         System = System is var system && system.MorePorts.Count == (Members[0].Ports?.Count ?? 0) ? system
             : throw new UsageException(
-                $"{Description} names other ports than when the cluster began; undo that, or: harness cluster down"),
+                $"{Description} has changed its ports since the cluster was started; revert the change, or run: harness cluster down"),
         Nodes = Members.Count,
         Founders = Founders,
         DataElements = DataElements,
         Settings = Settings,
         Durability = DurabilityWords.Parse(Durability)
-            ?? throw new UsageException($"there is no level of durability '{Durability}' in this version"),
+            ?? throw new UsageException($"this version does not support the durability level '{Durability}'"),
         LogDirectory = LogDirectory,
         DataDirectory = DataDirectory,
         Certificates = Certificates,
@@ -196,7 +196,7 @@ internal sealed record ClusterState
                     Settings = SettingsIn(json.RootElement),
                 }
                 : throw new ClusterStartException(schema.StartsWith(SchemaName, StringComparison.Ordinal)
-                    ? $"{path} is of the form {schema}, this program reads {CurrentSchema}; use the version of "
+                    ? $"{path} has the schema {schema}, but this program reads {CurrentSchema}; use the version of "
                         + "harness that wrote it"
                     : NotOne(path));
         }
@@ -256,7 +256,7 @@ internal sealed record ClusterState
     }
 
     private static string NotOne(string path) =>
-        $"{path} is not the state of a cluster; remove it if no cluster is up";
+        $"{path} is not a cluster state file; remove it if no cluster is up";
 
     private static void Write(string path, byte[] text)
     {

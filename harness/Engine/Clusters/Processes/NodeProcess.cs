@@ -9,7 +9,7 @@ namespace Testbed.Harness.Clusters.Processes;
 /// </summary>
 internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 {
-    private const string EndOfInput = "the end of its input";
+    private const string EndOfInput = "EOF on stdin";
 
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PauseTimeout = TimeSpan.FromSeconds(1);

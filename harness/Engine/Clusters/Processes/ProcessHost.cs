@@ -62,7 +62,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
             List<string> notes = [];
             if (_movedData is not null)
             {
-                notes.Add($"the nodes' data lay in {SharedTemporary}, since the user {_user!.Name} may not enter the run's directory");
+                notes.Add($"the nodes' data was stored in {SharedTemporary}, because the user {_user!.Name} cannot access the run directory");
             }
 
             if (_redirects.Count > 0)
@@ -86,7 +86,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     }
 
     public string? Leftover => _ports.FirstOrDefault(port => !Ports.IsFree(port)) is > 0 and var taken
-        ? $"port {taken} is still in use: something that a node started was not ended with it"
+        ? $"port {taken} is still in use: a process started by a node has outlived the node"
         : Directory.Exists(DataDirectory) ? $"{DataDirectory} could not be removed" : null;
 
     /// <summary>All processes of the cluster are gone: a port that is still in use is somebody else's.</summary>
@@ -263,7 +263,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         {
             if (_user is not null && !await _user.TakeOverAsync(data, cancel).ConfigureAwait(false))
             {
-                throw new ClusterStartException($"the user {_user.Name} may not write to {data}; choose another directory");
+                throw new ClusterStartException($"the user {_user.Name} cannot write to {data}; choose another directory");
             }
 
             foreach (var command in node.Recipe.Prepare)
@@ -273,8 +273,8 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
                     is not { Code: 0 })
                 {
                     throw new ClusterStartException(options.System.Redact(
-                        $"{node.Name} was not prepared: {Path.GetFileName(command[0])} "
-                        + (step.Ended is { } end ? $"ended with {end}" : $"did not end within {(int)timeout.TotalSeconds} s")
+                        $"{node.Name} could not be prepared: {Path.GetFileName(command[0])} "
+                        + (step.Ended is { } end ? $"failed with {end}" : $"did not finish within {(int)timeout.TotalSeconds} s")
                         + $"; its log ends with: {await step.LastLogLineAsync().ConfigureAwait(false)}"))
                     {
                         Node = node.Node,
@@ -403,7 +403,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     private async Task ReportExitAsync(NodeProcess process, bool isProxy = false)
     {
         _ = await process.Exit.ConfigureAwait(false);
-        var what = $"{process.Name} ended by itself with {process.LastWords}";
+        var what = $"{process.Name} exited unexpectedly with {process.LastWords}";
         _cluster!.Report(new NodeFailure(-1, what) { IsOfInjection = isProxy });
     }
 

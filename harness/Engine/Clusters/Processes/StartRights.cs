@@ -79,8 +79,8 @@ internal static class StartRights
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new ClusterStartException(
-                $"you may not start {program}, and it cannot be copied to {directory} "
-                    + $"({e.Message.ReplaceLineEndings(" ")}); its owner can help: chmod a+x {program}");
+                $"you lack permission to execute {program}, and it cannot be copied to {directory} "
+                    + $"({e.Message.ReplaceLineEndings(" ")}); ask its owner to run: chmod a+x {program}");
         }
     }
 

@@ -38,18 +38,18 @@ internal sealed class Starving(Cluster cluster)
             TaskCreationOptions.LongRunning, TaskScheduler.Default));
         if (await seen.Task.WaitAsync(cancel).ConfigureAwait(false) is { } ran)
         {
-            return ran + FormattableString.Invariant($" (asked for: {100 * share:0.#} %)");
+            return ran + FormattableString.Invariant($" (requested: {100 * share:0.#} %)");
         }
 
         await EndAsync(node).ConfigureAwait(false);
-        throw new NodeControlException($"{process.Name} did not stand still after SIGSTOP");
+        throw new NodeControlException($"{process.Name} did not stop running after SIGSTOP");
     }
 
     private async Task<FaultEvidence> EndAsync(int node)
     {
         if (!_starved.TryRemove(node, out var turns))
         {
-            return "it was not starved any more";
+            return "the node was no longer starved";
         }
 
         turns.End.Set();
@@ -74,7 +74,7 @@ internal sealed class Starving(Cluster cluster)
         }
 
         _ = seen.TrySetResult(hasStood ? Ran() : null);
-        return (process.TrySend(UnixSignal.Continue) ? $"{new Signalled("SIGCONT", process.States, "")}" : "the process is gone")
+        return (process.TrySend(UnixSignal.Continue) ? $"{new Signalled("SIGCONT", process.States, "")}" : "the process has exited")
             + $"; {Ran()}";
 
         string Ran() =>

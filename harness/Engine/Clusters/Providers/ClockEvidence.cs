@@ -10,7 +10,7 @@ internal sealed record ClockWrong(TimeSpan Ahead, TimeSpan AskedAhead, double Pe
     public bool IsAsAsked => DriftsAsAsked && IsNear(Ahead.TotalSeconds, AskedAhead.TotalSeconds);
 
     protected override FormattableString Words =>
-        $"{Ahead.TotalSeconds:F3} s ahead (asked for: {AskedAhead.TotalSeconds:0.###} s), {PercentFaster:F2} % faster (asked for: {AskedPercent:0.##} %)";
+        $"{Ahead.TotalSeconds:F3} s ahead (requested: {AskedAhead.TotalSeconds:0.###} s), {PercentFaster:F2} % faster (requested: {AskedPercent:0.##} %)";
 
     /// <summary>
     /// False for a clock that did not obey, however little was asked for; readings may be off by half of it.
@@ -21,5 +21,5 @@ internal sealed record ClockWrong(TimeSpan Ahead, TimeSpan AskedAhead, double Pe
 
 internal sealed record ClockRight(TimeSpan Off) : FaultEvidence
 {
-    protected override FormattableString Words => $"right again: {Off.TotalSeconds:F3} s from the harness's clock";
+    protected override FormattableString Words => $"clock restored: {Off.TotalSeconds:F3} s from the harness's clock";
 }

@@ -20,7 +20,7 @@ internal sealed record CommandSeen(string Command, TimeSpan Took, bool IsInForce
         $"{Seen} {Took.TotalMilliseconds:F0} ms after {(Command.Length == 0 ? "the fault's end" : Command)}";
 
     private string Seen => ByReadiness ? IsInForce ? "no longer ready" : "ready"
-        : IsInForce ? "its probe shows it" : "its probe no longer shows it";
+        : IsInForce ? "the probe detected the fault" : "the probe no longer detected the fault";
 }
 
 /// <summary>
@@ -47,7 +47,7 @@ internal sealed class CommandFaults : IAsyncDisposable
         (_system, _options) = (system, options);
         var (places, names) = (NodePlace.Of(options.AttachTo), system.File.Names);
         Require(names.Count == 0 || names.Count == places.Count,
-            Invariant($"the description has {names.Count} names, and --nodes {places.Count} addresses"));
+            Invariant($"the description has {names.Count} names, but --nodes has {places.Count} addresses"));
         _nodes = [.. places.Select((_, node) => system.Values(places, node))];
         foreach (var (node, name) in names.Index())
         {
@@ -57,7 +57,7 @@ internal sealed class CommandFaults : IAsyncDisposable
         foreach (var (kind, section) in options.Faults.Select(kind => (kind, system.FaultCommands[kind.Name])))
         {
             Require(_nodes[0].Covers([.. section.Inject, .. section.Undo, .. section.Evidence?.Texts ?? []]),
-                $"{kind} has a placeholder that attached nodes lack, such as a further port; write the value itself");
+                $"{kind} has a placeholder that attached nodes lack, such as an additional port; use a literal value");
             foreach (var program in _nodes[0].Expand(section.Inject.Take(1).Concat(section.Undo.Take(1))))
             {
                 Require(system.File.Find(program) is not null, $"there is no program '{program}' for the fault {kind}");
@@ -69,7 +69,7 @@ internal sealed class CommandFaults : IAsyncDisposable
             Require(
                 _nodes.SelectMany(node => node.Expand(remote)).SelectMany(value => value)
                     .All(letter => char.IsAsciiLetterOrDigit(letter) || "_-./:@=,".Contains(letter)),
-                $"{kind} gives a value to a shell through ssh; its argument may have only letters, digits and _-./:@=,");
+                $"{kind} passes a value to a shell through ssh; its argument may contain only letters, digits and _-./:@=,");
         }
 
         _transport = new ProbeTransport(system.Security());
@@ -91,7 +91,7 @@ internal sealed class CommandFaults : IAsyncDisposable
             .ConfigureAwait(false) is null)
         {
             throw new NodeControlException(section.Evidence is null ? $"{name} was not ready before the fault"
-                : $"the evidence of {fault.Kind} showed on {name} before the fault");
+                : $"the evidence probe of {fault.Kind} already succeeded on {name} before the fault");
         }
 
         // Also a command that fails may have done something.
@@ -105,8 +105,8 @@ internal sealed class CommandFaults : IAsyncDisposable
             await running.ConfigureAwait(false);
             return took is { } time ? new CommandSeen(Text(section.Inject, node), time, true, section.Evidence is null)
                 : throw new NodeControlException(Invariant($"{EffectTimeout.TotalSeconds} s after {Text(section.Inject, node)}, ")
-                    + (section.Evidence is null ? $"{name} was still ready; if it is meant to be, give the fault a probe as evidence"
-                        : $"its evidence did not show on {name}"));
+                    + (section.Evidence is null ? $"{name} was still ready; if that is expected, give the fault an evidence probe"
+                        : $"the evidence probe still failed on {name}"));
         }
         catch (NodeControlException)
         {
@@ -121,8 +121,8 @@ internal sealed class CommandFaults : IAsyncDisposable
         if (fault.Kind is { Fate: NodeFate.Ends or NodeFate.Silent, EndsAtOnce: false } && _toUndo.ContainsKey(fault.Id)
             && await ShowsAsync(section, node, GlanceTimeout, cancel).ConfigureAwait(false) is false)
         {
-            _flaws[-fault.Id] = Invariant($"fault {fault.Id} ({fault.Kind}) did not last: {name} was back before its undo; ")
-                + "keep whatever restarts it from doing so, or call the fault restart";
+            _flaws[-fault.Id] = Invariant($"fault {fault.Id} ({fault.Kind}) did not last: {name} was back before the undo command; ")
+                + "disable automatic restarts, or name the fault 'restart'";
         }
 
         try
@@ -230,8 +230,8 @@ internal sealed class CommandFaults : IAsyncDisposable
             using var process = Process.Start(info)!;
             await process.WaitForExitAsync().WaitAsync(_system.StartTimeout)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var failure = !process.HasExited ? Invariant($"did not end within {_system.StartTimeout.TotalSeconds} s")
-                : process.ExitCode != 0 ? Invariant($"ended with exit code {process.ExitCode}") : null;
+            var failure = !process.HasExited ? Invariant($"did not finish within {_system.StartTimeout.TotalSeconds} s")
+                : process.ExitCode != 0 ? Invariant($"failed with exit code {process.ExitCode}") : null;
             if (failure is not null)
             {
                 process.Kill(entireProcessTree: true);

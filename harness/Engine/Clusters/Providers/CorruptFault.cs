@@ -66,10 +66,10 @@ internal sealed class CorruptFault(Cluster cluster)
     }
 
     private static string WhyNone(Corruption how, NodeFiles files) =>
-        files.List(null) is not { Count: > 0 } all ? "its data directory holds none"
-        : files.List(how.Files).Count == 0 ? $"none matches {how.Files}; it has {Few(all, MaxNames)}"
-        : how.Form == CorruptionForm.Older ? $"none has changed in {FaultAmounts.TimeText(how.Amount)}"
-        : "none holds data";
+        files.List(null) is not { Count: > 0 } all ? "its data directory contains no files"
+        : files.List(how.Files).Count == 0 ? $"no file matches {how.Files}; it has {Few(all, MaxNames)}"
+        : how.Form == CorruptionForm.Older ? $"no file has changed in {FaultAmounts.TimeText(how.Amount)}"
+        : "no file contains data";
 
     internal static string Few(IReadOnlyList<string> all, int max) =>
         string.Join(", ", all.Take(max)) + (all.Count > max ? Invariant($" and {all.Count - max} more") : "");
@@ -86,7 +86,7 @@ internal sealed record FilesDamaged(Corruption How, IReadOnlyList<FileDamage> Da
         CorruptionForm.Bits => "flipped",
         CorruptionForm.Remove => "removed",
         CorruptionForm.Older => $"undid {FaultAmounts.TimeText(How.Amount)} of writes to",
-        _ => "cut",
+        _ => "truncated",
     };
 
     private string Place(FileDamage damage, int place) => How.Form switch

@@ -16,7 +16,7 @@ internal sealed class DescribedActions(Cluster cluster)
     {
         if (cluster[node].State != NodeState.Up)
         {
-            throw new NodeControlException($"{cluster[node].Name} does not serve");
+            throw new NodeControlException($"{cluster[node].Name} is not serving");
         }
 
         var system = (ExternalSystem)cluster.Options.System;
@@ -34,7 +34,7 @@ internal sealed class DescribedActions(Cluster cluster)
 
             if (answer?.Match is not { } match)
             {
-                throw new NodeControlException(answer?.Failure?.Why ?? "no answer came in time");
+                throw new NodeControlException(answer?.Failure?.Why ?? "the request timed out");
             }
 
             if (match.Groups[Placeholders.Found] is { Success: true } found)

@@ -29,7 +29,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
                 _ = await AskAsync(Steps.Remove!, asked, node, id, cancel).ConfigureAwait(false);
             }
 
-            return _former[node] is null ? "it was no member" : new MemberChanged(_former[node]!, "removed");
+            return _former[node] is null ? "it was not a member" : new MemberChanged(_former[node]!, "removed");
         },
         cancel);
 
@@ -69,15 +69,15 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
         async _ =>
         {
             var leader = await cluster.LeaderAsync(cancel).ConfigureAwait(false)
-                ?? throw new NodeControlException("no node leads");
+                ?? throw new NodeControlException("there is no leader");
             if (leader != node)
             {
                 var id = await FindAsync(leader, node, cancel).ConfigureAwait(false)
-                    ?? throw new NodeControlException("it is no member");
+                    ?? throw new NodeControlException("it is not a member");
                 await AskAsync(Steps.Transfer!, leader, node, id, cancel).ConfigureAwait(false);
             }
 
-            return leader == node ? $"n{node} leads" : throw new NodeControlException($"n{leader} still leads");
+            return leader == node ? $"n{node} is the leader" : throw new NodeControlException($"n{leader} is still the leader");
         },
         cancel);
 
@@ -125,7 +125,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
             probe.Command.Count > 0 ? system.StartTimeout : ProbeTimeout,
             token => probe.AskAsync(transport, values, token), cancel).ConfigureAwait(false);
         return answer is { IsYes: true } || (answer?.Text is not null && ReferenceEquals(probe, Steps.Find)) ? answer
-            : throw new NodeControlException($"at n{asked}, {answer?.Failure?.Why ?? "no answer came in time"}");
+            : throw new NodeControlException($"at n{asked}, {answer?.Failure?.Why ?? "the request timed out"}");
     }
 
     private async Task<FaultEvidence> RepeatAsync(
@@ -139,7 +139,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
                 int[] others =
                     [.. Enumerable.Range(0, cluster.Count).Where(n => n != node && cluster[n].State == NodeState.Up)];
                 return await tryAt(others.Length > 0 ? others[turn % others.Length]
-                    : throw new NodeControlException("no other node runs")).ConfigureAwait(false);
+                    : throw new NodeControlException("no other node is running")).ConfigureAwait(false);
             }
             catch (NodeControlException e)
             {

@@ -92,7 +92,7 @@ internal sealed class DiskFaults(Cluster cluster)
     {
         WatchOf(node).Rule = default;
         return Task.FromResult<FaultEvidence>(FormattableString.Invariant(
-            $"as fast as its disk again; {WatchOf(node).Counts.Delayed} syncs were held up so far"));
+            $"disk speed restored; {WatchOf(node).Counts.Delayed} syncs were delayed so far"));
     }
 
     private FaultProvider DiskError(FaultProvider within)
@@ -123,7 +123,7 @@ internal sealed class DiskFaults(Cluster cluster)
     /// <summary>A store may end of a failed sync or live on; either is its answer, and no crash.</summary>
     private async Task<FaultEvidence> FailSyncsAsync(PlannedFault fault, ClusterNode node, CancellationToken cancel)
     {
-        var life = node.Running ?? throw new NodeControlException($"{node.Name} does not run");
+        var life = node.Running ?? throw new NodeControlException($"{node.Name} is not running");
         var watch = WatchOf(node.Index);
         var before = watch.Counts;
         (node.ExitExpected, watch.Rule) = (true, new SyncRule(Failing: (long)fault[FaultKinds.FailingSyncs]));
@@ -138,7 +138,7 @@ internal sealed class DiskFaults(Cluster cluster)
         if (hasEnded && mustEnd && node.LastExit?.Code != NodeEnd.DiskFailed)
         {
             cluster.ReportCrash(
-                $"{node.Name} ended by itself while its disk failed, but not for that: {node.LastExit}", node.Index);
+                $"{node.Name} exited unexpectedly during the disk fault, for an unrelated reason: {node.LastExit}", node.Index);
         }
 
         return new SyncsFailed(
@@ -158,8 +158,8 @@ internal sealed class DiskFaults(Cluster cluster)
         (watch.Rule, cluster[node].ExitExpected) = (default, false);
         var unseen = watch.Life.Bypass ?? (watch.Life.MayWriteThrough ? "O_SYNC" : null);
         throw new NodeControlException(FormattableString.Invariant(
-            $"n{node} synced too little within {timeout.TotalSeconds:0.##} s to notice that its disk was {what}")
-            + (unseen is null ? "" : $"; its writes by {unseen} are out of reach"));
+            $"n{node} issued too few syncs within {timeout.TotalSeconds:0.##} s to notice that its disk was {what}")
+            + (unseen is null ? "" : $"; the fault does not affect writes that use {unseen}"));
     }
 
     private static async Task<bool> WithinAsync(TimeSpan timeout, Func<bool> isReached, CancellationToken cancel)
@@ -177,7 +177,7 @@ internal sealed class DiskFaults(Cluster cluster)
 internal sealed record SyncsSlowed(TimeSpan? Takes, double PerSecond, TimeSpan? Before, string Asked) : FaultEvidence
 {
     protected override FormattableString Words =>
-        $"{PerSecond:F0} syncs a second are held up{Millis("; each takes", Takes)}{Millis("; before:", Before)}; asked for: {Asked}";
+        $"{PerSecond:F0} syncs per second are delayed{Millis("; each takes", Takes)}{Millis("; before:", Before)}; requested: {Asked}";
 
     private static string Millis(string words, TimeSpan? time) =>
         time is null ? "" : FormattableString.Invariant($"{words} {time.Value.TotalMilliseconds:F1} ms");
@@ -187,5 +187,5 @@ internal sealed record SyncsSlowed(TimeSpan? Takes, double PerSecond, TimeSpan? 
 internal sealed record SyncsFailed(long Count, NodeEnd? Exit, string LastLogLine) : FaultEvidence
 {
     protected override FormattableString Words =>
-        $"{Exit?.ToString() ?? "it lives on"}; syncs failed with EIO: {Count}; its log ends with: {LastLogLine}";
+        $"{Exit?.ToString() ?? "still running"}; syncs failed with EIO: {Count}; its log ends with: {LastLogLine}";
 }

@@ -57,10 +57,10 @@ internal sealed class InProcessFaults(Cluster cluster)
             }
             else if (now is not null && now.Count >= first.Count + needed)
             {
-                return Text($"a write takes {now.Since(first).MeanMillis:F1} ms, {now.PerSecond(first):F0} a second")
+                return Text($"a write takes {now.Since(first).MeanMillis:F1} ms, {now.PerSecond(first):F0} per second")
                     + (before is { Count: > 0 } ? Text($"; before: {before.MeanMillis:F1} ms") : "")
-                    + (rate > 0 ? Text($"; asked for: {rate} syncs a second") : "")
-                    + (delay > TimeSpan.Zero ? Text($"; asked for: {delay.TotalMilliseconds:0.#} ms a sync") : "");
+                    + (rate > 0 ? Text($"; requested: {rate} syncs per second") : "")
+                    + (delay > TimeSpan.Zero ? Text($"; requested: {delay.TotalMilliseconds:0.#} ms per sync") : "");
             }
         }
 
@@ -74,7 +74,7 @@ internal sealed class InProcessFaults(Cluster cluster)
         using var admin = AdminOf(node);
         var now = await admin.InjectAsync(new FaultCommand { SyncTime = TimeSpan.Zero, SyncsPerSecond = 0 }, cancel)
             .ConfigureAwait(false);
-        return Text($"as fast as its disk again; {now.HeldSyncs} syncs were held up since the node started");
+        return Text($"disk speed restored; {now.HeldSyncs} syncs were delayed since the node started");
     }
 
     /// <summary>Returns once the node has ended of the first error.</summary>
@@ -89,7 +89,7 @@ internal sealed class InProcessFaults(Cluster cluster)
             if (ended.Code != NodeEnd.DiskFailed)
             {
                 cluster.ReportCrash(
-                    Text($"n{node} ended by itself while its disk failed, but not for that: {ended}"), node);
+                    Text($"n{node} exited unexpectedly during the disk fault, for an unrelated reason: {ended}"), node);
             }
 
             return new NodeKilled(ended, where).Then(
@@ -104,7 +104,7 @@ internal sealed class InProcessFaults(Cluster cluster)
             }
 
             throw new NodeControlException(
-                refusal ?? Text($"n{node} wrote nothing to its disk that could have failed, and lived on"));
+                refusal ?? Text($"n{node} made no disk write that could have failed, and is still running"));
         }
 
         async Task BeginAsync()
@@ -135,7 +135,7 @@ internal sealed class InProcessFaults(Cluster cluster)
             .ConfigureAwait(false);
         var killed = await cluster[node].KillAsync(cancel).ConfigureAwait(false);
         return Text($"{loss.LostBytes} B were never synced and are lost")
-            + (loss.TornBytes > 0 ? Text($", of a torn write {loss.TornBytes} B are left") : "") + $"; {killed}";
+            + (loss.TornBytes > 0 ? Text($", {loss.TornBytes} B of a torn write remain") : "") + $"; {killed}";
     }
 
     private async Task<FaultEvidence> SetWrongAsync(PlannedFault fault, int node, CancellationToken cancel)
@@ -162,7 +162,7 @@ internal sealed class InProcessFaults(Cluster cluster)
         }
 
         _ = await SetRightAsync(fault, node, cancel).ConfigureAwait(false);
-        throw new NodeControlException(Text($"the clocks of n{node} are not as it was told: {found}"));
+        throw new NodeControlException(Text($"the clocks of n{node} did not change as requested: {found}"));
     }
 
     private async Task<FaultEvidence> SetRightAsync(PlannedFault fault, int node, CancellationToken cancel)

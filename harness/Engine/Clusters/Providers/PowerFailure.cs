@@ -18,7 +18,7 @@ internal sealed class PowerFailure(Cluster cluster)
         PlannedFault fault, ClusterNode node, SyncWatch watch, CancellationToken cancel)
     {
         var tree = (node.State is NodeState.Up or NodeState.Starting ? node.Running?.Tree : null)
-            ?? throw new NodeControlException($"{node.Name} does not run");
+            ?? throw new NodeControlException($"{node.Name} is not running");
         var before = watch.Counts;
         watch.Rule = new SyncRule(Holds: true);
         try
@@ -70,14 +70,14 @@ internal sealed class PowerFailure(Cluster cluster)
 
         if (watch.Life.Outside is { } outside)
         {
-            return $"syncs {outside}, which a power-off would spare; keep its data in {{data}}";
+            return $"syncs {outside}, which a power-off would not affect; keep its data in {{data}}";
         }
 
         // A sidecar may write a file for a moment, as Sentinel does its configuration: the disk follows that.
         var still = OpenFile.WrittenByOthers(others.Select(file => file.Pid), tree, watch.Life);
         if (still.Find(file => others.Exists(then => then.Stat.Identity == file.Stat.Identity)).Path is { } shared)
         {
-            return $"has its file {shared} written by another process, such as a sidecar, which would keep its power; "
+            return $"shares the file {shared} with another writer, such as a sidecar, which would survive the power-off; "
                 + "start that program from the node's own command";
         }
 
@@ -101,7 +101,7 @@ internal sealed class PowerFailure(Cluster cluster)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InsufficientMemoryException)
         {
-            var failure = NotJudged(node, $"has data that could not be put back: {e.Message}");
+            var failure = NotJudged(node, $"has data that could not be rolled back: {e.Message}");
             cluster.ReportFlaw(failure.Message);
             throw failure;
         }
@@ -116,7 +116,7 @@ internal sealed record PowerLost(Rollback Undone, long HeldSyncs, long? Origin, 
     protected override FormattableString Words =>
         $"{Undone.LostBytes} B were never synced and are lost{Torn}{Files}; syncs held: {HeldSyncs}; {Killed}";
 
-    private string Torn => Undone.TornBytes == 0 ? "" : Invariant($", of torn writes {Undone.TornBytes} B are left");
+    private string Torn => Undone.TornBytes == 0 ? "" : Invariant($", {Undone.TornBytes} B of torn writes remain");
 
     private string Files => Undone.Files.Count == 0 ? "" : $" ({FileLoss.Describe(Undone.Files, Origin)})";
 }
