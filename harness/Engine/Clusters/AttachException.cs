@@ -1,6 +1,4 @@
 namespace Testbed.Harness.Clusters;
 
-/// <summary>
-/// A cluster that should be running cannot be reached. The message is one line for a person.
-/// </summary>
+/// <summary>Thrown when an existing cluster cannot be reached. The message is a single line for the user.</summary>
 internal sealed class AttachException(string message) : Exception(message);

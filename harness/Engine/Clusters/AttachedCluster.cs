@@ -7,12 +7,12 @@ using Testbed.Results;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// A cluster that runs already and is only attached to: it has no life cycle here. All states and metrics are
-/// what its nodes say of themselves, and faults are its description's commands.
+/// An existing cluster that the harness attaches to, but neither starts nor stops. The nodes report their own states
+/// and metrics, and faults are injected by commands from the store description.
 /// </summary>
 internal sealed class AttachedCluster : ICluster
 {
-    // A sample must not hold up the next; a metric that decides something may take longer.
+    // A sample must not delay the next one. A status request that drives a decision may take longer.
     private static readonly TimeSpan SampleTimeout = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(1);
 
@@ -21,11 +21,11 @@ internal sealed class AttachedCluster : ICluster
     private readonly NodeStatus?[] _said;
     private readonly LeaderClaims _leaderClaims = new();
 
-    /// <summary>A cluster whose nodes listen at these addresses, in node order.</summary>
-    /// <param name="addresses">host:port of every node.</param>
-    /// <param name="probe">How to ask them; null: as their system says.</param>
-    /// <param name="system">What they are; null: built-in nodes.</param>
-    /// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
+    /// <summary>Attaches to the nodes at the given addresses.</summary>
+    /// <param name="addresses">The host:port of each node, in node order.</param>
+    /// <param name="probe">The probe that queries the nodes, or null for the system's default probe.</param>
+    /// <param name="system">The system that the nodes run, or null for built-in nodes.</param>
+    /// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
     public AttachedCluster(
         IReadOnlyList<string> addresses, INodeProbe? probe = null, SystemDescription? system = null,
         string? certificates = null)
@@ -38,7 +38,7 @@ internal sealed class AttachedCluster : ICluster
         _ownProbe = probe is null ? _probe as IDisposable : null;
     }
 
-    /// <summary>Never raised: why a node of others ended cannot be known from here.</summary>
+    /// <summary>Never raised, because the harness cannot observe the exit of a node it did not start.</summary>
     public event Action<NodeFailure>? UnexpectedExit
     {
         add { }
@@ -53,7 +53,7 @@ internal sealed class AttachedCluster : ICluster
 
     public IReadOnlyList<NodeStatus?> LastStatuses => _said;
 
-    /// <summary>There where faults are planned.</summary>
+    /// <summary>The injector for command faults, or null if no faults are planned.</summary>
     public CommandFaults? Commands { get; init; }
 
     public IReadOnlyList<Cause> Flaws =>
@@ -85,7 +85,7 @@ internal sealed class AttachedCluster : ICluster
         return NodeStatus.Row(FormattableString.Invariant($"n{node}"), state, status?.Use ?? default, status);
     }
 
-    /// <summary>Lets go of the connections; the cluster stays, without its faults.</summary>
+    /// <summary>Closes the connections and undoes any active faults. The cluster keeps running.</summary>
     public ValueTask DisposeAsync()
     {
         _ownProbe?.Dispose();
@@ -93,8 +93,8 @@ internal sealed class AttachedCluster : ICluster
     }
 
     /// <summary>
-    /// What a node says and how it is: one that refuses is down; one that takes too long may be paused, cut
-    /// off or only busy, which nobody can tell from here.
+    /// Returns a node's status and state. A node that refuses the request is down. After a timeout the state is
+    /// unknown, because the node may be paused, partitioned or just busy.
     /// </summary>
     private async Task<(NodeStatus? Status, string State)> AskAsync(
         string address, TimeSpan timeout, CancellationToken cancel)

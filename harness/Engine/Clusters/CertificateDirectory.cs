@@ -4,8 +4,8 @@ using Testbed.Harness.Clusters.Processes;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// Where the certificate of a run lies: in a temporary directory that nobody else can read, apart from the run's
-/// own, which people keep and pass on. It goes with the run, also when the harness is killed.
+/// A private temporary directory for a run's certificate. It is separate from the run directory, which users keep and
+/// share. It is deleted when the run ends, even if the harness is killed.
 /// </summary>
 internal sealed class CertificateDirectory : IDisposable
 {
@@ -20,9 +20,7 @@ internal sealed class CertificateDirectory : IDisposable
 
     public string Path { get; }
 
-    /// <summary>
-    /// Makes a certificate in a directory, unless there is one; the directory may be removed again.
-    /// </summary>
+    /// <summary>Creates a certificate if the directory is empty, and marks the directory as safe to delete.</summary>
     public static void Ensure(string directory)
     {
         if (!DataDirectories.HoldsAnything(directory))

@@ -12,12 +12,12 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>The nodes that a run starts, on any <see cref="INodeHost"/>.</summary>
+/// <summary>A cluster whose nodes the harness starts and controls through an <see cref="INodeHost"/>.</summary>
 internal sealed class Cluster : ICluster
 {
     private const int MaxStarts = 3;
 
-    // A busy node may leave some probes without an answer.
+    // A busy node may miss several probes.
     private const int MaxProbes = 8;
 
     private readonly ClusterNode[] _nodes;
@@ -26,7 +26,7 @@ internal sealed class Cluster : ICluster
     private readonly Dictionary<FaultKind, FaultProvider> _providers;
     private readonly ConcurrentQueue<string> _crashes = new();
 
-    // Never disposed: nodes may end at any time, and without a timer there is nothing to free.
+    // Never disposed: nodes may exit at any time, and a source without a timer holds no resources.
     private readonly CancellationTokenSource _closing = new();
     private IDisposable? _ownProbe;
     private Task _followingLogs = Task.CompletedTask;
@@ -65,13 +65,13 @@ internal sealed class Cluster : ICluster
 
     public EventHub Events { get; } = new();
 
-    /// <summary>Empty until the host is open.</summary>
+    /// <summary>The addresses and resources that the host has set up. Empty until the host is opened.</summary>
     public ClusterSite Site { get; private set; } = new([]);
 
-    /// <summary>There once the host is open.</summary>
+    /// <summary>The probe that queries the nodes. Set when the host is opened.</summary>
     public INodeProbe Probe { get; private set; } = null!;
 
-    /// <summary>Cancelled when the cluster begins to end: no exit is a crash from then on.</summary>
+    /// <summary>Cancelled when shutdown begins. Later node exits are not reported as crashes.</summary>
     public CancellationToken Closing => _closing.Token;
 
     public IReadOnlyCollection<FaultKind> Provided => _providers.Keys;
@@ -122,8 +122,8 @@ internal sealed class Cluster : ICluster
     public Func<CpuReading> MeterCpu() => Host.MeterCpu();
 
     /// <summary>
-    /// Returns once every node serves. Throws <see cref="ClusterStartException"/> with one line, and leaves
-    /// nothing behind then.
+    /// Starts the cluster and waits until every node is ready. On failure, cleans up and throws
+    /// <see cref="ClusterStartException"/>.
     /// </summary>
     public static async Task<Cluster> StartAsync(
         ClusterOptions options, Func<ClusterOptions, INodeHost> host, CancellationToken cancel)
@@ -160,7 +160,7 @@ internal sealed class Cluster : ICluster
         }
     }
 
-    /// <summary>Takes up the nodes that the host finds running, and starts none.</summary>
+    /// <summary>Adopts the nodes that are already running on the host, without starting any.</summary>
     public static async Task<Cluster> OpenAsync(ClusterOptions options, INodeHost host, CancellationToken cancel)
     {
         var cluster = new Cluster(options, host);
@@ -169,7 +169,7 @@ internal sealed class Cluster : ICluster
     }
 
     /// <summary>
-    /// Throws <see cref="ClusterStartException"/> for what shows without starting anything.
+    /// Runs the preflight checks without starting anything. Throws <see cref="ClusterStartException"/> on failure.
     /// </summary>
     public static async Task CheckAsync(
         ClusterOptions options, Func<ClusterOptions, INodeHost> host, CancellationToken cancel)
@@ -221,14 +221,14 @@ internal sealed class Cluster : ICluster
             return await admin.CollectGarbageAsync(cancel).ConfigureAwait(false);
         })).ConfigureAwait(false)).All(collected => collected);
 
-    /// <summary>True when a node answers one of several probes, whatever its state is said to be.</summary>
+    /// <summary>Returns true if the node responds to any of several probes, regardless of its recorded state.</summary>
     public async Task<bool> AnswersAsync(int node) =>
         await InsistAsync(node, CancellationToken.None).ConfigureAwait(false) is not null;
 
-    /// <summary>Voids the run for a failure of the store; of no node where none is named.</summary>
+    /// <summary>Voids the run because the store failed. A node of -1 means no particular node.</summary>
     public void ReportCrash(string what, int node = -1) => Report(new NodeFailure(node, what));
 
-    /// <summary>Voids the run because its faults cannot do what it says of them.</summary>
+    /// <summary>Voids the run because a fault was not injected as planned.</summary>
     public void ReportFlaw(string what, int node = -1) => Report(new NodeFailure(node, what) { IsOfInjection = true });
 
     public void Report(NodeFailure failure)
@@ -298,7 +298,7 @@ internal sealed class Cluster : ICluster
         var members = _nodes.Where(node => !Site.Nodes[node.Index].IsRemoved).ToList();
         foreach (var stage in members.GroupBy(node => system.StageOf(node.Index, Count)).OrderBy(each => each.Key))
         {
-            // All run before any is waited for: some stores serve only together.
+            // Launch the whole stage before waiting, because some stores are only ready once their peers are up.
             await ForAllAsync(stage, (node, token) => node.LaunchAsync(token), cancel).ConfigureAwait(false);
             await ForAllAsync(stage, (node, token) => node.ReadyAsync(token), cancel).ConfigureAwait(false);
         }
@@ -316,12 +316,12 @@ internal sealed class Cluster : ICluster
             ThrowIf(await WireCheck.MismatchAsync(Probe, [Site.Nodes[0].Address], any: false, cancel)
                 .ConfigureAwait(false));
 
-            // What lies next to the harness is not what runs on other machines.
+            // Remote nodes may run a different build from the one installed with the harness.
             var status = Site.IsRemote ? await InsistAsync(0, cancel).ConfigureAwait(false) : null;
             NodeBuild = status?.Build is { Length: > 0 } build ? build : null;
         }
 
-        // Nobody listens to crashes yet.
+        // UnexpectedExit has no subscribers yet, so crashes during startup must be thrown here.
         ThrowIf(_crashes.FirstOrDefault());
         if (Options.Events.Contains(EventKind.LogLine))
         {
@@ -337,7 +337,9 @@ internal sealed class Cluster : ICluster
         }
     }
 
-    /// <summary>All give up as soon as one fails, whose reason is thrown.</summary>
+    /// <summary>
+    /// Runs a startup step on the nodes in parallel. The first failure cancels the rest and is rethrown.
+    /// </summary>
     private static async Task ForAllAsync(
         IEnumerable<ClusterNode> nodes, Func<ClusterNode, CancellationToken, Task> start, CancellationToken cancel)
     {
@@ -356,7 +358,7 @@ internal sealed class Cluster : ICluster
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
-                // Ctrl-C, or another one failed.
+                // The user pressed Ctrl-C, or another node failed.
             }
         })).ConfigureAwait(false);
         cancel.ThrowIfCancellationRequested();

@@ -5,12 +5,10 @@ using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>
-/// Starts a cluster of the kind a person named. Throws <see cref="ClusterStartException"/>.
-/// </summary>
+/// <summary>Starts a cluster of the requested kind. Throws <see cref="ClusterStartException"/> on failure.</summary>
 internal static class ClusterFactory
 {
-    /// <summary>Returns once every node answers.</summary>
+    /// <summary>Starts a cluster and waits until every node responds, or attaches to an existing one.</summary>
     public static async Task<ICluster> StartAsync(
         ClusterKind kind, ClusterOptions options, CancellationToken cancel)
     {
@@ -29,7 +27,7 @@ internal static class ClusterFactory
             };
     }
 
-    /// <summary>Finds what would keep it from starting, without starting anything.</summary>
+    /// <summary>Checks that the cluster could start, without starting anything.</summary>
     public static Task CheckAsync(ClusterKind kind, ClusterOptions options, CancellationToken cancel) =>
         HostOf(kind, options) is { } host ? Cluster.CheckAsync(options, host, cancel)
             : CommandsOf(options)?.DisposeAsync().AsTask() ?? Task.CompletedTask;
@@ -37,7 +35,7 @@ internal static class ClusterFactory
     private static CommandFaults? CommandsOf(ClusterOptions options) =>
         options is { System: ExternalSystem system, Faults.Count: > 0 } ? new CommandFaults(system, options) : null;
 
-    /// <summary>Null where the nodes run already, or the system's client is all there is to start.</summary>
+    /// <summary>Returns the host factory, or null if the cluster is attached or the system has no nodes.</summary>
     private static Func<ClusterOptions, INodeHost>? HostOf(ClusterKind kind, ClusterOptions options) =>
         options.Host ?? kind switch
         {

@@ -9,15 +9,15 @@ internal enum NodeState
 {
     Down,
 
-    /// <summary>Launched, does not serve yet.</summary>
+    /// <summary>The node has been launched but is not ready yet.</summary>
     Starting,
     Up,
     Paused,
 }
 
 /// <summary>
-/// The life cycle of one node, the same on every host. Actions wait for each other and throw
-/// <see cref="NodeControlException"/>; properties may be read from any thread.
+/// Manages the life cycle of one node, independently of the host. Actions are serialized and throw
+/// <see cref="NodeControlException"/> on failure. Properties may be read from any thread.
 /// </summary>
 internal sealed class ClusterNode(Cluster cluster, int index)
 {
@@ -29,7 +29,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     private static readonly TimeSpan FirstPoll = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan SlowPoll = TimeSpan.FromMilliseconds(100);
 
-    // A paused node keeps every connection that asks in its backlog.
+    // Every check leaves a connection in the paused node's listen backlog.
     private const int MaxChecksWhilePaused = 3;
 
     private readonly SemaphoreSlim _gate = new(1);
@@ -42,7 +42,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     private Task _watching = Task.CompletedTask;
     private bool _joins;
 
-    // Counts beginnings and ends of actions: odd during one.
+    // Incremented at the start and end of each action, so it is odd while an action is running.
     private volatile int _steps;
     private int _checksWhilePaused;
     private bool _isReportedAlive;
@@ -53,33 +53,33 @@ internal sealed class ClusterNode(Cluster cluster, int index)
 
     public NodeState State => _state;
 
-    /// <summary>Null while it is down.</summary>
+    /// <summary>The node's current incarnation, or null while the node is down.</summary>
     public IRunningNode? Running => _state == NodeState.Down ? null : _life;
 
-    /// <summary>Null while it runs.</summary>
+    /// <summary>The node's last exit, or null while it is running.</summary>
     public NodeEnd? LastExit { get; private set; }
 
-    /// <summary>It has crashed or refused to start, and has not served since.</summary>
+    /// <summary>True if the node crashed or failed to start, and has not become ready since.</summary>
     public bool HasFailed { get; private set; }
 
-    /// <summary>Of its last start.</summary>
+    /// <summary>The recipe used for the most recent start.</summary>
     public NodeRecipe Recipe { get; private set; } = new();
 
-    /// <summary>A fault has taken what it needs, so it may end.</summary>
+    /// <summary>True if a fault, such as a disk error, may legitimately make the node exit.</summary>
     public bool ExitExpected { get => _exitExpected; set => _exitExpected = value; }
 
-    /// <summary>From its next start on; null: the cluster's.</summary>
+    /// <summary>The program to use from the next start on, or null for the cluster's default.</summary>
     public string? Program { get; set; }
 
-    /// <summary>What became of it when it last went away with its machine, in a sentence.</summary>
+    /// <summary>Describes the last loss of the node's machine, and whether the node came back.</summary>
     public string? Loss { get; private set; }
 
-    /// <summary>Completes once it is no longer being brought back after such a loss.</summary>
+    /// <summary>Completes when the attempts to restart the node after a machine loss are over.</summary>
     public Task Returning { get; private set; } = Task.CompletedTask;
 
     private TimeProvider Time => cluster.Options.Time;
 
-    /// <summary>Does something while nothing else is done to the node.</summary>
+    /// <summary>Runs an action with exclusive access to the node.</summary>
     public async Task<T> ActAsync<T>(Func<Task<T>> act, CancellationToken cancel)
     {
         await _gate.WaitAsync(cancel).ConfigureAwait(false);
@@ -98,7 +98,9 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     public Task<FaultEvidence> KillAsync(CancellationToken cancel) =>
         ActAsync(() => KillNowAsync(cancel), cancel);
 
-    /// <summary>Kills it without waiting for its start, which may be held at an event for this very kill.</summary>
+    /// <summary>
+    /// Kills the node without waiting for a pending start, which may be blocked at the event that triggered this kill.
+    /// </summary>
     public Task<FaultEvidence> KillAtOnceAsync(CancellationToken cancel)
     {
         if (_state != NodeState.Starting)
@@ -110,11 +112,11 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         return KillNowAsync(cancel);
     }
 
-    /// <summary>SIGTERM, and SIGKILL if that does not end it.</summary>
+    /// <summary>Sends SIGTERM, followed by SIGKILL if the node does not exit in time.</summary>
     public Task<FaultEvidence> StopAsync(CancellationToken cancel) =>
         ActAsync(() => StopNowAsync(cancel), cancel);
 
-    /// <summary>Does what makes the node end by itself, and waits until it has; that is no crash.</summary>
+    /// <summary>Runs an action that makes the node exit, and waits for the exit, which counts as expected.</summary>
     public Task<NodeEnd> EndByAsync(Func<Task> cause, CancellationToken cancel) =>
         ActAsync(() => EndAsync(Living("terminated"), cause, bySignal: false, cancel), cancel);
 
@@ -133,7 +135,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     public Task<FaultEvidence> ResumeAsync(CancellationToken cancel) =>
         ActAsync(() => ResumeNowAsync(cancel), cancel);
 
-    /// <summary>Starts it on its former address and data, and returns once it serves.</summary>
+    /// <summary>Restarts the node with its previous address and data, and waits until it is ready.</summary>
     public Task<FaultEvidence> StartAsync(CancellationToken cancel) => ActAsync(
         () =>
         {
@@ -142,11 +144,11 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         },
         cancel);
 
-    /// <summary>The same for a heal, which may have been cut short before and is then called again.</summary>
+    /// <summary>Starts the node unless it is already running, so that an interrupted heal can be retried.</summary>
     public Task<FaultEvidence> EnsureRunningAsync(CancellationToken cancel) => ActAsync(
         () => IsRunning ? Task.FromResult<FaultEvidence>("already running") : RestartAsync(cancel), cancel);
 
-    /// <summary>Kills it and removes its data: it starts as a new member from now on.</summary>
+    /// <summary>Kills the node and deletes its data. From then on it starts as a new member.</summary>
     public Task<FaultEvidence> WipeAsync(CancellationToken cancel) => ActAsync(
         async () =>
         {
@@ -158,7 +160,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         },
         cancel);
 
-    /// <summary>Takes up what an earlier harness has left of it.</summary>
+    /// <summary>Adopts the node's process and state from an earlier harness invocation.</summary>
     public void Adopt(NodeSite site)
     {
         _joins = site.Joins;
@@ -169,7 +171,9 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         }
     }
 
-    /// <summary>First half of a start. Throws <see cref="ClusterStartException"/>.</summary>
+    /// <summary>
+    /// Launches the node without waiting for it. Throws <see cref="ClusterStartException"/> on failure.
+    /// </summary>
     public async Task LaunchAsync(CancellationToken cancel)
     {
         var options = cluster.Options with { System = cluster.Options.System.WithProgram(Program) };
@@ -192,7 +196,9 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         _ = cluster.Events.Raise(new ClusterEvent(EventKind.NodeStart, index));
     }
 
-    /// <summary>Second half: returns once it serves. Throws <see cref="ClusterStartException"/>.</summary>
+    /// <summary>
+    /// Waits until the launched node is ready. Throws <see cref="ClusterStartException"/> on failure.
+    /// </summary>
     public async Task ReadyAsync(CancellationToken cancel)
     {
         var (life, address, system) = (_life!, cluster.Site.Nodes[index].Address, cluster.Options.System);
@@ -214,7 +220,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
                 };
             }
 
-            // It may be waiting for a quorum that will never come.
+            // The node may be waiting for a quorum that can no longer form.
             if (waited > LonelyStartTimeout && !HasFailed && cluster.HasTooFewLeft)
             {
                 throw new ClusterStartException($"{Name} is running, but too few other nodes are left for it to become ready");
@@ -229,7 +235,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
                     life.Trouble).ConfigureAwait(false);
             }
 
-            // On a busy machine asking all the time would slow the very start that is waited for.
+            // Back off, because frequent polling would slow the node's startup on a busy machine.
             await Task.Delay(waited.TotalSeconds < 1 ? FirstPoll : SlowPoll, Time, cancel).ConfigureAwait(false);
         }
 
@@ -250,8 +256,8 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     }
 
     /// <summary>
-    /// Reports a node that is down or paused and answers all the same: its server is out of the host's
-    /// reach, and the fault did not do what the run says.
+    /// Reports a node that still responds although it should be down or paused. In that case the host does not control
+    /// the real server, and the fault did not have its intended effect.
     /// </summary>
     public async Task CheckSilenceAsync(CancellationToken cancel)
     {
@@ -320,7 +326,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         var begun = Time.GetTimestamp();
         try
         {
-            // A start that was given up half-way is taken up where it is.
+            // If an earlier start was cancelled after the launch, just resume waiting for it.
             await (_state == NodeState.Starting ? Task.CompletedTask : LaunchAsync(cancel))
                 .ConfigureAwait(false);
             await ReadyAsync(cancel).ConfigureAwait(false);
@@ -333,7 +339,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         {
             if (LastExit is not null)
             {
-                // The run must know of the exit before it goes on.
+                // The exit must be reported before the run continues.
                 await _watching.ConfigureAwait(false);
             }
             else if (e.Stage == StartStage.Ready && _life!.Trouble is null)
@@ -373,7 +379,9 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         Time.WithinAsync<NodeEnd?>(
             timeout, async token => await life.WaitForExitAsync(token).ConfigureAwait(false), cancel);
 
-    /// <summary>Every exit passes here, whatever the node was doing.</summary>
+    /// <summary>
+    /// Waits for the node to exit, and reports the exit if it was unexpected. All exits are handled here.
+    /// </summary>
     private async Task WatchAsync(IRunningNode life)
     {
         var exit = await life.Exit.ConfigureAwait(false);
@@ -400,14 +408,14 @@ internal sealed class ClusterNode(Cluster cluster, int index)
 
     private async Task ReportAsync(string what, IRunningNode life, NodeEnd? exit, NodeActivity activity)
     {
-        // The end of its fault starts a node again that was meant to go down.
+        // A node that was meant to go down does not count as failed, because healing the fault restarts it.
         HasFailed |= activity is NodeActivity.Serving or NodeActivity.Starting;
         var log = cluster.Options.System.Redact(await life.LogTailAsync().ConfigureAwait(false));
         var lastLines = LogTail.LastLinesOf(log);
         var isPanic = exit is { MayBePanic: true } && LogTail.ShowsCrash(lastLines);
         var isCrash = isPanic || exit?.CrashSignal is not null;
 
-        // An orderly exit for want of a disk or of memory is the evidence of that fault.
+        // A controlled exit during a disk or memory fault is evidence of that fault, not a failure.
         if (isCrash || activity != NodeActivity.Deprived)
         {
             cluster.Report(new NodeFailure(index, what)
@@ -429,14 +437,14 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             }
             catch (NodeControlException e)
             {
-                // Mostly no machine takes it yet.
+                // Usually no machine is available for the node yet.
                 Loss = $"{what}, and did not come back: {e.Message}";
                 await Task.Delay(RetryPause, Time, closing).ConfigureAwait(false);
             }
         }
     }
 
-    /// <summary>Returns what the node was doing until then.</summary>
+    /// <summary>Marks the node as down, and returns its activity at the time of the exit.</summary>
     private NodeActivity MarkDown(NodeEnd exit)
     {
         lock (_lock)
@@ -445,7 +453,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             {
                 _ when _exitExpected => NodeActivity.Deprived,
 
-                // A start that has crashed just before a kill is still a failed start.
+                // A crash during startup counts as a failed start, even if a kill was sent just afterwards.
                 NodeState.Starting when !_isSignalled || exit.CrashSignal is not null => NodeActivity.Starting,
                 _ when _isSignalled => NodeActivity.Stopping,
                 _ => NodeActivity.Serving,
@@ -456,7 +464,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         }
     }
 
-    /// <summary>False when it has ended meanwhile.</summary>
+    /// <summary>Changes the state. Returns false if the node has exited in the meantime.</summary>
     private bool TryBecome(NodeState state)
     {
         lock (_lock)
@@ -483,7 +491,7 @@ internal sealed record NodeKilled(NodeEnd Exit, string Where) : FaultEvidence
     protected override FormattableString Words => $"{Exit}{AfterComma(Where)}";
 }
 
-/// <summary>The exit is null where SIGTERM did not end it.</summary>
+/// <summary>Evidence that a node was stopped. <c>Exit</c> is null if the node had to be killed.</summary>
 internal sealed record NodeStopped(NodeEnd? Exit, TimeSpan Took, string Where, string Request) : FaultEvidence
 {
     protected override FormattableString Words => Exit is null

@@ -4,7 +4,7 @@ using Testbed.Operations;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>What a cluster shall look like.</summary>
+/// <summary>The configuration of a cluster.</summary>
 internal sealed record ClusterOptions
 {
     /// <summary>Name of the system, see <see cref="KnownSystems"/>.</summary>
@@ -12,28 +12,26 @@ internal sealed record ClusterOptions
 
     public SystemSettings Settings { get; init; } = SystemSettings.None;
 
-    /// <summary>Values of the settings that the system names.</summary>
+    /// <summary>The values of the system's named settings.</summary>
     public IReadOnlyDictionary<string, string> NamedSettings { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>The system; from its name, unless a file describes it.</summary>
+    /// <summary>The system description. Unless set from a file, it is looked up by strategy name.</summary>
     internal SystemDescription System { get => field ?? KnownSystems.Of(Strategy); init; }
 
-    /// <summary>
-    /// Addresses of a cluster that runs already, in node order; empty for one to be started.
-    /// </summary>
+    /// <summary>The addresses of an existing cluster, in node order. Empty if the harness starts the cluster.</summary>
     public IReadOnlyList<string> AttachTo { get; init; } = [];
 
     public int Nodes { get; init; } = 5;
 
-    /// <summary>The first so many nodes found the cluster, the others are added to it; 0: all.</summary>
+    /// <summary>The number of nodes that bootstrap the cluster, or 0 for all. The rest join later.</summary>
     public int Founders { get; init; }
 
-    /// <summary>Data elements k of the ECC strategy.</summary>
+    /// <summary>The number of data elements (k) for the ECC strategy.</summary>
     public int DataElements { get; init; } = 3;
 
     public Durability Durability { get; init; }
 
-    /// <summary>Nodes keep nothing on a disk.</summary>
+    /// <summary>True if the nodes keep their data only in memory.</summary>
     public bool IsVolatile => Durability == Durability.Memory;
 
     /// <summary>Directory for the nodes' logs (text), one file per node.</summary>
@@ -42,76 +40,70 @@ internal sealed record ClusterOptions
     /// <summary>Directory for the nodes' data; removed with the cluster when it is temporary.</summary>
     public required string DataDirectory { get; init; }
 
-    /// <summary>
-    /// Directory with the certificate that nodes, clients and harness show each other; null: no TLS.
-    /// </summary>
+    /// <summary>The directory of the certificate shared by nodes, clients and harness, or null without TLS.</summary>
     public string? Certificates { get; init; }
 
-    /// <summary>First port, the rest follow; 0 lets the operating system choose.</summary>
+    /// <summary>The first of a range of consecutive ports, or 0 to choose free ports automatically.</summary>
     public int BasePort { get; init; }
 
-    /// <summary>Test-only: nodes that answer wrongly; empty in every real run.</summary>
+    /// <summary>Test-only: the nodes that deliberately return wrong responses. Empty in real runs.</summary>
     public IReadOnlyList<int> LyingNodes { get; init; } = [];
 
     /// <summary>Test-only: name of a bug planted in all nodes; null in every real run.</summary>
     public string? Plant { get; init; }
 
-    /// <summary>Test-only: further arguments of the nodes.</summary>
+    /// <summary>Test-only: additional command-line arguments for the nodes.</summary>
     public IReadOnlyList<string> TestArguments { get; init; } = [];
 
-    /// <summary>True: each node serves <c>/metrics</c> on a port of its own.</summary>
+    /// <summary>True if each node serves <c>/metrics</c> on a separate port.</summary>
     public bool Metrics { get; init; }
 
-    /// <summary>Path of the node program; null: the one built next to the harness.</summary>
+    /// <summary>The path of the node program, or null for the one bundled with the harness.</summary>
     public string? NodeProgram { get; init; }
 
-    /// <summary>Seed for everything the nodes draw.</summary>
+    /// <summary>The seed for the nodes' random number generators.</summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>Kinds of the faults that are planned: their providers prepare the launch.</summary>
+    /// <summary>The planned fault kinds. Their providers adjust how the nodes are launched.</summary>
     public IReadOnlyCollection<FaultKind> Faults { get; init; } = [];
 
-    /// <summary>Kinds of the events that planned faults wait for. Logs and files are followed only for them.</summary>
+    /// <summary>The event kinds that trigger planned faults. Logs and files are monitored only if needed.</summary>
     public IReadOnlyCollection<EventKind> Events { get; init; } = [];
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Makes the host of the nodes; null: that of the kind of cluster.</summary>
+    /// <summary>A factory for the node host, or null to use the default for the cluster kind.</summary>
     internal Func<ClusterOptions, INodeHost>? Host { get; init; }
 
-    /// <summary>CPUs a container may use; null: no limit.</summary>
+    /// <summary>The CPU limit per container, or null for no limit.</summary>
     public double? NodeCpus { get; init; }
 
-    /// <summary>Memory a container may use, without swap; null: no limit.</summary>
+    /// <summary>The memory limit per container, without swap, or null for no limit.</summary>
     public long? NodeMemoryBytes { get; init; }
 
-    /// <summary>Size of the volume a container's data lie on; null: as large as the engine's disk.</summary>
+    /// <summary>The size of each container's data volume, or null to allow the engine's whole disk.</summary>
     public long? NodeDiskBytes { get; init; }
 
-    /// <summary>
-    /// How containers are reached from here: <c>auto</c>, <c>direct</c> or <c>published</c>.
-    /// </summary>
+    /// <summary>How the harness connects to containers: <c>auto</c>, <c>direct</c> or <c>published</c>.</summary>
     public string NodeAccess { get; init; } = "auto";
 
-    /// <summary>Image to run instead of one built from the node program; null: built.</summary>
+    /// <summary>The container image to run, or null to build one from the node program.</summary>
     public string? NodeImage { get; init; }
 
-    /// <summary>What runs the nodes; null: they are processes of this machine.</summary>
+    /// <summary>The platform that runs the nodes, or null for local processes.</summary>
     public IPlatform? Platform { get; init; }
 
-    /// <summary>Where on Kubernetes it shall run.</summary>
+    /// <summary>The Kubernetes context, namespace and image.</summary>
     public KubePlace Kube { get; init; } = new();
 
-    /// <summary>
-    /// Name of what the cluster is for, such as the run's id; becomes a label of containers.
-    /// </summary>
+    /// <summary>Identifies the cluster's owner, such as a run id. Used as a container label.</summary>
     public string Owner { get; init; } = "";
 
-    /// <summary>Is told what is done to start the cluster, as it is done.</summary>
+    /// <summary>Receives progress messages while the cluster starts.</summary>
     public Action<string> Tell { get; init; } = _ => { };
 
-    /// <summary>Is told of trouble that changes no result, such as containers that may be left.</summary>
+    /// <summary>Receives warnings that do not affect the result, such as leftover containers.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 }

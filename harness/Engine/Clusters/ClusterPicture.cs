@@ -2,44 +2,44 @@ using Testbed.Harness.Systems;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>What a node has of its share of the data, as far as it can be known now.</summary>
+/// <summary>The last known state of a node's share of the data.</summary>
 internal enum NodeShare
 {
-    /// <summary>It answers, votes, and lacks nothing.</summary>
+    /// <summary>The node responds, votes and is fully caught up.</summary>
     Whole,
 
-    /// <summary>It answers and votes with all it ever promised, but still lacks what it missed.</summary>
+    /// <summary>The node votes and has all the data it acknowledged, but is still catching up.</summary>
     Votes,
 
-    /// <summary>It answers, but came back without its share and gets it again.</summary>
+    /// <summary>The node responds, but restarted without its data and is rebuilding it.</summary>
     Recovering,
 
-    /// <summary>Its process lives and does not answer: paused, busy or cut off.</summary>
+    /// <summary>The process is running but does not respond. It may be paused, busy or partitioned.</summary>
     Silent,
 
-    /// <summary>It is down and comes back with its log.</summary>
+    /// <summary>The node is down and will recover from its log.</summary>
     Stored,
 
-    /// <summary>It is down and has forgotten all.</summary>
+    /// <summary>The node is down and has lost all its data.</summary>
     Empty,
 
-    /// <summary>It was taken out of the cluster.</summary>
+    /// <summary>The node was removed from the cluster.</summary>
     Removed,
 }
 
 /// <summary>
-/// A cluster at one moment, as its own nodes describe it: all that an operator's step depends on.
+/// A snapshot of the cluster's health as reported by its nodes, used to decide whether an operator action is safe.
 /// </summary>
-/// <param name="IsVolatile">At level memory a node that ends forgets.</param>
-/// <param name="Members">Nodes that have a part; those that were removed are none.</param>
-/// <param name="Needed">So many of them have to have caught up, or nothing is answered.</param>
+/// <param name="IsVolatile">True at durability level memory, where a node loses its data when it exits.</param>
+/// <param name="Members">The number of members, excluding removed nodes.</param>
+/// <param name="Needed">The number of members that must be caught up for the cluster to serve requests.</param>
 internal sealed record ClusterPicture(
     bool IsVolatile, int Members, int Needed, IReadOnlyList<NodeShare> Nodes)
 {
-    /// <summary>The picture that a state file's facts and the nodes' answers make.</summary>
-    /// <param name="elements">Data elements k of a code.</param>
-    /// <param name="isVolatile">The level is memory.</param>
-    /// <param name="statuses">What each node says; null: it does not answer.</param>
+    /// <summary>Builds the snapshot from the state file's settings and the nodes' statuses.</summary>
+    /// <param name="elements">The number of data elements (k) of the erasure code.</param>
+    /// <param name="isVolatile">True if the durability level is memory.</param>
+    /// <param name="statuses">The status of each node, or null for a node that does not respond.</param>
     public static ClusterPicture Of(
         SystemDescription system, int elements, bool isVolatile,
         IReadOnlyList<NodeStatus?> statuses, Func<int, bool> isAlive,
@@ -58,13 +58,13 @@ internal sealed record ClusterPicture(
         return new ClusterPicture(isVolatile, members, members - system.Survives(members, elements), nodes);
     }
 
-    /// <summary>True when the node votes with all it ever promised.</summary>
+    /// <summary>Returns true if the node votes and has all the data it acknowledged.</summary>
     public static bool Holds(NodeShare share) => share is NodeShare.Whole or NodeShare.Votes;
 
-    /// <summary>True when the node may turn out to hold its share within a while.</summary>
+    /// <summary>Returns true if the node's share of the data may become available soon.</summary>
     public static bool MayHoldSoon(NodeShare share) => share is NodeShare.Recovering or NodeShare.Silent;
 
-    /// <summary>How many nodes besides this one are so.</summary>
+    /// <summary>Counts the other nodes whose state matches the predicate.</summary>
     public int Others(int node, Func<NodeShare, bool> are) =>
         Nodes.Where((s, i) => i != node && are(s)).Count();
 
@@ -75,7 +75,8 @@ internal sealed record ClusterPicture(
             : status.IsCaughtUp ? NodeShare.Whole : NodeShare.Votes;
 
     /// <summary>
-    /// Members as whoever leads knows them, or else the node that has applied most; 0 when no node knows any.
+    /// Returns the member count according to the leader or, without a leader, the node with the highest applied index.
+    /// Returns 0 if the count is unknown.
     /// </summary>
     private static int MembersIn(
         SystemDescription system, IReadOnlyList<NodeStatus?> statuses)

@@ -4,7 +4,7 @@ namespace Testbed.Harness.Clusters;
 
 internal static class ClusterSamples
 {
-    /// <summary>One sample of every node, all at once.</summary>
+    /// <summary>Samples all nodes in parallel.</summary>
     public static async Task<IReadOnlyList<NodeRow>> SampleAsync(
         this ICluster cluster, CancellationToken cancel) =>
         await Task.WhenAll(

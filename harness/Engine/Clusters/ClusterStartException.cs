@@ -7,14 +7,14 @@ internal enum StartStage
     Setup,
 }
 
-/// <summary>The cluster, or one node of it, did not come up. The message is one line for a person.</summary>
+/// <summary>Thrown when a cluster or node fails to start. The message is a single line for the user.</summary>
 internal sealed class ClusterStartException(string message) : Exception(message)
 {
     public StartStage Stage { get; init; }
 
-    /// <summary>Another program had taken a port in the last attempt.</summary>
+    /// <summary>True if the last attempt failed because another program had taken a port.</summary>
     public bool IsPortTaken { get; set; }
 
-    /// <summary>Null: it is about no single one.</summary>
+    /// <summary>The node that failed, or null if the failure is not specific to one node.</summary>
     public int? Node { get; init; }
 }

@@ -2,19 +2,19 @@ using Testbed.Client;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>Which kernel the erasure code runs on, in the clients of a run and in its nodes.</summary>
+/// <summary>Identifies the SIMD kernel that clients and nodes use for erasure coding.</summary>
 internal static class CodecKernel
 {
-    /// <summary>The environment variable that forces one, here and in nodes.</summary>
+    /// <summary>The environment variable that forces a specific kernel in the harness and the nodes.</summary>
     public const string Variable = "TESTBED_SIMD";
 
-    /// <summary>The name that was forced; null: the best is taken.</summary>
+    /// <summary>The name of the forced kernel, or null to use the best available one.</summary>
     public static string? Forced =>
         Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } name ? name : null;
 
     /// <summary>
-    /// The kernel that clients in this process get. Throws <see cref="UsageException"/> when this CPU
-    /// cannot run the one that was forced.
+    /// Returns the kernel used by clients in this process. Throws <see cref="UsageException"/> if the CPU does not
+    /// support the forced kernel.
     /// </summary>
     public static string OfClients()
     {
@@ -29,7 +29,7 @@ internal static class CodecKernel
     }
 
     /// <summary>
-    /// The kernel of clients, and those of nodes where they have another (a Native AOT build may).
+    /// Names the clients' kernel, and also the nodes' kernels if they differ, as they may in a Native AOT build.
     /// </summary>
     public static async Task<string> DescribeAsync(string clients, ICluster cluster, CancellationToken cancel)
     {

@@ -2,10 +2,12 @@ using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>Removes nodes' data directories, and nothing that was not made for that.</summary>
+/// <summary>
+/// Creates and deletes node data directories. Data is deleted only from directories with a marker file.
+/// </summary>
 internal static class DataDirectories
 {
-    /// <summary>File that marks a directory as a cluster's own.</summary>
+    /// <summary>The file that marks a directory as owned by a cluster.</summary>
     public const string Marker = ".testbed-data";
 
     public static void Make(string directory)
@@ -14,7 +16,7 @@ internal static class DataDirectories
         File.WriteAllText(Path.Combine(directory, Marker), "data of a testbed cluster; may be removed\n");
     }
 
-    /// <summary>Removes a marked directory; leaves it when it is in use, it lies in a temporary place.</summary>
+    /// <summary>Deletes a marked directory. Failures are ignored, because the directory is temporary.</summary>
     public static void Remove(string directory)
     {
         try
@@ -26,14 +28,13 @@ internal static class DataDirectories
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A virus scanner or a late writer holds a file; what is left carries the marker and says what it
-            // is.
+            // A virus scanner or a late writer has a file open. The marker file identifies the leftovers.
         }
     }
 
     /// <summary>
-    /// Removes what one node keeps in a marked directory. Throws <see cref="NodeControlException"/> where it
-    /// cannot: a node that still has its data is not a new one.
+    /// Deletes one node's data from a marked directory. Throws <see cref="NodeControlException"/> on failure, because
+    /// the node would otherwise restart with its old data.
     /// </summary>
     public static void RemoveNode(string directory, string node)
     {
@@ -58,8 +59,8 @@ internal static class DataDirectories
     }
 
     /// <summary>
-    /// Removes what nodes left in a marked directory, and the directory when nothing else is there: somebody may
-    /// have put files of his own beside them.
+    /// Deletes the nodes' files from a marked directory. The directory itself is deleted only if it is then empty,
+    /// because the user may keep other files there.
     /// </summary>
     public static void RemoveNodes(string directory)
     {
@@ -87,11 +88,11 @@ internal static class DataDirectories
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // As above.
+            // Best effort: a virus scanner or a late writer may have a file open.
         }
     }
 
-    /// <summary>True when the directory is there and holds anything but its marker.</summary>
+    /// <summary>Returns true if the directory exists and contains anything besides the marker.</summary>
     public static bool HoldsAnything(string directory) =>
         Directory.Exists(directory)
         && Directory.EnumerateFileSystemEntries(directory).Any(entry => Path.GetFileName(entry) != Marker);
@@ -104,7 +105,9 @@ internal static class DataDirectories
         }
     }
 
-    /// <summary>A node's data directory or its log: <c>n3</c>, <c>n3.log</c>, <c>n3-sidecar.log</c>.</summary>
+    /// <summary>
+    /// Returns true for a node's data directory or log, such as <c>n3</c>, <c>n3.log</c> or <c>n3-sidecar.log</c>.
+    /// </summary>
     private static bool IsNodes(FileSystemInfo entry)
     {
         var name = entry.Extension == ".log" ? entry.Name[..^4].Split('-')[0] : entry.Name;

@@ -6,84 +6,79 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>
-/// A running cluster, of processes, containers or Pods. Disposing stops every node and leaves nothing behind.
-/// </summary>
+/// <summary>A running cluster of processes, containers or Pods. Disposing it stops every node and cleans up.</summary>
 internal interface ICluster : INodeControl, IAsyncDisposable
 {
     /// <summary>
-    /// host:port where clients reach every node's gRPC, in node order; fixed for the cluster's life. With
-    /// <see cref="Launch.LinkProxy"/> these are listeners of the link proxy.
+    /// The client address (host:port) of each node, in node order. The addresses never change. With
+    /// <see cref="Launch.LinkProxy"/>, they point to the link proxy.
     /// </summary>
     IReadOnlyList<string> Addresses { get; }
 
-    /// <summary>Raised when a node, or what connects the nodes, ended though no fault ended it.</summary>
+    /// <summary>Raised when a node or a supporting process, such as the link proxy, exits unexpectedly.</summary>
     event Action<NodeFailure>? UnexpectedExit;
 
-    /// <summary>
-    /// What is worth keeping about the cluster besides its options, such as engine and image; by name.
-    /// </summary>
+    /// <summary>Named details to record with the run, such as the container engine and image.</summary>
     IReadOnlyDictionary<string, string> Facts => new Dictionary<string, string>();
 
-    /// <summary>What a reader of the run must know of where the nodes run; one line each.</summary>
+    /// <summary>One-line notes about the nodes' environment, for the run summary.</summary>
     IReadOnlyList<string> Notes => [];
 
     /// <summary>
-    /// Nodes that went away with their machines though no fault took them, and what became of them; one line
-    /// each. That is no crash: the store is not to blame, and has to bear it.
+    /// One line for each node whose machine was lost unexpectedly, with the outcome. Such a loss is not a crash: the
+    /// store did not cause it, but must tolerate it.
     /// </summary>
     IReadOnlyList<string> Losses => [];
 
-    /// <summary>Why its faults were not what the run says of them, which makes the run void; one line each.</summary>
+    /// <summary>The ways in which faults deviated from the plan. Any entry makes the run void.</summary>
     IReadOnlyList<Cause> Flaws => [];
 
-    /// <summary>More nodes have ended by themselves, and not served since, than the store can do without.</summary>
+    /// <summary>True if more nodes have failed, and not yet recovered, than the store tolerates.</summary>
     bool HasTooFewLeft => false;
 
-    /// <summary>
-    /// The build of the nodes where the cluster knows better than the options; null otherwise.
-    /// </summary>
+    /// <summary>The build that the nodes actually run, or null if it should be derived from the options.</summary>
     string? NodeBuild => null;
 
-    /// <summary>
-    /// host:port of every node for each port that it has besides the one for clients, by the port's name.
-    /// </summary>
+    /// <summary>Maps the name of each additional (non-client) port to its host:port on every node.</summary>
     IReadOnlyDictionary<string, IReadOnlyList<string>> FurtherAddresses =>
         new Dictionary<string, IReadOnlyList<string>>();
 
-    /// <summary>Where load generators run beside it; null: on this machine.</summary>
+    /// <summary>Starts load generators close to the cluster. Null if they run on this machine.</summary>
     IGeneratorPlaces? Generators => null;
 
-    /// <summary>Null where the syncs of its nodes are not watched.</summary>
+    /// <summary>The nodes' sync statistics, or null if syncs are not intercepted.</summary>
     SyncTally? Syncs => null;
 
-    /// <summary>From the first launch until every node was ready; null: the nodes were not started here.</summary>
+    /// <summary>
+    /// The time from the first launch until all nodes were ready, or null if they were already running.
+    /// </summary>
     TimeSpan? StartTime => null;
 
     /// <summary>The data directory of each node, as that node sees it.</summary>
     IReadOnlyList<string> DataPaths => [];
 
-    /// <summary>Its nodes say what they store; those of others do not.</summary>
+    /// <summary>True if the nodes report storage metrics, which external stores do not.</summary>
     bool TellsStored => true;
 
     /// <summary>
-    /// What each node said of itself when it was sampled last; null: nothing. Empty where nobody kept it.
+    /// Each node's status at the last sample, or null for a node that did not respond. Empty if statuses are not
+    /// recorded.
     /// </summary>
     IReadOnlyList<NodeStatus?> LastStatuses => [];
 
-    /// <summary>Reads the CPU time of this machine and of the run, as far as its processes are known.</summary>
+    /// <summary>Returns a function that reads the CPU time of this machine and of the run's known processes.</summary>
     Func<CpuReading> MeterCpu() => new CpuMeter().Read;
 
-    /// <summary>Another node program for a node, from its next start on.</summary>
+    /// <summary>Sets the program that a node runs from its next start on.</summary>
     void UseProgram(int node, string program) => throw NotStartedHere();
 
-    /// <summary>SIGKILL; returns once the node is gone.</summary>
+    /// <summary>Sends SIGKILL and waits for the node to exit.</summary>
     Task<FaultEvidence> KillAsync(int node, CancellationToken cancel) => throw NotStartedHere();
 
-    /// <summary>SIGTERM; returns once the node is gone.</summary>
+    /// <summary>Sends SIGTERM and waits for the node to exit.</summary>
     Task<FaultEvidence> StopAsync(int node, CancellationToken cancel) => throw NotStartedHere();
 
-    /// <summary>Starts a node on its former address and data; returns once it serves.</summary>
+    /// <summary>Restarts a node with its previous address and data, and waits until it is ready.</summary>
     Task<FaultEvidence> StartAsync(int node, CancellationToken cancel) => throw NotStartedHere();
 
     Task<FaultEvidence> INodeControl.InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
@@ -93,19 +88,18 @@ internal interface ICluster : INodeControl, IAsyncDisposable
         throw NotStartedHere();
 
     /// <summary>
-    /// Has every node collect its garbage, so that its memory is what it needs; false where not all did.
+    /// Forces a garbage collection on every node, so that memory readings reflect live data. Returns false unless all
+    /// nodes complied.
     /// </summary>
     Task<bool> CollectGarbageAsync(CancellationToken cancel) => Task.FromResult(false);
 
     /// <summary>
-    /// One sample of a node, of a dead one too (state "down", metrics empty). Its time is left 0; the caller
-    /// sets it.
+    /// Samples a node. A dead node yields the state "down" and empty metrics. The caller must set the timestamp, which
+    /// is left at 0.
     /// </summary>
     Task<NodeRow> SampleAsync(int node, CancellationToken cancel);
 
-    /// <summary>
-    /// Status of one node by name (role, term, keys, counters); null when it does not answer.
-    /// </summary>
+    /// <summary>Returns a node's status (role, term, keys, counters), or null if the node does not respond.</summary>
     Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel);
 
     private static NodeControlException NotStartedHere() =>

@@ -1,33 +1,33 @@
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// Where load generators run. Each is a harness of its own, started as
-/// <c>harness generator --listen HOST:PORT</c>, that ends with the connection which gave it its work.
+/// Starts load generators. Each is a separate harness process, run as <c>harness generator --listen HOST:PORT</c>, that
+/// exits when its control connection closes.
 /// </summary>
 internal interface IGeneratorPlaces : IAsyncDisposable
 {
     const string KeyVariable = "TESTBED_GENERATOR_KEY";
 
     /// <summary>
-    /// Starts a generator by its number, from 0. It may listen a little later. Throws
-    /// <see cref="ClusterStartException"/> with one line.
+    /// Starts the generator with the given zero-based index. It may not be listening yet on return. Throws
+    /// <see cref="ClusterStartException"/> on failure.
     /// </summary>
-    /// <param name="key">It takes work only from whoever knows this.</param>
+    /// <param name="key">The shared secret that the generator requires before it accepts work.</param>
     Task<GeneratorPlace> StartAsync(int generator, string key, CancellationToken cancel);
 }
 
-/// <summary>A generator that was started.</summary>
-/// <param name="Address">host:port at which it is reached from here.</param>
+/// <summary>Describes a started generator.</summary>
+/// <param name="Address">The host:port at which the harness reaches the generator.</param>
 internal sealed record GeneratorPlace(string Address)
 {
     /// <summary>
-    /// host:port of every node as it is reached from there; null: as <see cref="ICluster.Addresses"/> say.
+    /// The node addresses that the generator should use, or null for <see cref="ICluster.Addresses"/>.
     /// </summary>
     public IReadOnlyList<string>? Nodes { get; init; }
 
-    /// <summary>Directory there with the cluster's certificate; null: as here.</summary>
+    /// <summary>The generator's certificate directory, or null if it is the same as the harness's.</summary>
     public string? Certificates { get; init; }
 
-    /// <summary>Says why it has ended; null while it runs, or nobody knows.</summary>
+    /// <summary>Returns why the generator exited, or null if it is running or the reason is unknown.</summary>
     public Func<string?> Ended { get; init; } = () => null;
 }

@@ -4,8 +4,8 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// The platform that a <see cref="Cluster"/> runs its nodes on. It knows nothing of their states. Making one
-/// does no I/O; disposing leaves nothing behind, also after a start that failed.
+/// The platform on which a <see cref="Cluster"/> runs its nodes. A host does not track node states. Its constructor
+/// does no I/O, and disposing it cleans up everything, even after a failed start.
 /// </summary>
 internal interface INodeHost : IAsyncDisposable
 {
@@ -22,84 +22,86 @@ internal interface INodeHost : IAsyncDisposable
     IGeneratorPlaces? Generators => null;
 
     /// <summary>
-    /// The start failed because a chosen port was taken meanwhile: another try may succeed. Asked once the host
+    /// True if the start failed because another process took a chosen port, so a retry may succeed. Read after the host
     /// is disposed.
     /// </summary>
     bool PortWasTaken => false;
 
-    /// <summary>It starts nodes under <see cref="Launch.Watches"/>.</summary>
+    /// <summary>True if the host can intercept the nodes' syncs with <see cref="Launch.Watches"/>.</summary>
     bool WatchesSyncs => false;
 
-    /// <summary>What is still there although the host is disposed, in one line; null: nothing.</summary>
+    /// <summary>Describes any resource that remains after disposal, or is null if the cleanup was complete.</summary>
     string? Leftover => null;
 
     /// <summary>See <see cref="ICluster.MeterCpu"/>.</summary>
     Func<CpuReading> MeterCpu() => new CpuMeter().Read;
 
-    /// <summary>Faults that only this platform can inject. Asked before <see cref="OpenAsync"/>.</summary>
+    /// <summary>Returns the platform-specific fault providers. Called before <see cref="OpenAsync"/>.</summary>
     IEnumerable<FaultProvider> Faults(Cluster cluster) => [];
 
     /// <summary>
-    /// Throws <see cref="ClusterStartException"/> for what shows without starting anything.
+    /// Runs the preflight checks without starting anything. Throws <see cref="ClusterStartException"/> on failure.
     /// </summary>
     Task CheckAsync(Launch launch, CancellationToken cancel);
 
-    /// <summary>Makes what nodes need before they run. Throws <see cref="ClusterStartException"/>.</summary>
+    /// <summary>Creates the resources that nodes need. Throws <see cref="ClusterStartException"/> on failure.</summary>
     Task<ClusterSite> OpenAsync(Cluster cluster, Launch launch, CancellationToken cancel);
 
     /// <summary>
-    /// Starts a node without waiting until it serves. Throws <see cref="ClusterStartException"/>.
+    /// Starts a node without waiting until it is ready. Throws <see cref="ClusterStartException"/> on failure.
     /// </summary>
     Task<IRunningNode> LaunchAsync(NodeLaunch node, CancellationToken cancel);
 
-    /// <summary>Called once all nodes serve. Throws <see cref="ClusterStartException"/>.</summary>
+    /// <summary>
+    /// Starts the sidecars once all nodes are ready. Throws <see cref="ClusterStartException"/> on failure.
+    /// </summary>
     Task StartSidecarsAsync(CancellationToken cancel) => Task.CompletedTask;
 
     /// <summary>Removes the data of a node that is down. Throws <see cref="NodeControlException"/>.</summary>
     Task WipeAsync(int node, CancellationToken cancel);
 
-    /// <summary>True when something serves at the address of a node that is down or paused.</summary>
+    /// <summary>Returns true if a server responds at the address of a node that should be down or paused.</summary>
     Task<bool> StillAnswersAsync(int node, CancellationToken cancel) => Task.FromResult(false);
 }
 
 /// <summary>
-/// One life of a node, with all its processes. Actions throw <see cref="NodeControlException"/>.
+/// One incarnation of a node, including all its processes. Actions throw <see cref="NodeControlException"/> on failure.
 /// </summary>
 internal interface IRunningNode
 {
-    /// <summary>For evidence, such as <c>pid 12</c>; may be empty.</summary>
+    /// <summary>Identifies the incarnation in fault evidence, such as <c>pid 12</c>. May be empty.</summary>
     string Where { get; }
 
     /// <summary>
-    /// Why it may not be reachable from here although it runs, as a clause; null: nothing is known.
+    /// A clause that explains why the running node may be unreachable, or null if no problem is known.
     /// </summary>
     string? Trouble => null;
 
-    /// <summary>Its processes, where they are this machine's and it has Linux.</summary>
+    /// <summary>The node's process tree, or null unless the node runs locally on Linux.</summary>
     ProcessTree? Tree => null;
 
-    /// <summary>Completes once all of it is gone, whoever ended it. Never fails.</summary>
+    /// <summary>Completes when all of the node's processes have exited, for any reason. Never faults.</summary>
     Task<NodeEnd> Exit { get; }
 
-    /// <summary>The same when an exit is expected: a host that is slow to notice may look harder.</summary>
+    /// <summary>Waits for an expected exit. A host that detects exits slowly may poll more often here.</summary>
     Task<NodeEnd> WaitForExitAsync(CancellationToken cancel) => Exit.WaitAsync(cancel);
 
     /// <summary>Sends SIGTERM if <paramref name="orderly"/>, else SIGKILL.</summary>
     Task SignalAsync(bool orderly, CancellationToken cancel);
 
-    /// <summary>Returns once it is seen to stand still.</summary>
+    /// <summary>Pauses the node and waits until the pause is confirmed.</summary>
     Task<FaultEvidence> PauseAsync(CancellationToken cancel);
 
     Task<FaultEvidence> ResumeAsync(CancellationToken cancel);
 
-    /// <summary>What this life has used so far. From any thread.</summary>
+    /// <summary>Returns this incarnation's resource usage so far. Thread-safe.</summary>
     NodeUse Sample() => default;
 
     Task<string> LastLogLineAsync();
 
-    /// <summary>The last hundreds of lines of its log, where the host has them at hand.</summary>
+    /// <summary>Returns the last few hundred log lines if the host has them, or else the last line.</summary>
     Task<string> LogTailAsync() => LastLogLineAsync();
 
-    /// <summary>What told it to end in an orderly way.</summary>
+    /// <summary>The mechanism used to request a graceful shutdown.</summary>
     string StopRequest => "SIGTERM";
 }

@@ -1,8 +1,8 @@
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// Runs nodes elsewhere than in processes of this machine. Each platform is a project of its own, so that
-/// only whoever uses it needs its packages.
+/// Runs nodes as something other than local processes. Each platform is a separate project, so that only its users
+/// depend on its packages.
 /// </summary>
 internal interface IPlatform
 {

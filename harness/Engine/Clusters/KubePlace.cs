@@ -2,33 +2,30 @@ using Testbed.Harness.Clusters.Containers;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>Where on Kubernetes a cluster is started, and from which image.</summary>
+/// <summary>The Kubernetes context, namespace and image for a cluster.</summary>
 internal sealed record KubePlace
 {
-    /// <summary>Context of the kubeconfig; null: the current one.</summary>
+    /// <summary>The kubeconfig context, or null for the current context.</summary>
     public string? Context { get; init; }
 
-    /// <summary>Namespace; null: that of the context.</summary>
+    /// <summary>The namespace, or null for the context's default.</summary>
     public string? Namespace { get; init; }
 
-    /// <summary>
-    /// The image that <c>harness image</c> makes, by the name under which the cluster's machines find it.
-    /// </summary>
+    /// <summary>The name under which Kubernetes finds the image built by <c>harness image</c>.</summary>
     public string Image { get; init; } = ContainerLayout.HarnessImage;
 
-    /// <summary>How long a Pod may wait for a machine: others may give up theirs, or some be added.</summary>
+    /// <summary>How long a Pod may stay unscheduled, waiting for capacity to be freed or added.</summary>
     public long MachineWaitNanos { get; init; } = 30_000_000_000;
 
-    /// <summary>The same as a time span.</summary>
     internal TimeSpan MachineWait => TimeSpan.FromMicroseconds(MachineWaitNanos / 1000);
 
     /// <summary>
-    /// The cluster is that of the Pod in which this process runs. A kubeconfig comes first, and may name another
-    /// cluster, whose Service addresses mean something else here.
+    /// True if the harness runs in a Pod of the target Kubernetes cluster. A kubeconfig takes precedence and may point
+    /// to a different cluster, whose Service addresses are not valid here.
     /// </summary>
     internal bool IsOwnCluster => IsOwnClusterWith(Environment.GetEnvironmentVariable, File.Exists);
 
-    /// <summary>True when <c>--node-access</c> leaves only the network between here and the Pods.</summary>
+    /// <summary>Returns true if this <c>--node-access</c> value connects directly to the Pods.</summary>
     internal bool IsDirect(string access) => access == "direct" || (access == "auto" && IsOwnCluster);
 
     internal bool IsOwnClusterWith(Func<string, string?> variable, Func<string, bool> fileExists)

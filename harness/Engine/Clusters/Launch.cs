@@ -9,51 +9,51 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// Injects or heals a fault and returns once that is seen; throws <see cref="NodeControlException"/> where it
-/// could not.
+/// Injects or heals a fault, and waits until the effect is observed. Throws <see cref="NodeControlException"/> on
+/// failure.
 /// </summary>
 internal delegate Task<FaultEvidence> FaultAction(PlannedFault fault, int node, CancellationToken cancel);
 
-/// <summary>How one kind of fault is done to real nodes.</summary>
-/// <param name="Inject">When it fails, it undoes what it began.</param>
-/// <param name="Heal">Returns once the node serves again.</param>
+/// <summary>Implements one kind of fault on real nodes.</summary>
+/// <param name="Inject">Injects the fault. On failure, it rolls back any partial effect.</param>
+/// <param name="Heal">Heals the fault and waits until the node is serving again.</param>
 internal sealed record FaultProvider(FaultKind Kind, FaultAction Inject, FaultAction Heal)
 {
-    /// <summary>What has to be in place from the start; applied only where the fault is planned.</summary>
+    /// <summary>Adds the launch settings that the fault requires. Applied only if the fault is planned.</summary>
     public Func<Launch, Launch> Prepare { get; init; } = launch => launch;
 }
 
-/// <summary>What the planned faults change in the launch of every node.</summary>
+/// <summary>The launch settings that the planned faults require for every node.</summary>
 internal sealed record Launch
 {
     public bool LinkProxy { get; init; }
     public bool PacketQueue { get; init; }
 
-    /// <summary>By node: who answers its syncs; empty where no node gets the <see cref="SyncFilter"/>.</summary>
+    /// <summary>The sync interceptor of each node. Empty if the <see cref="SyncFilter"/> is not used.</summary>
     public IReadOnlyList<SyncWatch> Watches { get; init; } = [];
 
     public SyncTally? Syncs { get; init; }
 
-    /// <summary>The data directories must be this machine's: see <see cref="NodeSite.DataHere"/>.</summary>
+    /// <summary>True if the data directories must be local. See <see cref="NodeSite.DataHere"/>.</summary>
     public bool DataHere { get; init; }
 
-    /// <summary>Added to those of the system.</summary>
+    /// <summary>Extra arguments, appended to the system's arguments.</summary>
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
-    /// <summary>Added to the system's.</summary>
+    /// <summary>Extra environment variables, added to the system's environment.</summary>
     public IReadOnlyDictionary<string, string?> Environment { get; init; } =
         new Dictionary<string, string?>();
 }
 
-/// <summary>One start of a node.</summary>
-/// <param name="Arguments">Without the program.</param>
+/// <summary>The parameters for one launch of a node.</summary>
+/// <param name="Arguments">The command-line arguments, excluding the program name.</param>
 internal sealed record NodeLaunch(NodeStart Start, IReadOnlyList<string> Arguments, NodeRecipe Recipe)
 {
     public int Node => Start.Node;
 
     public string Name => LinkPlan.NodeName(Node);
 
-    /// <summary>In place of the cluster's program, during an upgrade.</summary>
+    /// <summary>Overrides the cluster's program during an upgrade.</summary>
     public string? Program { get; init; }
 
     public static NodeLaunch Of(
@@ -97,63 +97,63 @@ internal sealed record NodeLaunch(NodeStart Start, IReadOnlyList<string> Argumen
     }
 }
 
-/// <summary>What a host has made for a cluster. The host disposes all of it but the probe.</summary>
+/// <summary>The resources that a host has set up for a cluster. The host disposes all except the probe.</summary>
 internal sealed record ClusterSite(IReadOnlyList<NodeSite> Nodes)
 {
-    /// <summary>Where the nodes of an external store listen, as reached from here.</summary>
+    /// <summary>The addresses of an external store's nodes, as seen from the harness.</summary>
     public IReadOnlyList<NodePlace> Places { get; init; } = [];
 
-    /// <summary>There if <see cref="Launch.LinkProxy"/> asked for it.</summary>
+    /// <summary>The link controller. Set if <see cref="Launch.LinkProxy"/> is true.</summary>
     public LinkController? Links { get; init; }
 
-    /// <summary>There if <see cref="Launch.PacketQueue"/> asked for it.</summary>
+    /// <summary>The queue for packet faults. Set if <see cref="Launch.PacketQueue"/> is true.</summary>
     public IPacketQueue? Packets { get; init; }
 
-    /// <summary>The setup steps were done when the nodes first started.</summary>
+    /// <summary>True if the setup steps already ran during an earlier start of the cluster.</summary>
     public bool IsFormed { get; init; }
 
-    /// <summary>False: the data of a node go with each of its lives.</summary>
+    /// <summary>True if a node's data survives a restart.</summary>
     public bool KeepsData { get; init; } = true;
 
-    /// <summary>The machines cannot be looked at from here: use and build are what nodes say.</summary>
+    /// <summary>True if the nodes run remotely, so they must report their own resource usage and build.</summary>
     public bool IsRemote { get; init; }
 
-    /// <summary>Null: the system's.</summary>
+    /// <summary>The probe that queries the nodes, or null for the system's default probe.</summary>
     public INodeProbe? Probe { get; init; }
 }
 
-/// <summary>Where one node lives. Addresses are host:port; paths are as the node sees them.</summary>
-/// <param name="Address">As reached from here, past the link proxy.</param>
-/// <param name="Peers">All nodes as this one dials them, itself included.</param>
+/// <summary>One node's addresses (host:port) and paths. The paths are as seen by the node.</summary>
+/// <param name="Address">The address at which the harness reaches the node, bypassing the link proxy.</param>
+/// <param name="Peers">The addresses that this node uses for all nodes, including itself.</param>
 internal sealed record NodeSite(string Address, IReadOnlyList<string> Peers, string DataDirectory)
 {
-    /// <summary>What clients on this machine dial.</summary>
+    /// <summary>The address that local clients connect to.</summary>
     public string ClientAddress { get => field ?? Address; init; }
 
-    /// <summary>The data directory as a path of this machine, if <see cref="Launch.DataHere"/> asked for one.</summary>
+    /// <summary>The local path of the data directory. Valid if <see cref="Launch.DataHere"/> is true.</summary>
     [AllowNull]
     public string DataHere { get => field ?? DataDirectory; init; }
 
-    /// <summary>Where the nodes of an external store listen, as this one sees them.</summary>
+    /// <summary>The addresses of an external store's nodes, as seen from this node.</summary>
     public IReadOnlyList<NodePlace> Places { get; init; } = [];
 
-    /// <summary>Directory of the cluster's certificate; null: no TLS.</summary>
+    /// <summary>The directory of the cluster's certificate, or null without TLS.</summary>
     public string? Certificates { get; init; }
 
-    /// <summary>Address of its <c>/metrics</c>; null: none.</summary>
+    /// <summary>The address of the node's <c>/metrics</c> endpoint, or null if it has none.</summary>
     public string? Metrics { get; init; }
 
-    /// <summary>It ends when its standard input does.</summary>
+    /// <summary>True if the node exits when its standard input is closed.</summary>
     public bool EndsWithParent { get; init; }
 
-    /// <summary>Its life that an earlier harness began; null: none.</summary>
+    /// <summary>The running incarnation that an earlier harness invocation started, if any.</summary>
     public IRunningNode? Running { get; init; }
 
     public bool IsPaused { get; init; }
 
-    /// <summary>It does not found the cluster: it was added, or lost its data.</summary>
+    /// <summary>True if the node joins an existing cluster, because it was added later or lost its data.</summary>
     public bool Joins { get; init; }
 
-    /// <summary>It was taken out of the cluster, and does not start with it.</summary>
+    /// <summary>True if the node was removed from the cluster, and so is not started with it.</summary>
     public bool IsRemoved { get; init; }
 }

@@ -1,20 +1,20 @@
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// Remembers in which order nodes began to claim the leadership. A deposed leader may go on claiming it for many
-/// seconds, and where a store tells no term, only this order shows its successor.
+/// Tracks the order in which nodes began to claim leadership. A deposed leader may keep claiming it for many seconds.
+/// If the store reports no term, this order is the only way to identify the new leader.
 /// </summary>
 internal sealed class LeaderClaims
 {
     private readonly Lock _lock = new();
     private readonly List<int> _newestFirst = [];
 
-    /// <summary>Takes in what the nodes say now, and returns the leader; null when no node claims to be it.</summary>
+    /// <summary>Records the current statuses and returns the leader, or null if no node claims leadership.</summary>
     public int? Observe(IReadOnlyList<NodeStatus?> statuses)
     {
         lock (_lock)
         {
-            // A silent node keeps its place, so that a leader that wakes from a pause does not look new.
+            // An unresponsive node keeps its position, so that an old leader does not look new after a pause.
             _newestFirst.RemoveAll(node => statuses[node] is { IsLeader: false });
             var claimants = Enumerable.Range(0, statuses.Count).Where(node => statuses[node] is { IsLeader: true });
             var newClaimants = claimants.Except(_newestFirst).ToList();

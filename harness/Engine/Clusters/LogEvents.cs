@@ -3,15 +3,17 @@ using Testbed.Faults;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>Raises an event for each line that a node logs. The node has gone on by then: it cannot be held.</summary>
+/// <summary>
+/// Raises an event for each line that a node logs. These events cannot block the node, which has already moved on.
+/// </summary>
 internal static class LogEvents
 {
-    /// <summary>Longer lines are raised in pieces.</summary>
+    /// <summary>The maximum line length. Longer lines are split into several events.</summary>
     private const int MaxLineBytes = 64 * 1024;
 
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Follows the node's log from its present end, until the cluster closes.</summary>
+    /// <summary>Tails the node's log from its current end until the cluster shuts down.</summary>
     public static Task FollowAsync(Cluster cluster, ClusterNode node) => FollowAsync(
         Path.Combine(cluster.Options.LogDirectory, node.Name + ".log"), node.Index, cluster.Options,
         logged => cluster.Events.Raise(logged), cluster.Closing);
@@ -24,7 +26,7 @@ internal static class LogEvents
         var buffer = new byte[MaxLineBytes];
         var time = options.Time;
 
-        // All that is unread was logged after this moment.
+        // Every unread line was logged after this timestamp.
         var caughtUp = time.GetTimestamp();
         var isBehind = false;
         while (true)

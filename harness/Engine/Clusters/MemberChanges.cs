@@ -6,16 +6,15 @@ using static System.FormattableString;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// Changes the members of a Raft cluster and waits until the change is in force: whoever leads is asked,
-/// again after every refusal that passes. Throws <see cref="NodeControlException"/> with one line where it
-/// cannot be done.
+/// Changes the membership of a Raft cluster and waits until the change takes effect. Requests are retried after
+/// transient errors until the leader accepts them. Throws <see cref="NodeControlException"/> on failure.
 /// </summary>
-/// <param name="addresses">host:port of every node, asked anew for each try.</param>
-/// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
+/// <param name="addresses">Returns the host:port of each node. Called again for every attempt.</param>
+/// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
 internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, string? certificates = null)
     : IDisposable
 {
-    /// <summary>Maximum nodes of a cluster; their numbers are below it.</summary>
+    /// <summary>The maximum cluster size. Node numbers are less than this value.</summary>
     public const int MaxNodes = 32;
 
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
@@ -24,13 +23,13 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
 
     private readonly Dictionary<string, NodeProbe> _probes = new(StringComparer.Ordinal);
 
-    /// <summary>The lowest number that no member has, as whoever leads knows them.</summary>
+    /// <summary>Returns the lowest node number that is unused according to the leader.</summary>
     public async Task<int> FreeNumberAsync(CancellationToken cancel) =>
         FreeNumber(await UntilAsync(_ => true, "no leader was found", cancel).ConfigureAwait(false));
 
     /// <summary>
-    /// Lets a node join: a learner first, that votes once it has caught up. <paramref name="start"/> starts
-    /// its process when the cluster expects it.
+    /// Adds a node as a learner, and promotes it to voter once it has caught up. Calls <paramref name="start"/> to
+    /// start the node's process after the cluster has agreed to add it.
     /// </summary>
     public async Task<FaultEvidence> AddAsync(
         int node, string address, Func<CancellationToken, Task> start, Action<string> progress,
@@ -49,7 +48,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         return new MemberVotes(node, Stopwatch.GetElapsedTime(begun));
     }
 
-    /// <summary>Takes a node out; its process goes on until somebody ends it.</summary>
+    /// <summary>Removes a node from the membership. Its process keeps running.</summary>
     public async Task<FaultEvidence> RemoveAsync(int node, CancellationToken cancel)
     {
         var begun = Stopwatch.GetTimestamp();
@@ -64,7 +63,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
     {
         var begun = Stopwatch.GetTimestamp();
         var before = await LeaderAsync(cancel).ConfigureAwait(false);
-        // A leader forgets the wish when the other lags for too long; asked twice it does no harm.
+        // The leader abandons a transfer if the target lags for too long. Repeating the request is harmless.
         var status = await UntilAsync(
             s => s.KnownLeader == Invariant($"n{node}"),
             Invariant($"n{node} did not take over"), cancel,
@@ -72,7 +71,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         return new LeaderChanged(before?.KnownLeader, before?.Term, node, status.Term, Stopwatch.GetElapsedTime(begun));
     }
 
-    /// <summary>Waits until a later life of the node votes in place of the one known before.</summary>
+    /// <summary>Waits until a newer incarnation of the node has replaced the former one as a voter.</summary>
     public async Task<FaultEvidence> ReplacedAsync(int node, long former, CancellationToken cancel)
     {
         var status = await UntilAsync(s => s.Voter(node) > former && s.AreMembersSettled,
@@ -80,11 +79,11 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         return new MemberReplaced(node, former, status.Voter(node));
     }
 
-    /// <summary>The newest life of a node that votes, 0 when none does.</summary>
+    /// <summary>Returns the node's newest voting incarnation, or 0 if the node is not a voter.</summary>
     public async Task<long> VoterAsync(int node, CancellationToken cancel) =>
         (await LeaderAsync(cancel).ConfigureAwait(false))?.Voter(node) ?? 0;
 
-    /// <summary>The node that leads; null: none does.</summary>
+    /// <summary>Returns the leader, or null if there is none.</summary>
     public async Task<int?> LeadsAsync(CancellationToken cancel) =>
         NodeStatus.Leader(await StatusesAsync(cancel).ConfigureAwait(false));
 
@@ -96,9 +95,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         }
     }
 
-    /// <summary>
-    /// The lowest number that no member has: one that was removed, or else the next new one.
-    /// </summary>
+    /// <summary>Returns the lowest unused node number. The numbers of removed nodes are reused.</summary>
     internal static int FreeNumber(NodeStatus status)
     {
         var node = Enumerable.Range(0, MaxNodes).FirstOrDefault(n => !status.IsMember(n), MaxNodes);
@@ -137,8 +134,8 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
     }
 
     /// <summary>
-    /// The status of whoever leads, once the condition holds. What has to be asked for is asked at once, and
-    /// every second again.
+    /// Polls the leader's status until the condition holds, and returns that status. If <c>ask</c> is given, it is
+    /// called immediately and then once per second.
     /// </summary>
     private async Task<NodeStatus> UntilAsync(
         Func<NodeStatus, bool> condition, string failure, CancellationToken cancel,
@@ -201,7 +198,7 @@ internal sealed record MemberReplaced(int Node, long FormerLife, long Life) : Fa
     protected override FormattableString Words => $"n{Node}.{FormerLife} replaced by n{Node}.{Life}";
 }
 
-/// <summary>The former leader and term are null where no node led.</summary>
+/// <summary>Evidence of a leadership transfer. The former leader and term are null if there was no leader.</summary>
 internal sealed record LeaderChanged(string? Former, long? FormerTerm, int Node, long Term, TimeSpan Took)
     : FaultEvidence
 {

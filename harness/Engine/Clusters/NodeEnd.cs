@@ -2,11 +2,11 @@ using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>How a node ended.</summary>
-/// <param name="Code">Null where it is not known.</param>
+/// <summary>Describes how a node exited.</summary>
+/// <param name="Code">The exit code, or null if it is unknown.</param>
 internal sealed record NodeEnd(int? Code) : FaultEvidence
 {
-    /// <summary>Exit code of a built-in node whose port is taken. Other stores mean other things by it.</summary>
+    /// <summary>The exit code of a built-in node whose port is in use. Does not apply to external stores.</summary>
     public const int PortInUse = 69;
 
     /// <summary>Exit code of a built-in node whose disk failed.</summary>
@@ -15,7 +15,9 @@ internal sealed record NodeEnd(int? Code) : FaultEvidence
     public const int Killed = 137;
     public const int Terminated = 143;
 
-    /// <summary>The exit code that .NET gives a process which it kills on Windows. Programs use it, too.</summary>
+    /// <summary>
+    /// The exit code of a process that .NET kills on Windows. Programs may also return it themselves.
+    /// </summary>
     public const int KilledOnWindows = -1;
 
     public bool IsKilledOnWindows { get; init; }
@@ -24,25 +26,27 @@ internal sealed record NodeEnd(int? Code) : FaultEvidence
 
     public bool IsPortTaken { get; init; }
 
-    /// <summary>It went away with its machine. That is no crash: the cluster starts it again.</summary>
+    /// <summary>True if the node's machine was lost. This is not a crash, and the cluster restarts the node.</summary>
     public bool IsLost { get; init; }
 
-    /// <summary>
-    /// What became of it, as a clause after its name, where the host knows more than a code.
-    /// </summary>
+    /// <summary>The host's explanation of the exit, if any, as a clause to follow the node's name.</summary>
     public string? Cause { get; init; }
 
-    /// <summary>How the harness itself may have caused this exit, as a clause; null: it has not.</summary>
+    /// <summary>A clause that explains how the harness may have caused this exit, or null if it did not.</summary>
     public string? Interference { get; init; }
 
-    /// <summary>The program ended itself: no signal from outside, no limit and no taken port did.</summary>
+    /// <summary>
+    /// True if the program itself caused the exit, rather than an external signal, a resource limit or a port conflict.
+    /// </summary>
     public bool IsOwn => Code is not (null or Killed or Terminated)
         && !IsKilledOnWindows && !OutOfMemory && !IsLost && !IsPortTaken && Interference is null;
 
-    /// <summary>Nothing says who ended it, as with a daemon, whose exit code goes to another parent.</summary>
+    /// <summary>
+    /// True if the cause is unknown, as with a daemon, whose exit code goes to another parent process.
+    /// </summary>
     public bool IsUnexplained => Code is null && Cause is null && Interference is null;
 
-    /// <summary>The signal of a program's own error; null for any other exit. The numbers are Linux's.</summary>
+    /// <summary>The name of the crash signal, or null for any other exit. Assumes Linux signal numbers.</summary>
     public string? CrashSignal => Code switch
     {
         132 => "SIGILL",
@@ -54,10 +58,13 @@ internal sealed record NodeEnd(int? Code) : FaultEvidence
         _ => null,
     };
 
-    /// <summary>The exit codes of a panic in Go and in Rust.</summary>
+    /// <summary>True if the exit code matches a Go panic (2) or a Rust panic (101).</summary>
     public bool MayBePanic => Code is 2 or 101;
 
-    /// <summary>An error that the harness gave a node explains only a failure that the node chose itself.</summary>
+    /// <summary>
+    /// Attributes the exit to an error caused by the harness, unless the node exited successfully or was ended by
+    /// SIGKILL or SIGTERM.
+    /// </summary>
     public NodeEnd After(string? interference) =>
         Code is 0 or Killed or Terminated ? this : this with { Interference = interference };
 

@@ -2,42 +2,44 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>What a node was doing when it failed.</summary>
+/// <summary>A node's activity at the time it failed.</summary>
 internal enum NodeActivity
 {
     Serving,
 
-    /// <summary>It was started again, and ended or hung before it served.</summary>
+    /// <summary>The node was restarting, and exited or hung before it became ready.</summary>
     Starting,
 
-    /// <summary>It had been sent a signal to end.</summary>
+    /// <summary>The node had been sent a termination signal.</summary>
     Stopping,
 
-    /// <summary>A fault had taken its disk or its memory, so it was allowed to end.</summary>
+    /// <summary>A disk or memory fault was active, so the node was allowed to exit.</summary>
     Deprived,
 }
 
-/// <summary>Something ended or went wrong that no fault asked for.</summary>
-/// <param name="Node">-1: it is about no node, but about what runs beside them.</param>
-/// <param name="What">A sentence that names it.</param>
+/// <summary>An exit or other failure that was not part of a planned fault.</summary>
+/// <param name="Node">The node's index, or -1 for a supporting process such as a sidecar.</param>
+/// <param name="What">A sentence that describes the failure.</param>
 internal sealed record NodeFailure(int Node, string What)
 {
-    /// <summary>Of the node itself; null where that still runs.</summary>
+    /// <summary>The node's exit, or null if the node is still running.</summary>
     public NodeEnd? Exit { get; init; }
 
     public NodeActivity During { get; init; }
 
     public bool AtStart => During == NodeActivity.Starting;
 
-    /// <summary>It ended by a signal such as SIGSEGV, or by a panic, and not with an exit code of its choice.</summary>
+    /// <summary>
+    /// True if the node died from a panic or a signal such as SIGSEGV, instead of exiting deliberately.
+    /// </summary>
     public bool IsCrash { get; init; }
 
-    /// <summary>What has failed is the means to inject faults, such as the link proxy.</summary>
+    /// <summary>True if the fault injection mechanism failed, such as the link proxy.</summary>
     public bool IsOfInjection { get; init; }
 
     public bool IsStoresOwn => Exit is { IsOwn: true } || (AtStart && Exit is null or { IsUnexplained: true });
 
-    /// <summary>What the failure means for the verdict, where it is no reaction to a fault.</summary>
+    /// <summary>The cause to record in the verdict, unless the failure is a reaction to a fault.</summary>
     public CauseKind Kind => Exit switch
     {
         null when IsOfInjection => CauseKind.FaultNotAsPlanned,
@@ -50,6 +52,6 @@ internal sealed record NodeFailure(int Node, string What)
 
     public IReadOnlyList<string> LastLines { get; init; } = [];
 
-    /// <summary>On the run's clock.</summary>
+    /// <summary>The time of the failure on the run's clock.</summary>
     public long AtNanos { get; init; }
 }

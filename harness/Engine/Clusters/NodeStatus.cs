@@ -6,7 +6,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// What a node says of itself. All that is decided on has a property; the rest goes by its name.
+/// The status fields that a node reports. Fields that the harness acts on have properties, and the rest are looked up
+/// by name.
 /// </summary>
 internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
     : ReadOnlyDictionary<string, string>(said.ToDictionary(StringComparer.Ordinal))
@@ -17,7 +18,7 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
 
     public string Build => Text("build");
 
-    /// <summary>The commit that its program was built from.</summary>
+    /// <summary>The commit that the node program was built from.</summary>
     public string Source => Text("source");
 
     public bool IsLeader => Text("role") == "leader";
@@ -30,15 +31,15 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
 
     public long SnapshotsInstalled => Number("snapshots_installed") ?? 0;
 
-    /// <summary>It lacks nothing that it missed.</summary>
+    /// <summary>True if the node has caught up on all writes that it missed.</summary>
     public bool IsCaughtUp => Text("caught_up") == "1";
 
     public bool IsRemoved => Text("part") == "removed";
 
-    /// <summary>No change of members is under way.</summary>
+    /// <summary>True if no membership change is in progress.</summary>
     public bool AreMembersSettled => Text("membership_changing") == "0" && Text("voters_outgoing").Length == 0;
 
-    /// <summary>Null where it does not say how it stands.</summary>
+    /// <summary>The rebuild progress, or null if the node does not report it.</summary>
     public RebuildStatus? Rebuild => Text("standing") is { Length: > 0 } standing
         ? new RebuildStatus(
             standing, Number("came_back_empty") == 1, Number("slots_ready") ?? 0, Number("slots") ?? 0,
@@ -46,7 +47,7 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
             Number("rebuild_left_ms") ?? 0)
         : null;
 
-    /// <summary>For clusters whose machines cannot be looked at from here.</summary>
+    /// <summary>The node's self-reported resource usage, used for remote clusters.</summary>
     public NodeUse Use => new()
     {
         CpuSeconds = Number("cpu_micros") / 1e6,
@@ -56,25 +57,25 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
         DiskWriteBytes = Number("disk_write_bytes"),
     };
 
-    /// <summary>Of a probe's answer; null for none.</summary>
+    /// <summary>Wraps a probe response. Returns null if there was no response.</summary>
     public static NodeStatus? Of(IReadOnlyDictionary<string, string>? said) =>
         said is null ? null : new(said);
 
-    /// <summary>Null when the node does not answer in time.</summary>
+    /// <summary>Queries a node's status. Returns null if the node does not respond in time.</summary>
     public static async Task<NodeStatus?> AskAsync(
         INodeProbe probe, string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel) =>
         Of(await time.WithinAsync(timeout, token => probe.StatusAsync(address, token), cancel)
             .ConfigureAwait(false));
 
     /// <summary>
-    /// The node that leads: of those that say so the one with the highest term, since a deposed leader may
-    /// not know yet, and the first of equals. Null when none does.
+    /// Returns the leader, or null if no node claims leadership. A deposed leader may still claim it, so the highest
+    /// term wins. Ties go to the first node.
     /// </summary>
     public static int? Leader(IReadOnlyList<NodeStatus?> statuses) => Enumerable.Range(0, statuses.Count)
         .Where(node => statuses[node] is { IsLeader: true }).OrderByDescending(node => statuses[node]!.Term)
         .Cast<int?>().FirstOrDefault();
 
-    /// <summary>A row of node samples; time is left 0.</summary>
+    /// <summary>Builds a sample row for a node. The timestamp is left at 0.</summary>
     public static NodeRow Row(string name, string state, NodeUse use, NodeStatus? status) => new(
         0, name, state, use.CpuSeconds, use.RssBytes, use.WorkingSetBytes, use.CacheBytes,
         status?.Number("network_rx_bytes"), status?.Number("network_tx_bytes"), use.InterfaceRxBytes,
@@ -85,7 +86,8 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
         status?.Number("rebuild_read_bytes"), status?.Rebuild?.FullRedundancySeconds);
 
     /// <summary>
-    /// A node of an external store does not say whether it has caught up: one that is ready has.
+    /// Returns a copy with <c>caught_up</c> set from the readiness probe, because external stores do not report that
+    /// field.
     /// </summary>
     public async Task<NodeStatus> WithReadinessAsync(
         INodeProbe probe, string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel)
@@ -95,23 +97,25 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
         return new NodeStatus(new Dictionary<string, string>(this) { ["caught_up"] = isReady ? "1" : "0" });
     }
 
-    /// <summary>The newest incarnation of a node that votes; 0 when none does.</summary>
+    /// <summary>Returns the node's newest voting incarnation, or 0 if the node is not a voter.</summary>
     public long Voter(int node) => IncarnationIn("voters", node);
 
     public bool IsMember(int node) =>
         Voter(node) > 0 || IncarnationIn("voters_outgoing", node) > 0 || IncarnationIn("learners", node) > 0;
 
-    /// <summary>The newest one in a list such as <c>n0.1 n2.3</c>; 0 when the node is not there.</summary>
+    /// <summary>
+    /// Returns the node's newest incarnation in a list such as <c>n0.1 n2.3</c>, or 0 if it is not listed.
+    /// </summary>
     public long IncarnationIn(string list, int node) => Text(list).Split(' ')
         .Select(word => word.Split('.') is [var name, var life] && name == FormattableString.Invariant($"n{node}")
             && long.TryParse(life, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
                 ? number : 0)
         .Max();
 
-    /// <summary>Empty when absent.</summary>
+    /// <summary>Returns a field's value, or an empty string if the field is missing.</summary>
     public string Text(string name) => TryGetValue(name, out var text) ? text : "";
 
-    /// <summary>Null when absent or no number.</summary>
+    /// <summary>Returns a field as an integer, or null if it is missing or not a number.</summary>
     public long? Number(string name) =>
         long.TryParse(Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
             ? number : null;

@@ -1,12 +1,10 @@
 namespace Testbed.Harness.Clusters;
 
-/// <summary>What a node has used so far; null where the system does not tell.</summary>
+/// <summary>A node's resource usage so far. Values that the platform does not report are null.</summary>
 /// <param name="CpuSeconds">CPU time, user and system.</param>
 /// <param name="RssBytes">Resident memory of the process.</param>
-/// <param name="WorkingSetBytes">
-/// Memory that cannot be had back: a process's resident pages that no file backs, a container's usage less
-/// its inactive file cache.
-/// </param>
+/// <param name="WorkingSetBytes">Non-reclaimable memory: the anonymous resident pages of a process, or a container's
+/// usage minus its inactive file cache.</param>
 /// <param name="CacheBytes">File cache charged to the container; null for processes.</param>
 /// <param name="InterfaceRxBytes">Bytes the container's interface received, headers included.</param>
 /// <param name="InterfaceTxBytes">Bytes the container's interface sent, headers included.</param>

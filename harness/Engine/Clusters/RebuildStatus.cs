@@ -3,36 +3,33 @@ using System.Globalization;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// How far an ECC node is with rebuilding what an earlier process of it held, as it says itself. Of Raft's
-/// only those have a standing that are empty in a cluster that is LOST.
+/// An ECC node's self-reported progress in rebuilding the data of its previous incarnation. A Raft node reports a state
+/// only if it is empty and its cluster is LOST.
 /// </summary>
-/// <param name="Standing">starting, recovering, ready or lost.</param>
-/// <param name="CameBackEmpty">
-/// This process began without what the node held; else the rest says nothing.
-/// </param>
-/// <param name="SlotsReady">Slots in which it votes.</param>
-/// <param name="RebuiltBytes">Bytes of its own elements that it has again.</param>
-/// <param name="ReadBytes">Bytes it received for that.</param>
-/// <param name="TookMillis">Since the process began, until all slots voted.</param>
-/// <param name="LeftMillis">
-/// What is left at the rate so far; 0 when that is not known, or nothing is left.
-/// </param>
+/// <param name="Standing">The node's state: starting, recovering, ready or lost.</param>
+/// <param name="CameBackEmpty">True if the node restarted without its data. Otherwise the rebuild figures are
+/// meaningless.</param>
+/// <param name="SlotsReady">The number of slots in which the node votes.</param>
+/// <param name="RebuiltBytes">The size of the elements that the node has rebuilt.</param>
+/// <param name="ReadBytes">The bytes received from other nodes for the rebuild.</param>
+/// <param name="TookMillis">The time from process start until the node voted in all slots.</param>
+/// <param name="LeftMillis">The estimated time remaining at the rate so far, or 0 if unknown or finished.</param>
 internal sealed record RebuildStatus(
     string Standing, bool CameBackEmpty, long SlotsReady, long Slots, long RebuiltBytes, long ReadBytes,
     long TookMillis, long LeftMillis)
 {
-    /// <summary>True when the node says that more nodes are empty than the cluster survives.</summary>
+    /// <summary>True if the node reports that more nodes have lost their data than the cluster tolerates.</summary>
     public bool IsLost => Standing == "lost";
 
     /// <summary>
-    /// How long a node that came back empty took until it voted in all slots; null: it does not, or never
-    /// was.
+    /// The time that a node which restarted empty needed to vote in all slots again. Null if the rebuild is unfinished
+    /// or was not needed.
     /// </summary>
     public double? FullRedundancySeconds => CameBackEmpty && IsReady ? TookMillis / 1e3 : null;
 
     public bool IsReady => Standing == "ready";
 
-    /// <summary>Cells of a table: standing, slots, bytes rebuilt, bytes read, and the time.</summary>
+    /// <summary>Returns the table cells for state, slots, bytes rebuilt, bytes read and time.</summary>
     public static string[] Cells(RebuildStatus? of) => of switch
     {
         null => ["", "", "", "", ""],

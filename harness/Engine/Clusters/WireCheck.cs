@@ -3,14 +3,14 @@ using Testbed.Harness.Systems;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// Finds out whether nodes speak this program's wire version: a client of another one is refused by every
-/// node until its time is up.
+/// Checks that the nodes use the same wire protocol version as the harness. With a mismatch, every node would reject
+/// the client until it times out.
 /// </summary>
 internal static class WireCheck
 {
     /// <summary>
-    /// One line with both versions when the first node that answers, or <paramref name="any"/> of them,
-    /// speaks another version; null otherwise.
+    /// Returns a message that names both versions, or null if they match. Checks all responding nodes if
+    /// <paramref name="any"/> is true, and otherwise only the first.
     /// </summary>
     public static async Task<string?> MismatchAsync(
         SystemDescription system, IEnumerable<string> addresses, string? certificates, bool any,
@@ -26,7 +26,7 @@ internal static class WireCheck
         return await MismatchAsync(probe, addresses, any, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>The same with a probe that is there.</summary>
+    /// <summary>Checks for a version mismatch using an existing probe.</summary>
     public static async Task<string?> MismatchAsync(
         INodeProbe probe, IEnumerable<string> addresses, bool any, CancellationToken cancel)
     {
@@ -51,7 +51,7 @@ internal static class WireCheck
         return null;
     }
 
-    /// <summary>Throws <see cref="AttachException"/> with that line.</summary>
+    /// <summary>Throws <see cref="AttachException"/> if the versions do not match.</summary>
     public static async Task RequireAsync(
         SystemDescription system, IEnumerable<string> addresses, string? certificates, bool any,
         CancellationToken cancel)

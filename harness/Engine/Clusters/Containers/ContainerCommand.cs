@@ -1,7 +1,7 @@
 namespace Testbed.Harness.Clusters.Containers;
 
-/// <summary>What a node's container runs.</summary>
-/// <param name="Program">Null: what the image starts by itself.</param>
+/// <summary>The command and environment of a node's container.</summary>
+/// <param name="Program">The program to run, or null for the image's entry point.</param>
 internal sealed record ContainerCommand(
     string? Program, IReadOnlyList<string> Arguments, IReadOnlyDictionary<string, string> Environment)
 {
@@ -17,7 +17,7 @@ internal sealed record ContainerCommand(
             .ToDictionary(variable => variable.Key, variable => variable.Value!);
         if (!system.UsesBundledNode)
         {
-            // Whatever a given image would start by itself: the arguments are those of this program.
+            // Override the entry point of a user-supplied image, because the arguments are meant for this program.
             var isGiven = (options.NodeImage ?? system.Image) is not null;
             return new(isGiven ? Path.GetFileName(system.Program) : null, node.Arguments, environment);
         }

@@ -4,8 +4,8 @@ using Testbed.Harness.Clusters.Processes;
 namespace Testbed.Harness.Clusters.Containers;
 
 /// <summary>
-/// The labels on everything a cluster makes in an engine, by which it is found again: also by another harness
-/// after the one that made it is dead.
+/// The labels on every object that a cluster creates in a container engine. They allow any harness to find the objects,
+/// even after the harness that created them has died.
 /// </summary>
 internal static class ContainerLabels
 {
@@ -14,10 +14,10 @@ internal static class ContainerLabels
 
     public const string Node = "io.testbed.node";
 
-    /// <summary>What the cluster is for: the run's id.</summary>
+    /// <summary>The id of the run that owns the cluster.</summary>
     public const string Run = "io.testbed.run";
 
-    /// <summary>The harness that made it: <c>host/pid/start token</c>.</summary>
+    /// <summary>The harness that created the object, as <c>host/pid/start token</c>.</summary>
     public const string Owner = "io.testbed.owner";
 
     /// <summary>The content hash; on images.</summary>
@@ -26,7 +26,7 @@ internal static class ContainerLabels
     /// <summary>How the program of an image was compiled.</summary>
     public const string Build = "io.testbed.build";
 
-    /// <summary>What an image holds, under the name that all tools know.</summary>
+    /// <summary>The standard OCI label for an image's title.</summary>
     public const string Title = "org.opencontainers.image.title";
 
     public static Dictionary<string, string> Of(string cluster, string run) => new()
@@ -37,7 +37,8 @@ internal static class ContainerLabels
     };
 
     /// <summary>
-    /// True when the harness of this label lives, or may live: that of another machine cannot be looked at.
+    /// Returns true if the owning harness may still be running. A harness on another machine cannot be checked, so it
+    /// is assumed to be running.
     /// </summary>
     public static bool MayLive(string? owner)
     {
