@@ -2,7 +2,7 @@ using Testbed.Harness.Clusters.Disks.Model;
 
 namespace Testbed.Harness.Clusters.Disks;
 
-/// <summary>Finds out what a waiting call will do to which files. Throws <see cref="IOException"/>.</summary>
+/// <summary>Decodes an intercepted system call into disk events. Throws <see cref="IOException"/> on failure.</summary>
 internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall call)
 {
     private readonly Caller _caller = new(call.Thread);
@@ -42,7 +42,10 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
             IsDataOnly = call.Call.Kind is CallKind.DataSync or CallKind.MapSync,
         };
 
-    /// <summary>Most writes go to sockets, and end here after one system call.</summary>
+    /// <summary>
+    /// Returns an event for the call's descriptor, or null if it is not a file or directory. Most writes go to sockets,
+    /// and are ruled out with a single system call.
+    /// </summary>
     private DiskEvent? OnDescriptor(DiskAction action)
     {
         var link = call.Link;
@@ -54,7 +57,10 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
         return EventOn(action, new FileInfo(link).LinkTarget ?? "", link, file);
     }
 
-    /// <summary>The kernel refuses a descriptor with <c>O_PATH</c>, and a store may overlook that.</summary>
+    /// <summary>
+    /// Decodes a sync. Returns null for an <c>O_PATH</c> descriptor, because the kernel rejects that sync and the store
+    /// may not notice.
+    /// </summary>
     private DiskEvent? Sync(DiskAction action)
     {
         var sync = OnDescriptor(action);
@@ -107,7 +113,7 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
         }
         catch (IOException)
         {
-            // The call itself will fail on such a path.
+            // The node's own call will fail on this path too.
             return null;
         }
     }
@@ -141,7 +147,7 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
         };
     }
 
-    /// <summary>Null where the write goes to the descriptor's position.</summary>
+    /// <summary>Returns the write's explicit offset, or null if it uses the current file position.</summary>
     private long? GivenOffset()
     {
         if (call[Parameter.OffsetPointer] != 0)
@@ -209,7 +215,7 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
 
     private List<DiskEvent> SyncsOfMappings()
     {
-        // The kernel refuses an address within a page, and MS_SYNC together with anything but MS_INVALIDATE.
+        // The kernel rejects an unaligned address, and MS_SYNC combined with any flag except MS_INVALIDATE.
         const int SyncAndInvalidate = 0x4 | 0x2;
         var hasOtherFlags = ((int)call[Parameter.Flags] & ~SyncAndInvalidate) != 0;
         if (hasOtherFlags || call[Parameter.Address] % Environment.SystemPageSize != 0)
@@ -233,7 +239,7 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
         return syncs;
     }
 
-    /// <summary>Null for shared memory, which has no file.</summary>
+    /// <summary>Returns the sync event for a mapping, or null for shared memory with no backing file.</summary>
     private DiskEvent? SyncOf(Mapping mapping)
     {
         if (life.Relative(mapping.Path) is not { } path)
@@ -241,7 +247,7 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
             return OnPath(DiskAction.Sync, _caller.LinkTo(mapping.Path), followsLink: false);
         }
 
-        // Only the inode's number is sure, since the file may have lost that name.
+        // Only the inode number is reliable, because the file may have been renamed or deleted.
         var file = default(FileStat) with { Inode = mapping.Inode };
         return EventOn(DiskAction.Sync, mapping.Path, Path.Join(life.Directory, path), file);
     }

@@ -5,20 +5,25 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Clusters.Disks;
 
-/// <summary>A line of <c>/proc/PID/maps</c>: these addresses show a file from an offset on.</summary>
+/// <summary>A line of <c>/proc/PID/maps</c>: an address range that maps a file at the given offset.</summary>
 internal readonly record struct Mapping(long Start, long End, long Offset, ulong Inode, string Path);
 
-/// <summary>What /proc shows of a thread that makes a system call. Throws <see cref="IOException"/>.</summary>
+/// <summary>
+/// Inspects the thread that made a system call, through /proc. Throws <see cref="IOException"/> on failure.
+/// </summary>
 internal readonly struct Caller(int thread)
 {
     private const int MaxPathBytes = 4096;
     private const int MaxVectors = 1024;
 
-    /// <summary>The time that it has computed outside the kernel, in ticks of 10 ms.</summary>
+    /// <summary>The thread's user-mode CPU time, in ticks of 10 ms.</summary>
     public long UserTicks => Activity().UserTicks;
 
-    /// <summary>A write to a file runs or sleeps uninterruptibly, and takes no time outside the kernel.</summary>
-    /// <param name="userTicks">As they were before the write. Rounding alone can add one.</param>
+    /// <summary>
+    /// Returns true if the thread may still be inside a file write: it is running or in uninterruptible sleep, and has
+    /// used no user time since the write began.
+    /// </summary>
+    /// <param name="userTicks">The user ticks before the write. Rounding alone can add one tick.</param>
     public bool MayBeWritingSince(long userTicks)
     {
         var now = Activity();
@@ -30,7 +35,7 @@ internal readonly struct Caller(int thread)
     public string LinkTo(int descriptor) =>
         descriptor == Linux.CurrentDirectory ? Proc("cwd") : Proc(Invariant($"fd/{descriptor}"));
 
-    /// <summary>The position of a descriptor, and the flags that it was opened with.</summary>
+    /// <summary>Returns a descriptor's file position and open flags.</summary>
     public (long Position, int Flags) StateOf(int descriptor)
     {
         if (Head(Invariant($"fdinfo/{descriptor}")).Split('\t', '\n') is not ["pos:", var at, "flags:", var flags, ..])
@@ -41,10 +46,10 @@ internal readonly struct Caller(int thread)
         return (long.Parse(at, CultureInfo.InvariantCulture), Convert.ToInt32(flags, 8));
     }
 
-    /// <summary>The signals that its process has handlers for, with signal 1 as the lowest bit.</summary>
+    /// <summary>Returns the mask of signals that the process handles, with signal 1 as the lowest bit.</summary>
     public ulong CaughtSignals() => Convert.ToUInt64(Status("SigCgt:\t") ?? "0", 16);
 
-    /// <summary>Null once the thread has ended.</summary>
+    /// <summary>Returns the thread's process id, or null if the thread has exited.</summary>
     public int? ProcessId() => Status("Tgid:\t") is { } id ? int.Parse(id, CultureInfo.InvariantCulture) : null;
 
     public IEnumerable<Mapping> SharedMappings()
@@ -61,7 +66,10 @@ internal readonly struct Caller(int thread)
         }
     }
 
-    /// <summary>A path argument, as the harness reaches it; null where the memory cannot be read.</summary>
+    /// <summary>
+    /// Reads a path argument and converts it to a path that the harness can open. Returns null if the memory cannot be
+    /// read.
+    /// </summary>
     public string? PathAt(int directory, long address)
     {
         var bytes = Memory(address, stackalloc byte[MaxPathBytes]);
@@ -75,11 +83,11 @@ internal readonly struct Caller(int thread)
         return Path.Join(path[0] == '/' ? Proc("root") : LinkTo(directory), path);
     }
 
-    /// <summary>Null where the memory cannot be read.</summary>
+    /// <summary>Reads a 64-bit integer from the thread's memory. Returns null if it cannot be read.</summary>
     public long? NumberAt(long address) =>
         MemoryMarshal.TryRead<long>(Memory(address, stackalloc byte[sizeof(long)]), out var number) ? number : null;
 
-    /// <summary>The bytes that an array of <c>struct iovec</c> names; null where the memory cannot be read.</summary>
+    /// <summary>Returns the total length of a <c>struct iovec</c> array, or null if it cannot be read.</summary>
     public long? BytesOfVectors(long address, long count)
     {
         var vectors = new IoVector[Math.Clamp(count, 0, MaxVectors)];
@@ -97,14 +105,14 @@ internal readonly struct Caller(int thread)
         const int UserTimeField = 11;
         try
         {
-            // Outside "task", the times are those of the whole process.
+            // The stat file outside "task" would report the times of the whole process.
             var stat = Head(Invariant($"task/{thread}/stat"));
             var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
             return (fields[0][0], long.Parse(fields[UserTimeField], CultureInfo.InvariantCulture));
         }
         catch (IOException)
         {
-            // The thread has ended.
+            // The thread has exited.
             return default;
         }
     }
@@ -118,7 +126,7 @@ internal readonly struct Caller(int thread)
         }
         catch (IOException)
         {
-            // The thread has ended.
+            // The thread has exited.
             return null;
         }
     }
@@ -132,7 +140,10 @@ internal readonly struct Caller(int thread)
         return Encoding.ASCII.GetString(bytes[..RandomAccess.Read(file, bytes, 0)]);
     }
 
-    /// <summary>Empty where it cannot be read: Yama lets others than root read only their own descendants.</summary>
+    /// <summary>
+    /// Reads the thread's memory, or returns an empty span on failure. Under Yama, a non-root process can only read its
+    /// own descendants.
+    /// </summary>
     public Span<byte> Memory(long address, Span<byte> buffer)
     {
         try

@@ -6,13 +6,13 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Testbed.Harness.Clusters.Disks;
 
-/// <summary>A port of another node, and the port of the link proxy that leads to it.</summary>
+/// <summary>Maps a port of another node to the link proxy port that forwards to it.</summary>
 internal sealed record ConnectRoute(int TargetPort, int ProxyPort)
 {
     /// <summary>No socket can listen on port 0, so Linux refuses every connection to it.</summary>
     private const int RefusingPort = 0;
 
-    /// <summary>Returns true during a partition, which a refusal cannot cross.</summary>
+    /// <summary>Returns true during a partition, when connections must hang instead of being refused.</summary>
     public Func<bool> IsCut { get; init; } = () => false;
 
     /// <summary>
@@ -27,13 +27,13 @@ internal sealed record ConnectRoute(int TargetPort, int ProxyPort)
 }
 
 /// <summary>
-/// Leads a node's TCP connections to other nodes through the link proxy, whatever address the store advertises. The
-/// harness connects the node's own socket in its place, so the node's memory and socket options stay as they are.
+/// Redirects a node's TCP connections to other nodes through the link proxy, whatever address the store advertises. The
+/// harness connects the node's socket on its behalf, so the node's memory and socket options are unchanged.
 /// </summary>
 /// <param name="routes">The route for each port at which the node may dial another node.</param>
 internal sealed class ConnectRedirect(IReadOnlyDictionary<int, ConnectRoute> routes)
 {
-    /// <summary>The summary's note on a side effect that seccomp_unotify(2) offers no way to prevent.</summary>
+    /// <summary>A note for the run summary about an unavoidable side effect of seccomp_unotify(2).</summary>
     public const string SignalNote =
         "connections between nodes were redirected by a seccomp filter, under which a signal can make connect fail with EINTR; "
         + "to avoid this, install signal handlers with SA_RESTART, or use {reach} and {peers} with --cluster docker";
@@ -47,14 +47,17 @@ internal sealed class ConnectRedirect(IReadOnlyDictionary<int, ConnectRoute> rou
 
     private static readonly Lazy<bool> CanDuplicate = new(CanDuplicateOwnDescriptor);
 
-    /// <summary>False where the kernel or a container's seccomp profile forbids one of the calls.</summary>
+    /// <summary>False if the kernel or a container's seccomp profile forbids a required system call.</summary>
     public static bool IsPossible => SyncFilter.Refusal is null && CanDuplicate.Value;
 
     /// <summary>Starts a node that has no <see cref="SyncWatch"/>. Throws <see cref="IOException"/>.</summary>
     public Process? Start(ProcessStartInfo info) =>
         SyncFilter.Around([WatchedCall.Connect], Listen, () => Process.Start(info));
 
-    /// <summary>A call that cannot be redirected goes on unchanged, and shows as a bypass at a link fault.</summary>
+    /// <summary>
+    /// Handles an intercepted call. A connect that cannot be redirected proceeds unchanged, and is reported as a bypass
+    /// during a link fault.
+    /// </summary>
     public void Answer(SyncListener listener, WaitingCall call)
     {
         if (call.Call.Kind == CallKind.Connect && ConnectInPlaceOf(listener, call) is { } error)
@@ -67,7 +70,9 @@ internal sealed class ConnectRedirect(IReadOnlyDictionary<int, ConnectRoute> rou
         }
     }
 
-    /// <summary>Puts the proxy's port into a socket address. False: it is not the address of another node.</summary>
+    /// <summary>
+    /// Rewrites a socket address to use the proxy's port. Returns false if it is not another node's address.
+    /// </summary>
     internal bool TryRewrite(Span<byte> address)
     {
         if (address.Length < InetBytes)
@@ -107,7 +112,9 @@ internal sealed class ConnectRedirect(IReadOnlyDictionary<int, ConnectRoute> rou
         }
     }
 
-    /// <summary>Returns the error number, or 0; null where the call is left to the kernel.</summary>
+    /// <summary>
+    /// Connects on the caller's behalf. Returns the errno, 0 on success, or null if the kernel should handle the call.
+    /// </summary>
     private int? ConnectInPlaceOf(SyncListener listener, WaitingCall call)
     {
         var caller = new Caller(call.Thread);
@@ -118,7 +125,7 @@ internal sealed class ConnectRedirect(IReadOnlyDictionary<int, ConnectRoute> rou
             return null;
         }
 
-        // While the call still waits, no other process can have got the caller's number.
+        // If the call is still pending afterwards, the caller's pid cannot have been reused.
         using var socket = Duplicate(process, call.Descriptor);
         if (socket is null || !listener.StillWaits(call) || !IsStream(socket))
         {

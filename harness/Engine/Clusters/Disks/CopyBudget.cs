@@ -1,12 +1,12 @@
 namespace Testbed.Harness.Clusters.Disks;
 
 /// <summary>
-/// Limits what the syncs of mapped files cost. The kernel writes only the dirty pages, but the model has to read the
-/// whole range while the node waits. For one thread at a time.
+/// Limits the cost of tracking syncs of memory-mapped files. The kernel writes only the dirty pages, but the model must
+/// read the whole range while the node waits. Not thread-safe.
 /// </summary>
 internal sealed class CopyBudget(TimeProvider time)
 {
-    // This much takes about as long as the sync itself.
+    // Copies up to this size are not charged, because they take about as long as the sync itself.
     private const long FreeBytes = 4 << 20;
     private const long BytesPerSecond = 64 << 20;
     private const long BurstBytes = 256 << 20;
@@ -14,7 +14,7 @@ internal sealed class CopyBudget(TimeProvider time)
     private double _leftBytes = BurstBytes;
     private long _askedAt = time.GetTimestamp();
 
-    /// <summary>False: the node would spend its time waiting for the model.</summary>
+    /// <summary>Charges a copy to the budget. Returns false if copying would slow the node down too much.</summary>
     public bool Allows(long bytes)
     {
         if (bytes <= FreeBytes)

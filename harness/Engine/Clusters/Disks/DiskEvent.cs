@@ -7,31 +7,31 @@ internal enum DiskAction
 {
     Write,
 
-    /// <summary>A write that is durable when it returns, by <c>O_DSYNC</c> or <c>RWF_DSYNC</c>.</summary>
+    /// <summary>A write that is durable on return, because of <c>O_DSYNC</c> or <c>RWF_DSYNC</c>.</summary>
     WriteThrough,
 
-    /// <summary>The file gets the length at which the range begins.</summary>
+    /// <summary>The file is resized. The new length is the start of the event's range.</summary>
     Resize,
 
-    /// <summary>The file is mapped, shared and writable.</summary>
+    /// <summary>A shared, writable memory mapping of the file is created.</summary>
     Map,
     Sync,
 
-    /// <summary><c>syncfs</c> of the file's file system; without a file, <c>sync</c>.</summary>
+    /// <summary>A <c>syncfs</c> call on the file's file system, or <c>sync</c> if the event has no file.</summary>
     SyncAll,
     Rename,
 
     /// <summary>A directory is renamed from outside into the data directory.</summary>
     MoveIn,
 
-    /// <summary>A rename gives the file's name to another.</summary>
+    /// <summary>Another file is renamed over this file.</summary>
     Replacement,
     Removal,
 }
 
-/// <summary>What a thread of a node is about to do to a file. The thread waits until its call is answered.</summary>
-/// <param name="Path">Within the data directory; null for a file outside.</param>
-/// <param name="Link">A path by which the harness reaches the file while the thread waits.</param>
+/// <summary>A file operation that a node is about to perform. Its thread blocks until the harness responds.</summary>
+/// <param name="Path">The path relative to the data directory, or null for a file outside it.</param>
+/// <param name="Link">A path through which the harness can open the file while the thread is blocked.</param>
 internal sealed record DiskEvent(int Node, int Thread, DiskAction Action, string? Path, string Link, FileStat? File)
 {
     /// <summary>The file's path as the node sees it.</summary>
@@ -39,16 +39,21 @@ internal sealed record DiskEvent(int Node, int Thread, DiskAction Action, string
 
     public ByteRange Range { get; init; } = ByteRange.Onward(0);
 
-    /// <summary>A write goes to the file's end or the descriptor's position, which other threads can move.</summary>
+    /// <summary>
+    /// True if the write goes to the end of the file or the current position, which other threads can change.
+    /// </summary>
     public bool MayShift { get; init; }
 
-    /// <summary>A sync leaves out the metadata that are not needed to read the data, as fdatasync does.</summary>
+    /// <summary>True if the sync skips metadata that is not needed to read the data, as fdatasync does.</summary>
     public bool IsDataOnly { get; init; }
 
-    /// <summary>A rename swaps two files, so that neither name is ever free.</summary>
+    /// <summary>True if the rename atomically swaps two files.</summary>
     public bool IsExchange { get; init; }
 
-    /// <summary>Null where no fault can wait for it. The data directory itself is called <c>.</c>.</summary>
+    /// <summary>
+    /// Converts this operation to a fault trigger event, or returns null if it cannot trigger a fault. The data
+    /// directory itself has the path <c>.</c>.
+    /// </summary>
     public ClusterEvent? AsEvent()
     {
         EventKind? kind = Action switch

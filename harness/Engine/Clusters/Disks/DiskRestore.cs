@@ -3,13 +3,13 @@ using System.Globalization;
 namespace Testbed.Harness.Clusters.Disks;
 
 /// <summary>
-/// Turns the data directory of a node that is down into its durable state. It follows no symbolic link, and
-/// writes to no file that has a name outside. Throws <see cref="IOException"/> and
-/// <see cref="UnauthorizedAccessException"/>.
+/// Rolls a stopped node's data directory back to its durable state. Never follows symbolic links or writes to a file
+/// with a hard link outside the directory. Throws <see cref="IOException"/> or
+/// <see cref="UnauthorizedAccessException"/> on failure.
 /// </summary>
-/// <param name="present">The inodes by the paths that they have now.</param>
-/// <param name="durable">The inodes by the paths that they are to have.</param>
-/// <param name="arrives">Asked for each sector that was not synced whether it stays.</param>
+/// <param name="present">Maps the current paths to inodes.</param>
+/// <param name="durable">Maps the paths after the rollback to inodes.</param>
+/// <param name="arrives">Called for each unsynced sector. Returns true if the sector survives.</param>
 internal sealed class DiskRestore(
     TrackedTree tree, SortedDictionary<string, ulong> present, SortedDictionary<string, ulong> durable,
     Func<bool> arrives)
@@ -19,12 +19,12 @@ internal sealed class DiskRestore(
     private readonly ILookup<ulong, string> _presentPaths = present.ToLookup(entry => entry.Value, entry => entry.Key);
     private readonly ILookup<ulong, string> _durablePaths = durable.ToLookup(entry => entry.Value, entry => entry.Key);
 
-    // Files wait here for their names, which other files may still have.
+    // Restored files are staged here, because other files may still occupy their final paths.
     private readonly string _staging = Path.Join(tree.RootPath, ".testbed-power-off");
     private readonly HashSet<ulong> _staged = [];
     private long _tornBytes;
 
-    /// <param name="isOvertaken">Whether a sync may have come after the change of a file's name.</param>
+    /// <param name="isOvertaken">Returns true if a sync may have followed the change to the file's name.</param>
     public Rollback Run(Func<TrackedFile, bool> isOvertaken)
     {
         Linux.MakeDirectory(_staging);
@@ -87,7 +87,7 @@ internal sealed class DiskRestore(
         var needsCopy = names.Count == 0 || stat.Links > names.Count;
         if (!needsCopy)
         {
-            // A sidecar, which runs on, may have replaced its own file meanwhile.
+            // Linking can fail if a sidecar, which keeps running, has replaced the file in the meantime.
             needsCopy = !Linux.TryLink(file.Handle, staged);
         }
 
@@ -128,7 +128,7 @@ internal sealed class DiskRestore(
             Make(PathOf(name), tree.Files[inode]);
         }
 
-        // Only now, since the mode of a directory may forbid new entries.
+        // Set attributes last, because a directory's mode may forbid creating entries.
         foreach (var (name, inode) in missing.Where(entry => !_staged.Contains(entry.Value)))
         {
             SetAttributes(PathOf(name), Linux.Stat(tree.Files[inode].Handle));

@@ -4,9 +4,12 @@ using Testbed.Harness.Clusters.Disks.Model;
 namespace Testbed.Harness.Clusters.Disks;
 
 /// <summary>
-/// Feeds the events of a node to the model of its data directory, up to one power failure. For one thread at a time.
-/// Throws <see cref="IOException"/>.
+/// Models which parts of a node's data directory would survive a power failure. Each file operation is applied to the
+/// model just before the kernel executes it. Writes save the old contents in a per-file undo log, and syncs mark
+/// contents and directory entries as durable. A power failure rolls back the rest.
 /// </summary>
+/// <remarks>An instance lasts until one power failure, and is not thread-safe. Methods throw <see cref="IOException"/>
+/// on failure.</remarks>
 internal sealed class DurableState
 {
     private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
@@ -15,19 +18,19 @@ internal sealed class DurableState
     private readonly TrackedTree _tree;
     private readonly CopyBudget _copies = new(TimeProvider.System);
 
-    // Each fault says for itself whether it is strict, so both are kept.
+    // Strictness is chosen per fault, so both models are maintained.
     private readonly DurableNames _common;
     private readonly DurableNames _strict;
     private readonly SyncOrder _order;
 
-    // By thread: a write with O_DSYNC that was let go. The kernel does not tell when it ends.
+    // Each thread's in-flight O_DSYNC write. The kernel does not report when such a write completes.
     private readonly Dictionary<int, (TrackedFile File, ByteRange Range, long UserTicks)> _writing = [];
 
-    // Files outside the data directory with writes that are not synced. They might be moved in.
+    // Files outside the data directory that have unsynced writes, tracked in case they are moved in.
     private readonly HashSet<(ulong, FileTime)> _unsyncedOutside = [];
     private long _releasedAt = Stopwatch.GetTimestamp();
 
-    /// <summary>All that the tree holds now is durable.</summary>
+    /// <summary>Creates a model in which the tree's current contents are durable.</summary>
     public DurableState(TrackedTree tree)
     {
         _tree = tree;
@@ -37,7 +40,9 @@ internal sealed class DurableState
         SyncAllNames(tree.Root);
     }
 
-    /// <summary>The thread makes another call, so its last one has ended.</summary>
+    /// <summary>
+    /// Marks a thread's in-flight write as complete. Called when the thread makes its next system call.
+    /// </summary>
     public void EndWriteOf(int thread)
     {
         if (_writing.Remove(thread, out var write))
@@ -54,7 +59,7 @@ internal sealed class DurableState
         }
     }
 
-    /// <summary>To be called just before the kernel carries the event out.</summary>
+    /// <summary>Applies an event to the model. Must be called just before the kernel executes the operation.</summary>
     public void Apply(DiskEvent next)
     {
         ReleaseRemovedFiles();
@@ -68,7 +73,7 @@ internal sealed class DurableState
         }
         else if (next.Action == DiskAction.MoveIn && _tree.Track(next.Link) is { } directory)
         {
-            // Syncs of directories outside are not followed, so the model errs on the store's side.
+            // Syncs outside the data directory are not tracked, so assume in the store's favour that they happened.
             SyncAllNames(directory);
         }
         else if (next is { Action: DiskAction.Write or DiskAction.Map, File: { } written })
@@ -81,7 +86,10 @@ internal sealed class DurableState
         }
     }
 
-    /// <summary>Looks for what no single event shows. See <see cref="NodeDisk.Doubt"/>.</summary>
+    /// <summary>
+    /// Scans the tree for conditions that invalidate the model but are not visible in any single event. See
+    /// <see cref="NodeDisk.Doubt"/>.
+    /// </summary>
     public string? FindDoubt()
     {
         if (!_tree.IsAt(_tree.RootPath))
@@ -106,8 +114,9 @@ internal sealed class DurableState
         return null;
     }
 
-    /// <summary>Undoes all that is not durable. The node must be down.</summary>
-    /// <param name="arrives">Asked once for the file system's journal, and then for each unsynced sector.</param>
+    /// <summary>Rolls back every change that is not durable. The node must be down.</summary>
+    /// <param name="arrives">Decides whether unsynced data survives. Called once for the file system journal, then for
+    /// each unsynced sector.</param>
     public Rollback PowerOff(bool isStrict, Func<bool> arrives)
     {
         _writing.Keys.ToList().ForEach(EndWriteOf);
@@ -115,7 +124,7 @@ internal sealed class DurableState
         var durable = (isStrict ? _strict : _common).Tree();
         if (arrives())
         {
-            // A journal is committed every few seconds, unasked, and holds no data of files.
+            // File systems commit their journal every few seconds even without a sync. It contains only metadata.
             durable = present;
             foreach (var file in _tree.Files.Values)
             {
@@ -143,7 +152,8 @@ internal sealed class DurableState
             return known;
         }
 
-        // The link leads through the mounts of a container. It is for files that have no name, as by O_TMPFILE.
+        // Prefer the path, because the /proc link goes through a container's mounts. The link is the fallback for
+        // unnamed files, such as those opened with O_TMPFILE.
         var named = _tree.Track(Path.Join(_tree.RootPath, next.Path));
         if (named?.Inode == stat.Inode)
         {
@@ -192,7 +202,7 @@ internal sealed class DurableState
 
                 file.History = file.History with { RenamedFrom = next.Path, RenamedAt = Stopwatch.GetTimestamp() };
 
-                // No journal keeps a rename without the chmod before it.
+                // A journal never persists a rename without the chmod that preceded it.
                 file.Attributes = file.Attributes with { Mode = Linux.Stat(file.Handle).Mode };
                 break;
             case DiskAction.Removal:
@@ -203,7 +213,7 @@ internal sealed class DurableState
 
     private void BeginWriteThrough(DiskEvent write, TrackedFile file)
     {
-        // Other threads may append first. Then the write lands further back, and all up to the end counts as synced.
+        // If other threads append first, this write lands at a later offset, so treat the range up to EOF as synced.
         var appends = write.MayShift && write.Range.To > write.File?.Length;
         file.Contents?.BeforeWrite(write.Range);
         var range = appends ? ByteRange.Onward(write.Range.From) : write.Range;
@@ -212,7 +222,10 @@ internal sealed class DurableState
         _common.SyncFile(file.Inode, write.IsDataOnly, hasGrown);
     }
 
-    /// <summary>A page that is saved while a durable write is on its way to it would undo that write.</summary>
+    /// <summary>
+    /// Waits for in-flight synchronous writes to the file. If a page were saved during such a write, the rollback would
+    /// undo durable data.
+    /// </summary>
     private void AwaitWritesTo(TrackedFile file)
     {
         var begun = Stopwatch.GetTimestamp();
@@ -269,7 +282,9 @@ internal sealed class DurableState
         }
     }
 
-    /// <summary>Frees the descriptors and the disk space of files that no power failure can bring back.</summary>
+    /// <summary>
+    /// Frees the descriptors and disk space of deleted files that a power failure can no longer restore.
+    /// </summary>
     private void ReleaseRemovedFiles()
     {
         if (Stopwatch.GetElapsedTime(_releasedAt) < ReleaseInterval)

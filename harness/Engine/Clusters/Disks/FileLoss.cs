@@ -3,15 +3,15 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Clusters.Disks;
 
-/// <summary>What a node last did to a file. Times are <see cref="Stopwatch"/> timestamps.</summary>
+/// <summary>A node's most recent operations on a file. Times are <see cref="Stopwatch"/> timestamps.</summary>
 internal readonly record struct FileHistory
 {
-    /// <summary>It had no durable bytes when the harness first saw it.</summary>
+    /// <summary>True if the file had no durable bytes when the harness first saw it.</summary>
     public bool WasEmpty { get; init; }
 
     public long? SyncedAt { get; init; }
 
-    /// <summary>The node waits for a sync of it, which the power failure holds.</summary>
+    /// <summary>True if the power-off fault is blocking a sync of this file.</summary>
     public bool IsSyncHeld { get; init; }
 
     public string? RenamedFrom { get; init; }
@@ -21,25 +21,25 @@ internal readonly record struct FileHistory
     public long? RemovedAt { get; init; }
 }
 
-/// <summary>What a power failure does to the name of a file.</summary>
+/// <summary>The effect of a power failure on a file's directory entry.</summary>
 internal enum NameFate
 {
     Kept,
     Lost,
 
-    /// <summary>The file was removed or replaced, and is back.</summary>
+    /// <summary>The file had been deleted or replaced, and reappears.</summary>
     Back,
 }
 
-/// <summary>What a power failure took from one file or directory.</summary>
+/// <summary>The changes to one file or directory that were lost in a power failure.</summary>
 internal sealed record FileLoss(string Path, long UnsyncedBytes, NameFate Name, FileHistory History)
 {
     private const int MaxNamed = 4;
 
-    /// <summary>A change of its name is undone, although a sync of something else came after it.</summary>
+    /// <summary>True if a change to the file's name was rolled back despite a later sync of another file.</summary>
     public bool IsReordered { get; init; }
 
-    /// <summary>The node wrote to the file, and did not even begin to sync it.</summary>
+    /// <summary>True if the node wrote to the file but never started a sync of it.</summary>
     public bool WasNeverSynced => UnsyncedBytes > 0 && History is { WasEmpty: true, SyncedAt: null, IsSyncHeld: false };
 
     /// <summary>Describes the first few files, and counts the others.</summary>
@@ -49,8 +49,11 @@ internal sealed record FileLoss(string Path, long UnsyncedBytes, NameFate Name, 
         return files.Count > MaxNamed ? Invariant($"{named}; and {files.Count - MaxNamed} more") : named;
     }
 
-    /// <summary>Such as <c>snapshot: 48 kB written, never synced, renamed from snapshot.tmp at 3.2 s</c>.</summary>
-    /// <param name="origin">When the measured time began; null: it has not.</param>
+    /// <summary>
+    /// Describes the loss, for example <c>snapshot: 48 kB written, never synced, renamed from snapshot.tmp at 3.2
+    /// s</c>.
+    /// </summary>
+    /// <param name="origin">The timestamp at which the measurement began, or null if it has not begun.</param>
     public string Describe(long? origin)
     {
         List<string> clauses = [];
@@ -97,9 +100,9 @@ internal sealed record FileLoss(string Path, long UnsyncedBytes, NameFate Name, 
     };
 }
 
-/// <summary>What a power failure undid in a data directory.</summary>
-/// <param name="Files">Those that are likeliest to show a bug come first.</param>
-/// <param name="TornBytes">Bytes that were not synced, and are left all the same.</param>
+/// <summary>The changes that a power failure rolled back in a data directory.</summary>
+/// <param name="Files">The affected files, starting with those most likely to reveal a bug.</param>
+/// <param name="TornBytes">The number of unsynced bytes that survived.</param>
 internal sealed record Rollback(IReadOnlyList<FileLoss> Files, long TornBytes)
 {
     public long LostBytes => Files.Sum(file => file.UnsyncedBytes) - TornBytes;

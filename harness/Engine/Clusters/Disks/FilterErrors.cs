@@ -1,10 +1,10 @@
 namespace Testbed.Harness.Clusters.Disks;
 
 /// <summary>
-/// Knows of the errors that a node gets only because of the filter, so that an exit after one of them is not taken
-/// for the store's crash. It lasts through all lives of the node. From any thread.
+/// Tracks errors that the seccomp filter itself causes in a node, so that a resulting exit is not blamed on the store.
+/// One instance covers all incarnations of the node. Thread-safe.
 /// </summary>
-/// <param name="serves">False while the node starts.</param>
+/// <param name="serves">Returns true while the node is serving, and false during startup.</param>
 internal sealed class FilterErrors(Func<bool> serves, TimeProvider time)
 {
     public const string Interrupted =
@@ -13,22 +13,22 @@ internal sealed class FilterErrors(Func<bool> serves, TimeProvider time)
 
     public const string RefusedRing = "the harness blocked io_uring for the store, because power-off cannot track io_uring writes";
 
-    /// <summary>A node that lives this long after an error has coped with it.</summary>
+    /// <summary>A node that survives an error for this long is assumed to have handled it.</summary>
     public static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(3);
 
-    // Runtimes catch these without SA_RESTART, but they come from a terminal or from the thread's own doing:
-    // SIGINT to SIGFPE, SIGSEGV, SIGPIPE, SIGXFSZ and SIGSYS.
+    // Runtimes handle these signals without SA_RESTART, but they are ignored here because only a terminal or the thread
+    // itself raises them: SIGINT to SIGFPE, SIGSEGV, SIGPIPE, SIGXFSZ and SIGSYS.
     private static readonly int[] NeverDuringCalls = [2, 3, 4, 5, 6, 7, 8, 11, 13, 25, 31];
 
     private readonly Lock _lock = new();
 
-    // A bit for each signal whose latest handler lacks SA_RESTART. After any other, the kernel repeats the call.
+    // The mask of signals whose handler lacks SA_RESTART. After any other signal, the kernel restarts the call.
     private ulong _interrupting;
     private long _withdrawn;
     private long? _interruptedAt;
     private (long At, bool WasStarting)? _refusal;
 
-    // Some libraries ask for io_uring at each start and do without, which must not excuse a crash in recovery.
+    // Some libraries try io_uring at every start and then fall back. That must not excuse a crash in recovery.
     private bool _doesWithoutRing;
 
     public void BeginLife()
@@ -50,7 +50,10 @@ internal sealed class FilterErrors(Func<bool> serves, TimeProvider time)
         }
     }
 
-    /// <summary>To be told of each call. True: an earlier call may just have failed with <c>EINTR</c>.</summary>
+    /// <summary>
+    /// Must be called for every intercepted call. Returns true if an earlier call may just have failed with
+    /// <c>EINTR</c>.
+    /// </summary>
     /// <param name="withdrawn">See <see cref="SyncListener.Withdrawn"/>.</param>
     public bool Observe(WaitingCall call, long withdrawn)
     {
@@ -61,7 +64,7 @@ internal sealed class FilterErrors(Func<bool> serves, TimeProvider time)
                 _doesWithoutRing |= refusal.WasStarting || !IsRecent(refusal.At);
             }
 
-            // Handlers end with an exec, as those of the shell that starts a node do.
+            // Check the current handlers, because exec resets them, as when the launching shell execs the node.
             var mayHaveFailed = withdrawn > _withdrawn
                 && (new Caller(call.Thread).CaughtSignals() & _interrupting) != 0;
             _withdrawn = withdrawn;
@@ -79,7 +82,9 @@ internal sealed class FilterErrors(Func<bool> serves, TimeProvider time)
         }
     }
 
-    /// <summary>Why the filter may be the cause if the node has just ended; null: it is not.</summary>
+    /// <summary>
+    /// Explains how the filter may have caused the node's recent exit, or returns null if it did not.
+    /// </summary>
     public string? ExplainExit()
     {
         lock (_lock)
@@ -96,7 +101,10 @@ internal sealed class FilterErrors(Func<bool> serves, TimeProvider time)
 
     private bool IsRecent(long timestamp) => time.GetElapsedTime(timestamp) < Aftermath;
 
-    /// <summary>The kernel's <c>struct sigaction</c> begins with the handler and the flags.</summary>
+    /// <summary>
+    /// Records whether a new signal handler has SA_RESTART. The kernel's <c>struct sigaction</c> begins with the
+    /// handler and the flags.
+    /// </summary>
     private void NoteHandler(WaitingCall call)
     {
         const long Ignore = 1, Restart = 0x10000000;

@@ -3,13 +3,13 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Testbed.Harness.Clusters.Disks;
 
-/// <summary>What a file has besides its contents and its <c>stat</c>. Throws <see cref="IOException"/>.</summary>
+/// <summary>Accesses inode flags and extended attributes. Throws <see cref="IOException"/> on failure.</summary>
 internal static class InodeAttributes
 {
     // XATTR_LIST_MAX and XATTR_SIZE_MAX.
     private const int MaxBytes = 64 * 1024;
 
-    /// <summary>It has the flag S or D of chattr(1), so the kernel syncs its changes unasked.</summary>
+    /// <summary>Returns true if the chattr(1) flag S or D is set, so the kernel syncs changes automatically.</summary>
     public static bool IsSynchronous(SafeFileHandle file)
     {
         const uint GetFlags = 0x80086601;
@@ -19,14 +19,14 @@ internal static class InodeAttributes
         return Ioctl(readable, GetFlags, ref flags) == 0 && (flags & (Synchronous | DirectorySynchronous)) != 0;
     }
 
-    /// <summary>Gives the extended attributes of a file or directory to its copy.</summary>
+    /// <summary>Copies the extended attributes of a file or directory.</summary>
     public static void CopyExtended(SafeFileHandle original, string copy)
     {
         var source = Linux.Text(Linux.LinkTo(original));
         var names = new byte[MaxBytes];
         var value = new byte[MaxBytes];
 
-        // The list fails on a file system that has no such attributes.
+        // listxattr fails if the file system does not support extended attributes.
         var rest = names.AsSpan(0, (int)Math.Max(0, List(source, names, names.Length)));
         while (!rest.IsEmpty)
         {
@@ -35,7 +35,7 @@ internal static class InodeAttributes
             var bytes = Get(source, name, value, value.Length);
             var isCopied = bytes >= 0 && Set(Linux.Text(copy), name, value, bytes, 0) == 0;
 
-            // The system labels the copy itself, and may forbid others to do so.
+            // The OS sets security labels on the copy itself, and may forbid changing them.
             if (!isCopied && !name.AsSpan().StartsWith("security."u8))
             {
                 throw Linux.Failure($"an extended attribute of {copy}");

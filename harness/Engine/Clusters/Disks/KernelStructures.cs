@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Testbed.Harness.Clusters.Disks;
 
-// The layouts are those of x64 and arm64, where they are the same. Addresses are 64-bit numbers.
+// These layouts are valid for both x64 and arm64. Pointers are represented as 64-bit integers.
 
 internal enum FileKind
 {
@@ -30,11 +30,11 @@ internal readonly record struct FileStat(
 {
     public FileKind Kind => (FileKind)(Mode & 0xF000);
 
-    /// <summary>A file system gives the number of a removed file to the next one.</summary>
+    /// <summary>Identifies the file. Includes the birth time, because file systems reuse inode numbers.</summary>
     public (ulong, FileTime) Identity => (Inode, Born);
 }
 
-/// <summary><c>struct linux_dirent64</c>, up to the name that follows it.</summary>
+/// <summary>The fixed part of <c>struct linux_dirent64</c>, which is followed by the name.</summary>
 [StructLayout(LayoutKind.Sequential, Pack = 1)]
 internal readonly record struct DirectoryRecord(ulong Inode, long NextOffset, ushort RecordBytes, byte Type);
 
@@ -48,7 +48,9 @@ internal readonly record struct IoVector(long Address, long Length);
 internal readonly record struct MessageHeader(
     long Name, long NameBytes, long Vectors, long VectorCount, long Control, long ControlBytes, long Flags)
 {
-    /// <summary>Takes the addresses of one <see cref="IoVector"/> and one <see cref="PassedDescriptor"/>.</summary>
+    /// <summary>
+    /// Creates a header from the addresses of one <see cref="IoVector"/> and one <see cref="PassedDescriptor"/>.
+    /// </summary>
     public static MessageHeader Of(long vector, long passed) => new()
     {
         Vectors = vector, VectorCount = 1, Control = passed, ControlBytes = Unsafe.SizeOf<PassedDescriptor>(),
@@ -58,7 +60,7 @@ internal readonly record struct MessageHeader(
 /// <summary><c>struct cmsghdr</c> with one descriptor.</summary>
 internal readonly record struct PassedDescriptor(long Bytes, int Level, int Type, int Descriptor, int Padding = 0);
 
-/// <summary><c>struct sock_filter</c>: an instruction of classic BPF. A jump skips so many instructions.</summary>
+/// <summary><c>struct sock_filter</c>: a classic BPF instruction. Jump offsets count instructions to skip.</summary>
 internal readonly record struct FilterStep(ushort Code, byte SkipIfTrue, byte SkipIfFalse, uint Operand);
 
 /// <summary><c>struct sock_fprog</c>.</summary>

@@ -6,7 +6,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Testbed.Harness.Clusters.Disks;
 
-/// <summary>The system calls that .NET lacks, for x64 and arm64. Failures are <see cref="IOException"/>s.</summary>
+/// <summary>
+/// Wraps system calls that .NET does not expose, for x64 and arm64. Throws <see cref="IOException"/> on failure.
+/// </summary>
 internal static class Linux
 {
     public const int NoSuchFile = 2;
@@ -24,7 +26,7 @@ internal static class Linux
     /// <summary>O_DSYNC, which is a part of O_SYNC.</summary>
     public const int DataSync = 0x1000;
 
-    /// <summary>The other part of O_SYNC.</summary>
+    /// <summary>The bit that O_SYNC adds to O_DSYNC.</summary>
     public const int MetadataSync = 0x100000;
     public const int CloseOnExec = 0x80000;
     public const int PathOnly = 0x200000;
@@ -40,7 +42,7 @@ internal static class Linux
 
     private static int StatxCall => IsArm ? 291 : 332;
 
-    /// <summary>Null when there is no such file.</summary>
+    /// <summary>Returns a file's metadata, or null if the file does not exist.</summary>
     public static FileStat? Stat(string path, bool followsLink = false)
     {
         const int NoFollow = 0x100, NoDirectory = 20;
@@ -60,7 +62,10 @@ internal static class Linux
         return result == 0 ? stat : throw Failure("statx");
     }
 
-    /// <summary>Null when there is no such file. Unlike .NET it takes no lock, which a store may hold.</summary>
+    /// <summary>
+    /// Opens a file, or returns null if it does not exist. Unlike .NET, it takes no file lock, which could conflict
+    /// with the store's.
+    /// </summary>
     public static SafeFileHandle? Open(string path, int flags = 0, bool followsLink = false)
     {
         var noFollow = followsLink ? 0 : IsArm ? 0x8000 : 0x20000;
@@ -70,7 +75,7 @@ internal static class Linux
             : LastError == NoSuchFile ? null : throw Failure(path);
     }
 
-    /// <summary>None when the directory is gone.</summary>
+    /// <summary>Lists a directory. Returns an empty array if the directory does not exist.</summary>
     public static string[] Entries(string directory)
     {
         try
@@ -83,11 +88,11 @@ internal static class Linux
         }
     }
 
-    /// <summary>Opens the same file again, even if it has no name.</summary>
+    /// <summary>Opens a new descriptor for the same file, even if the file has been unlinked.</summary>
     public static SafeFileHandle Reopen(SafeFileHandle file, int flags) =>
         Open(LinkTo(file), flags, followsLink: true) ?? throw Failure(LinkTo(file));
 
-    /// <summary>The entries of a directory with their inode numbers, which .NET does not give.</summary>
+    /// <summary>Lists a directory's entries with their inode numbers, which .NET does not expose.</summary>
     public static List<(string Name, ulong Inode)> List(SafeFileHandle directory)
     {
         using var reader = Reopen(directory, 0);
@@ -113,7 +118,7 @@ internal static class Linux
         return filled == 0 || LastError == NoSuchFile ? entries : throw Failure("getdents64");
     }
 
-    /// <summary>The first offset from this one on that is in no hole; null where there is none.</summary>
+    /// <summary>Returns the first data offset at or after the given offset, or null if only holes remain.</summary>
     public static long? NextData(SafeFileHandle file, long offset)
     {
         const int SeekData = 3, NoMoreData = 6;
@@ -132,7 +137,7 @@ internal static class Linux
         return Lseek(file, offset, SeekHole);
     }
 
-    /// <summary>Fails where the name is taken, even by a link to a directory.</summary>
+    /// <summary>Creates a directory. Fails if the path exists, even as a symbolic link to a directory.</summary>
     public static void MakeDirectory(string path)
     {
         if (Mkdir(Text(path), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute) != 0)
@@ -141,7 +146,7 @@ internal static class Linux
         }
     }
 
-    /// <summary>Makes a hard link.</summary>
+    /// <summary>Creates a hard link.</summary>
     public static void Link(string existing, string path)
     {
         if (LinkAt(CurrentDirectory, Text(existing), CurrentDirectory, Text(path), 0) != 0)
@@ -150,14 +155,14 @@ internal static class Linux
         }
     }
 
-    /// <summary>Gives an open file one more name. That fails for a file without any.</summary>
+    /// <summary>Creates a hard link to an open file. Returns false on failure, as for a deleted file.</summary>
     public static bool TryLink(SafeFileHandle file, string path)
     {
         const int Follow = 0x400;
         return LinkAt(CurrentDirectory, Text(LinkTo(file)), CurrentDirectory, Text(path), Follow) == 0;
     }
 
-    /// <summary>What a symbolic link says that was opened with <see cref="PathOnly"/>.</summary>
+    /// <summary>Returns the target of a symbolic link that was opened with <see cref="PathOnly"/>.</summary>
     public static string TargetOf(SafeFileHandle link)
     {
         var target = new byte[4096];
@@ -168,16 +173,19 @@ internal static class Linux
     public static void SetModified(string path, FileTime time) =>
         _ = SetTimes(CurrentDirectory, Text(path), [time, time], 0);
 
-    /// <summary>Returns the error number, or 0.</summary>
+    /// <summary>Syncs a file. Returns the errno, or 0 on success.</summary>
     public static int Sync(SafeFileHandle file, bool dataOnly) =>
         (dataOnly ? Fdatasync(file) : Fsync(file)) == 0 ? 0 : LastError;
 
     public static void SetMode(string path, int mode) => _ = Chmod(Text(path), mode & 0xFFF);
 
-    /// <summary>Only root can give a file away, and only root's nodes can be another user's.</summary>
+    /// <summary>
+    /// Changes a file's owner, ignoring errors. This requires root, but nodes only run as another user if the harness
+    /// is root.
+    /// </summary>
     public static void GiveTo(string path, uint user, uint group) => _ = Lchown(Text(path), user, group);
 
-    /// <summary>The path without symbolic links, as /proc shows it.</summary>
+    /// <summary>Resolves all symbolic links in a path, using /proc.</summary>
     public static string RealPath(string path)
     {
         using var file = Open(path, followsLink: true) ?? throw Failure(path);

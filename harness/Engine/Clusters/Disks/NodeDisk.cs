@@ -3,24 +3,31 @@ using Testbed.Harness.Clusters.Disks.Model;
 namespace Testbed.Harness.Clusters.Disks;
 
 /// <summary>
-/// The disk of a node through all its lives: a kill leaves unsynced data unsynced. Whatever goes wrong in following
-/// the node becomes a <see cref="Doubt"/>, and the node runs on. From any thread.
+/// Tracks a node's disk state across restarts, since unsynced data stays unsynced after a kill. A tracking error is
+/// recorded in <see cref="Doubt"/> and does not stop the node. Thread-safe.
 /// </summary>
 internal sealed class NodeDisk : IDisposable
 {
     private readonly Lock _lock = new();
     private TrackedTree? _tree;
 
-    // Null before a start, and after a doubt.
+    // Null before the node starts, and after tracking has failed.
     private DurableState? _state;
 
-    /// <summary>Why it is not known what is durable, as a clause after the node's name; null: it is known.</summary>
+    /// <summary>
+    /// Explains why the durable state is unknown, as a clause to follow the node's name. Null if the state is known.
+    /// </summary>
     public string? Doubt { get; private set; }
 
-    /// <summary>The node has written to its data directory, or <see cref="Inspect"/> has found data there.</summary>
+    /// <summary>
+    /// True if the node has written to its data directory, or <see cref="Inspect"/> found data there.
+    /// </summary>
     public bool HasHeldData { get; private set; }
 
-    /// <summary>To be called before each start. All is durable in a directory that is new to this disk.</summary>
+    /// <summary>
+    /// Starts or continues tracking a directory. Must be called before each node start. The contents of a newly tracked
+    /// directory count as durable.
+    /// </summary>
     public void Mount(string directory)
     {
         lock (_lock)
@@ -41,7 +48,7 @@ internal sealed class NodeDisk : IDisposable
         }
     }
 
-    /// <summary>Whatever the directory holds at the next start is durable.</summary>
+    /// <summary>Discards the model, so that the directory's contents at the next start count as durable.</summary>
     public void Forget()
     {
         lock (_lock)
@@ -62,7 +69,7 @@ internal sealed class NodeDisk : IDisposable
             Doubt ??= doubt;
             _state = null;
 
-            // The cause may be that descriptors have run out.
+            // Release the tracked files, because the harness may have run out of descriptors.
             _tree?.Files.Values.Where(file => file != _tree.Root).ToList().ForEach(_tree.Release);
         }
     }
@@ -80,7 +87,7 @@ internal sealed class NodeDisk : IDisposable
         }
     });
 
-    /// <summary>Looks for causes of doubt that no single event shows.</summary>
+    /// <summary>Checks for conditions that invalidate the model but are not visible in any single event.</summary>
     public void Inspect() => Follow(state =>
     {
         var doubt = state.FindDoubt();
@@ -91,7 +98,9 @@ internal sealed class NodeDisk : IDisposable
         }
     });
 
-    /// <summary>See <see cref="DurableState.PowerOff"/>. After a doubt it changes nothing, and returns null.</summary>
+    /// <summary>
+    /// Calls <see cref="DurableState.PowerOff"/>. If tracking has failed, changes nothing and returns null.
+    /// </summary>
     public Rollback? PowerOff(bool isStrict, Func<bool> arrives)
     {
         lock (_lock)

@@ -6,16 +6,16 @@ using Testbed.Faults;
 namespace Testbed.Harness.Clusters.Disks;
 
 /// <summary>
-/// Damages the files in a node's data directory, and nothing else. It follows no symbolic link, and it writes to no
-/// file that is there, for that may have another name elsewhere: a changed copy takes its place. Throws
-/// <see cref="IOException"/> and <see cref="UnauthorizedAccessException"/>.
+/// Corrupts files in a node's data directory without affecting anything outside it. Never follows symbolic links. A
+/// file may have hard links elsewhere, so it is replaced with a modified copy instead of being changed in place. Throws
+/// <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/> on failure.
 /// </summary>
 /// <param name="spared">Paths within the directory that are left alone.</param>
 internal sealed class NodeFiles(string root, IEnumerable<string> spared) : IDisposable
 {
     private const int BlockBytes = 1 << 20;
 
-    // Zeros between the fields of a record count as data; a longer stretch of them is free room.
+    // Short runs of zeros, as between record fields, count as data. A run this long counts as free space.
     private const int GapBytes = 64;
 
     private readonly string _copies = root + ".copies";
@@ -23,7 +23,7 @@ internal sealed class NodeFiles(string root, IEnumerable<string> spared) : IDisp
     private readonly Dictionary<string, string> _copyOf = [];
     private readonly byte[] _block = new byte[BlockBytes];
 
-    /// <summary>A pattern is for a file's path within the directory, or for its name alone.</summary>
+    /// <summary>Lists the files whose relative path or file name matches the pattern.</summary>
     public List<string> List(string? pattern)
     {
         RequireNoLink(root);
@@ -70,10 +70,12 @@ internal sealed class NodeFiles(string root, IEnumerable<string> spared) : IDisp
         return chosen;
     }
 
-    /// <summary>Copies files of a node that stands still.</summary>
+    /// <summary>Saves copies of the matching files. The node must be paused.</summary>
     public void Keep(string? pattern) => List(pattern).ForEach(name => Copy(name).Dispose());
 
-    /// <summary>Puts back what was kept, and removes what came since. Returns where each file differed first.</summary>
+    /// <summary>
+    /// Restores the saved copies and deletes newer files. Returns the first differing offset of each changed file.
+    /// </summary>
     public IReadOnlyList<FileDamage> PutBack(string? pattern)
     {
         var present = List(pattern);
@@ -107,7 +109,10 @@ internal sealed class NodeFiles(string root, IEnumerable<string> spared) : IDisp
         }
     }
 
-    /// <summary>Only root's nodes can be another user's, who has to be able to go on with its files.</summary>
+    /// <summary>
+    /// Gives a path the same owner as the model file, so that a node which root runs as another user can still access
+    /// it.
+    /// </summary>
     private static void GiveAs(string model, string path)
     {
         if (OperatingSystem.IsLinux() && Linux.Stat(model) is { } stat)
@@ -116,10 +121,10 @@ internal sealed class NodeFiles(string root, IEnumerable<string> spared) : IDisp
         }
     }
 
-    /// <summary>Each block is in <paramref name="buffer"/> until the next is asked for.</summary>
+    /// <summary>Reads a file block by block. Each block overwrites <paramref name="buffer"/>.</summary>
     private static IEnumerable<(long Offset, int Bytes)> Blocks(string path, byte[] buffer)
     {
-        // Sockets, pipes and devices have no length, and are never opened.
+        // Sockets, pipes and devices report a length of 0, so they are never opened.
         using var file = new FileInfo(path).Length == 0 ? null
             : OperatingSystem.IsLinux() ? Linux.Open(path) : File.OpenHandle(path, share: FileShare.ReadWrite);
         for (var offset = 0L; file is not null && RandomAccess.Read(file, buffer, offset) is > 0 and var bytes;
@@ -184,7 +189,7 @@ internal sealed class NodeFiles(string root, IEnumerable<string> spared) : IDisp
         File.Move(_copyOf[name], PathOf(name), overwrite: true);
     }
 
-    /// <summary>Null where the two are equal.</summary>
+    /// <summary>Returns the first offset at which two files differ, or null if they are equal.</summary>
     private long? FirstDifference(string path, string copy)
     {
         var other = new byte[BlockBytes];

@@ -3,23 +3,23 @@ using System.Runtime.InteropServices;
 namespace Testbed.Harness.Clusters.Disks;
 
 /// <summary>
-/// A seccomp filter that makes a process and all its descendants wait in certain calls until a listener answers; see
-/// seccomp_unotify(2). It needs no rights, and works on static programs too.
+/// A seccomp filter that blocks selected system calls of a process and its descendants until a listener responds; see
+/// seccomp_unotify(2). It needs no privileges, and also works on statically linked programs.
 /// </summary>
 internal static class SyncFilter
 {
     /// <summary>SECCOMP_SET_MODE_FILTER.</summary>
     public const int SetFilter = 1;
 
-    // SPEC_ALLOW, or older kernels slow the process down against Spectre; NEW_LISTENER.
+    // SPEC_ALLOW | NEW_LISTENER. Without SPEC_ALLOW, older kernels enable slow Spectre mitigations.
     private const int ListenerFlags = 4 | 8;
 
-    // Since Linux 5.19. Without it a signal interrupts a call that is held. With it, only one not yet received.
+    // Available since Linux 5.19. Stops signals from interrupting a call once the listener has received it.
     private const int WaitKillable = 32;
 
     private const int X32Bit = 0x40000000;
 
-    // Instructions of classic BPF.
+    // Classic BPF opcodes.
     private const ushort Load = 0x20;
     private const ushort Subtract = 0x14;
     private const ushort IfEqual = 0x15;
@@ -42,7 +42,9 @@ internal static class SyncFilter
 
     private static readonly Lazy<string?> Probed = new(Probe);
 
-    /// <summary>Why no process of this machine can be given the filter, as a clause; null: they can.</summary>
+    /// <summary>
+    /// A clause that explains why the filter is unavailable on this machine, or null if it is available.
+    /// </summary>
     public static string? Refusal => Probed.Value;
 
     public static int Flags => ListenerFlags | (Environment.OSVersion.Version >= new Version(5, 19) ? WaitKillable : 0);
@@ -71,10 +73,11 @@ internal static class SyncFilter
         architecture == OwnArchitecture && CallsByNumber.TryGetValue(number, out var call) ? call : WatchedCall.Foreign;
 
     /// <summary>
-    /// Gives the filter to the processes that <paramref name="start"/> starts. A filter belongs to a thread and is
-    /// inherited, so a thread that ends afterwards does it. Throws <see cref="IOException"/>.
+    /// Applies the filter to the processes that <paramref name="start"/> starts. Filters are per thread and inherited
+    /// by children, so the callback runs on a temporary thread. Throws <see cref="IOException"/> on failure.
     /// </summary>
-    /// <param name="listen">Gets the listener to keep, during the start, which may make such calls too.</param>
+    /// <param name="listen">Takes ownership of the listener. Called while the start is in progress, because the start
+    /// itself may make filtered calls.</param>
     public static T Around<T>(IEnumerable<WatchedCall> calls, Action<SyncListener> listen, Func<T> start)
     {
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -101,7 +104,8 @@ internal static class SyncFilter
             listen(listener);
         }
 
-        // Nobody waits for the task: to wake him might start a worker of the pool, which would inherit the filter.
+        // Join the thread instead of waiting on the task. Waking a waiter could spawn a thread pool worker, which would
+        // inherit the filter.
         thread.Join();
         return done.Task.GetAwaiter().GetResult();
     }
@@ -126,8 +130,9 @@ internal static class SyncFilter
     }
 
     /// <summary>
-    /// The JIT compiler maps shared memory under a lock that the listener may need, so the harness's own thread must
-    /// not wait there. It is known by the address of its <c>mmap</c>, which is random for each program.
+    /// Exempts the harness's own <c>mmap</c> calls. The JIT compiler maps shared memory under a lock that the listener
+    /// may need, so blocking there could deadlock. The calls are recognized by the address of <c>mmap</c>, which is
+    /// randomized per program.
     /// </summary>
     private static FilterStep[] AllowOwnMappings()
     {
@@ -148,7 +153,7 @@ internal static class SyncFilter
         steps.CopyTo(pinned, 0);
         var program = new FilterProgram(pinned.Length, Marshal.UnsafeAddrOfPinnedArrayElement(pinned, 0));
 
-        // Others than root must first give up what setuid programs would grant.
+        // An unprivileged process must set no_new_privs before it can install a filter.
         var listener = Seccomp(SeccompCall, SetFilter, Flags, program);
         if (listener < 0 && Linux.LastError == Linux.NoAccess && Prctl(NoNewPrivileges, 1, 0, 0, 0) == 0)
         {

@@ -4,12 +4,12 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Testbed.Harness.Clusters.Disks;
 
-/// <summary>A system call that waits for its answer.</summary>
+/// <summary>An intercepted system call that is blocked until the harness responds.</summary>
 internal sealed class WaitingCall(Notification notification)
 {
     public WatchedCall Call { get; } = SyncFilter.Find(notification.Architecture, notification.Number);
 
-    /// <summary>A <see cref="Stopwatch"/> timestamp.</summary>
+    /// <summary>The <see cref="Stopwatch"/> timestamp at which the call was received.</summary>
     public long Since { get; } = Stopwatch.GetTimestamp();
 
     public long Id => notification.Id;
@@ -18,7 +18,7 @@ internal sealed class WaitingCall(Notification notification)
 
     public int Descriptor => (int)this[Parameter.Descriptor];
 
-    /// <summary>A link to the file of <see cref="Descriptor"/>.</summary>
+    /// <summary>The /proc link to the file that <see cref="Descriptor"/> refers to.</summary>
     public string Link => new Caller(Thread).LinkTo(Descriptor);
 
     public bool IsSync => Call.Kind switch
@@ -28,15 +28,15 @@ internal sealed class WaitingCall(Notification notification)
         _ => false,
     };
 
-    /// <summary>0 where the call has no such parameter.</summary>
+    /// <summary>Gets an argument, or 0 if the call has no such parameter.</summary>
     public long this[Parameter parameter] => Has(parameter) ? notification.Arguments[Call.IndexOf(parameter)] : 0;
 
     public bool Has(Parameter parameter) => Call.IndexOf(parameter) >= 0;
 }
 
 /// <summary>
-/// The other end of a <see cref="SyncFilter"/>. Once it is closed, as by the end of the harness, calls fail at once
-/// and nobody waits.
+/// Receives the calls that a <see cref="SyncFilter"/> intercepts. Once it is closed, for example because the harness
+/// exits, filtered calls fail immediately instead of blocking.
 /// </summary>
 internal sealed class SyncListener : IDisposable
 {
@@ -44,7 +44,7 @@ internal sealed class SyncListener : IDisposable
     private const uint Send = 0xC0182101;
     private const uint SetFlags = 0x40082104;
 
-    // SECCOMP_IOCTL_NOTIF_ID_VALID by its first number, which all kernels know.
+    // The original request number of SECCOMP_IOCTL_NOTIF_ID_VALID, which all kernels accept.
     private const uint IsValid = 0x80082102;
     private const uint Continue = 1;
     private const short Readable = 0x1;
@@ -62,23 +62,26 @@ internal sealed class SyncListener : IDisposable
     {
         _handle = new SafeFileHandle(descriptor, ownsHandle: true);
 
-        // Since Linux 6.6 the caller can hand its CPU straight to the listener, and get it back.
+        // Enable synchronous wake-ups (Linux 6.6+), which switch directly between caller and listener on one CPU.
         _ = Ioctl(_handle, SetFlags, 1);
     }
 
     /// <summary>
-    /// How many calls a signal has ended before their answer. One that was not even received shows with the next.
+    /// The number of calls that a signal interrupted before the harness responded. A call that was never received is
+    /// counted when the next call arrives.
     /// </summary>
     public long Withdrawn => _skipped + Interlocked.Read(ref _unanswered);
 
-    /// <summary>Waits for a call, which is null after the timeout. False: all processes have ended.</summary>
+    /// <summary>
+    /// Waits for the next call, and sets it to null on timeout. Returns false once all filtered processes have exited.
+    /// </summary>
     public bool TryTake(int timeoutMillis, out WaitingCall? call)
     {
         call = null;
         var poll = new PollRequest((int)_handle.DangerousGetHandle(), Readable);
         _ = Poll(ref poll, 1, timeoutMillis);
 
-        // A caller that was killed meanwhile leaves nothing to receive.
+        // The receive fails if the caller was killed after the poll.
         var notification = default(Notification);
         if ((poll.ReturnedEvents & Readable) != 0 && Ioctl(_handle, Receive, ref notification) == 0)
         {
@@ -88,21 +91,21 @@ internal sealed class SyncListener : IDisposable
             _skipped = unchecked(call.Id - _firstId.Value + 1 - _received);
         }
 
-        // POLLERR is not the end: it says that a signal interrupted the kernel's wait for a lock.
+        // Ignore POLLERR, which only means that a signal interrupted the kernel's wait for a lock.
         return (poll.ReturnedEvents & HungUp) == 0;
     }
 
-    /// <summary>False once the caller was killed.</summary>
+    /// <summary>Returns true if the call is still blocked, and false if the caller was killed.</summary>
     public bool StillWaits(WaitingCall call)
     {
         var id = call.Id;
         return Ioctl(_handle, IsValid, ref id) == 0 || Linux.LastError != Linux.NoSuchFile;
     }
 
-    /// <summary>Lets the kernel carry the call out.</summary>
+    /// <summary>Lets the kernel execute the call.</summary>
     public void Pass(WaitingCall call) => Respond(new NotificationResponse { Id = call.Id, Flags = Continue });
 
-    /// <summary>Ends the call with an error number, or with 0.</summary>
+    /// <summary>Completes the call without executing it, with the given errno or 0 for success.</summary>
     public void Answer(WaitingCall call, int error) =>
         Respond(new NotificationResponse { Id = call.Id, NegatedError = -error });
 

@@ -3,15 +3,15 @@ using Testbed.Harness.Clusters.Disks.Model;
 namespace Testbed.Harness.Clusters.Disks;
 
 /// <summary>
-/// Tells the changes of names that came after a node's last sync from the earlier ones. Every file system can lose
-/// the former. The latter are often saved by a sync of something else, though nothing promises it.
+/// Distinguishes directory changes made after a node's last sync from earlier ones. Any file system can lose the later
+/// changes. Earlier ones are often persisted by a sync of another file, although that is not guaranteed.
 /// </summary>
 internal sealed class SyncOrder(DurableNames names)
 {
-    // Files whose names were durable until after the last sync.
+    // Files whose durable names were changed only after the last sync.
     private readonly HashSet<ulong> _changedLater = [];
 
-    // The creation of a file is not watched, so this is compared with its time of birth.
+    // File creation is not intercepted, so this time is compared with each file's birth time.
     private DateTimeOffset? _lastSync;
 
     public void Note(DiskAction action, TrackedFile file)
@@ -37,7 +37,7 @@ internal sealed class SyncOrder(DurableNames names)
         }
     }
 
-    /// <summary>False only where it is known that no sync came after the change of the file's name.</summary>
+    /// <summary>Returns true unless it is certain that no sync followed the change to the file's name.</summary>
     public bool MayBeOvertaken(TrackedFile file)
     {
         var (seconds, nanos) = file.Attributes.Born;

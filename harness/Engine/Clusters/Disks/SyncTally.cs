@@ -6,10 +6,10 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Clusters.Disks;
 
-/// <summary>The syncs of all nodes of a cluster while they serve. From any thread.</summary>
+/// <summary>Collects sync statistics from all nodes while they are serving. Thread-safe.</summary>
 internal sealed partial class SyncTally
 {
-    /// <summary>Random names would make a kind of each file.</summary>
+    /// <summary>Caps the number of counters, because random file names would each get their own.</summary>
     private const int MaxKindsOfEvents = 100;
 
     private readonly Dictionary<(EventKind Kind, string Path), long> _events = [];
@@ -21,16 +21,16 @@ internal sealed partial class SyncTally
     private string? _missingDirectorySync;
     private long _count;
 
-    /// <summary>How a node can make data durable without a sync that is counted; null: none can.</summary>
+    /// <summary>A mechanism such as O_SYNC that a node uses to persist data without a counted sync, if any.</summary>
     public string? Uncounted { get; set; }
 
-    /// <summary>The <see cref="Stopwatch"/> timestamp at which the measured time began; null before.</summary>
+    /// <summary>The <see cref="Stopwatch"/> timestamp at which the measurement began, or null until then.</summary>
     public long? MeasuredFrom { get; private set; }
 
-    /// <summary>Why a power failure could not tell what was durable; null: each one could.</summary>
+    /// <summary>Explains why a power-off could not determine the durable state. Null if that never happened.</summary>
     public string? Doubt { get; private set; }
 
-    /// <summary>Sentences for the summary, on files that were never synced and on errors of the filter.</summary>
+    /// <summary>Notes for the run summary about never-synced files and errors caused by the filter.</summary>
     public IReadOnlyList<string> Notes
     {
         get
@@ -43,7 +43,8 @@ internal sealed partial class SyncTally
     }
 
     /// <summary>
-    /// Names the missing syncs, for the verdict. Returns null if no power failure undid names out of order.
+    /// Describes the missing syncs for the verdict. Null unless a power failure rolled back directory changes out of
+    /// order.
     /// </summary>
     public string? Reordering => _missingFileSync is not null && _missingDirectorySync is not null
         ? $"{_missingFileSync}; {_missingDirectorySync}"
@@ -94,7 +95,7 @@ internal sealed partial class SyncTally
 
     public void Count() => Interlocked.Increment(ref _count);
 
-    /// <summary>Files whose names differ only in numbers count together.</summary>
+    /// <summary>Counts a file event. File names that differ only in their numbers share a counter.</summary>
     public void Count(ClusterEvent seen)
     {
         var key = (seen.Kind, Number().Replace(seen.Subject, "*"));
@@ -115,7 +116,7 @@ internal sealed partial class SyncTally
         }
     }
 
-    /// <summary>What was seen since the last call.</summary>
+    /// <summary>Returns the metrics collected since the last call, and resets them.</summary>
     public SyncMetrics Take()
     {
         lock (_lock)
@@ -137,7 +138,7 @@ internal sealed partial class SyncTally
             _times.TotalCount == 0 ? null : _times.GetValueAtPercentile(percentile) / 1e3;
     }
 
-    // Hexadecimal ones too, where they make up a whole word.
+    // Matches decimal numbers, and hexadecimal numbers that form a whole word.
     [GeneratedRegex(@"(?<![a-z])[a-f]*\d[\da-f]*(?![a-z])|\d+", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Number();
 }

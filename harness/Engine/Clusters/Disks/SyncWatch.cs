@@ -4,15 +4,15 @@ using Testbed.Faults;
 
 namespace Testbed.Harness.Clusters.Disks;
 
-/// <summary>What becomes of a node's syncs; by default they pass.</summary>
-/// <param name="Delay">Each waits for so long first.</param>
-/// <param name="Gap">The least time from one to the next.</param>
-/// <param name="Failing">So many of the next ones fail.</param>
-/// <param name="Holds">No call ends that could make anything durable.</param>
+/// <summary>Specifies how a node's syncs are handled. By default they pass through unchanged.</summary>
+/// <param name="Delay">The delay before each sync.</param>
+/// <param name="Gap">The minimum interval between syncs.</param>
+/// <param name="Failing">The number of upcoming syncs to fail.</param>
+/// <param name="Holds">True to block every call that could make data durable.</param>
 internal readonly record struct SyncRule(
     TimeSpan Delay = default, TimeSpan Gap = default, long Failing = 0, bool Holds = false);
 
-/// <summary>Syncs of a node in all its lives. <c>Took</c> is the sum over those that were timed.</summary>
+/// <summary>A node's sync counters across all restarts. <c>Took</c> is the total duration of the timed syncs.</summary>
 internal readonly record struct SyncCounts(long Delayed, long Failed, long Held, long Timed, TimeSpan Took)
 {
     public TimeSpan? Mean => Timed == 0 ? null : Took / Timed;
@@ -22,20 +22,20 @@ internal readonly record struct SyncCounts(long Delayed, long Failed, long Held,
 }
 
 /// <summary>
-/// Answers the syncs of one node by a <see cref="SyncRule"/>, and measures them. It has threads of its own, since
-/// a sync must not wait for the pool that generates the load. From any thread.
+/// Applies a <see cref="SyncRule"/> to one node's syncs, and measures them. Uses dedicated threads, because a sync must
+/// not wait for the thread pool that generates the load. Thread-safe.
 /// </summary>
-/// <param name="tally">Told of the syncs while the node serves.</param>
-/// <param name="serves">False while the node starts.</param>
-/// <param name="disk">Told of all that the node does to its files; null where no power failure is planned.</param>
+/// <param name="tally">Records the syncs made while the node is serving.</param>
+/// <param name="serves">Returns true while the node is serving, and false during startup.</param>
+/// <param name="disk">Receives all of the node's file operations. Null if no power failure is planned.</param>
 internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, NodeDisk? disk)
 {
-    // The kernel does not tell when a call has ended that was passed. To time one, the harness syncs the file itself,
-    // which costs a switch of threads. So of syncs in quick succession only every seventh is timed.
+    // The kernel does not report when a passed-through call completes. To time a sync, the harness performs it itself,
+    // which costs a thread switch. So when syncs come in quick succession, only every seventh is timed.
     private const int TimedOneIn = 7;
     private static readonly TimeSpan QuickSuccession = TimeSpan.FromMilliseconds(10);
 
-    // While calls wait, a change of the rule is noticed within this time.
+    // The interval at which the rule is rechecked while calls are blocked.
     private const int LookMillis = 5;
     private const int HoldMillis = 1;
     private const int StandardError = 2;
@@ -73,7 +73,7 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
 
     public FilterErrors Errors { get; } = new(serves, TimeProvider.System);
 
-    /// <summary>What the node's filter has to hand over.</summary>
+    /// <summary>The system calls that the node's filter must intercept.</summary>
     public IReadOnlyList<WatchedCall> Calls => this switch
     {
         { Disk: not null } => WatchedCall.SyncsAndChanges,
@@ -82,16 +82,17 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
     };
 
     /// <summary>
-    /// Is told of each sync, rename and removal before it begins. The call waits until the task ends. Null: no fault
-    /// waits for such events.
+    /// Called before each sync, rename and deletion, which blocks until the returned task completes. Null if no fault
+    /// is triggered by such events.
     /// </summary>
     public Func<ClusterEvent, Task>? Raise { get; init; }
 
-    /// <summary>The newest one.</summary>
+    /// <summary>The node's most recent incarnation.</summary>
     public WatchedLife Life { get; private set; } = new("", "");
 
     /// <summary>Starts a process under the filter. Throws <see cref="IOException"/>.</summary>
-    /// <param name="redirect">A process can have only one listener, so this one also gets its connections.</param>
+    /// <param name="redirect">Handles the node's connect calls. They share this listener, because a process can have
+    /// only one.</param>
     public Process? Start(ProcessStartInfo info, string directory, ConnectRedirect? redirect = null)
     {
         var life = new WatchedLife(directory, Linux.RealPath(directory)) { Redirect = redirect };
@@ -101,8 +102,9 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
     }
 
     /// <summary>
-    /// Starts a process that is no part of the node but may change its files, such as a sidecar or the command of an
-    /// action. The disk is told what it does, and no fault applies to it. Throws <see cref="IOException"/>.
+    /// Starts a process that is not part of the node but may change its files, such as a sidecar or an action's
+    /// command. Its file operations are tracked, but faults do not apply to it. Throws <see cref="IOException"/> on
+    /// failure.
     /// </summary>
     public Process? StartBeside(ProcessStartInfo info)
     {
@@ -116,7 +118,9 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
         return SyncFilter.Around(Calls, listener => beside.Listen(listener, life), () => Process.Start(info));
     }
 
-    /// <summary>Answers until all processes with the listener's filter have ended, and closes it.</summary>
+    /// <summary>
+    /// Handles calls on a background thread until all filtered processes exit, then closes the listener.
+    /// </summary>
     public void Listen(SyncListener listener, WatchedLife life)
     {
         Life = life;
@@ -182,7 +186,7 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
         timer.Join();
     }
 
-    /// <summary>Raises the call's event, if it is one. The task ends when the call may begin.</summary>
+    /// <summary>Raises the call's trigger event, if it has one. The task completes when the call may proceed.</summary>
     private Task HoldFor(SyncListener listener, WaitingCall call, WatchedLife life)
     {
         var mayBeEvent = call.IsSync || call.Call.Kind is CallKind.Rename or CallKind.Removal;
@@ -196,7 +200,9 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
         return Raise(seen);
     }
 
-    /// <summary>A held call that may begin now; null: there is none, or its caller was killed.</summary>
+    /// <summary>
+    /// Removes and returns a held call that may now proceed. Returns null if there is none or its caller was killed.
+    /// </summary>
     private static WaitingCall? TakeReleased(SyncListener listener, List<HeldCall> held)
     {
         if (held.Find(each => each.Hold.IsCompleted) is not { } released)
@@ -208,7 +214,10 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
         return listener.StillWaits(released.Call) ? released.Call : null;
     }
 
-    /// <summary>Returns a call that makes data durable, and so is under the rule. Answers any other at once.</summary>
+    /// <summary>
+    /// Returns the call as a pending sync, subject to the rule, if it makes data durable. Otherwise responds
+    /// immediately and returns null.
+    /// </summary>
     private WaitingSync? Receive(SyncListener listener, WaitingCall call, WatchedLife life)
     {
         if (call.Call.Kind == CallKind.Connect)
@@ -236,7 +245,7 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
         var events = Decode(listener, call, life);
         var writesThrough = !call.IsSync && events is [{ Action: DiskAction.WriteThrough }];
 
-        // Where writes are not watched, only an open with O_DSYNC comes here.
+        // Without a disk model, an open is intercepted only if it may use O_DSYNC.
         if (writesThrough || (disk is null && call.Call.Kind == CallKind.Open))
         {
             life.MayWriteThrough = true;
@@ -250,7 +259,8 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
             return null;
         }
 
-        // Stores also sync their output, the directories above their own, and pid files while they start.
+        // Ignore harmless syncs outside the data directory: output streams, parent directories, and pid files during
+        // startup.
         var isOutput = call.Has(Parameter.Descriptor) && call.Descriptor <= StandardError;
         if (events is [{ Path: null, File.Kind: FileKind.Regular, Action: not DiskAction.SyncAll } outside, ..]
             && !isOutput && serves())
@@ -351,7 +361,9 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
         }
     }
 
-    /// <summary>Returns the error number, or 0; null where the file cannot be opened.</summary>
+    /// <summary>
+    /// Performs the sync on the caller's behalf. Returns the errno, 0 on success, or null if the file cannot be opened.
+    /// </summary>
     private static int? SyncInPlaceOf(WaitingCall call)
     {
         try
@@ -369,7 +381,7 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
 
     private sealed record WaitingSync(WaitingCall Call, IReadOnlyList<DiskEvent> Events)
     {
-        /// <summary>The harness can make this sync in the caller's place.</summary>
+        /// <summary>True if the harness can perform this sync on the caller's behalf.</summary>
         public bool CanBeTimed =>
             Call.Call.Kind is CallKind.FileSync or CallKind.DataSync && Events is [{ Path: not null }];
     }

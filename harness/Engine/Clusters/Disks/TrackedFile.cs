@@ -4,8 +4,8 @@ using Testbed.Harness.Clusters.Disks.Model;
 namespace Testbed.Harness.Clusters.Disks;
 
 /// <summary>
-/// A file, directory or symbolic link of a node. The harness keeps it open, so that it can come back after its
-/// removal, and so that no other file gets its inode number.
+/// A file, directory or symbolic link in a node's data directory. The harness keeps it open, so that it can be restored
+/// after deletion and its inode number is not reused.
 /// </summary>
 internal sealed class TrackedFile(SafeFileHandle handle, FileStat stat) : IDisposable
 {
@@ -15,13 +15,13 @@ internal sealed class TrackedFile(SafeFileHandle handle, FileStat stat) : IDispo
 
     public FileKind Kind => Attributes.Kind;
 
-    /// <summary>Null for all but regular files.</summary>
+    /// <summary>The model of the durable contents, or null if this is not a regular file.</summary>
     public DurableFile? Contents { get; } = stat.Kind == FileKind.Regular ? new(new OpenContents(handle)) : null;
 
-    /// <summary>The durable mode, owner and time of modification.</summary>
+    /// <summary>The durable mode, owner and modification time.</summary>
     public FileStat Attributes { get; set; } = stat;
 
-    /// <summary>Where it was last seen, which saves a search.</summary>
+    /// <summary>The file's last known directory entry, cached to avoid a search.</summary>
     public EntryName? LastName { get; set; }
 
     public FileHistory History { get; set; } = new() { WasEmpty = stat.Length == 0 };

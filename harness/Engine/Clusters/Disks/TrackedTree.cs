@@ -3,8 +3,8 @@ using Testbed.Harness.Clusters.Disks.Model;
 namespace Testbed.Harness.Clusters.Disks;
 
 /// <summary>
-/// The real files of a data directory, while the node changes them. It follows no symbolic link, and leaves out
-/// sockets and pipes, which hold no data. Throws <see cref="IOException"/>.
+/// A live view of the files in a node's data directory. It does not follow symbolic links, and skips sockets and pipes,
+/// which hold no data. Throws <see cref="IOException"/> on failure.
 /// </summary>
 internal sealed class TrackedTree : IPresentNames, IDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class TrackedTree : IPresentNames, IDisposable
         NodeFiles.RequireNoLink(directory);
         RootPath = Linux.RealPath(directory);
 
-        // There, a directory cannot be renamed while a file in it is open, and the tree keeps all files open.
+        // On 9P, a directory cannot be renamed while a file in it is open, and this class keeps all files open.
         if (new DriveInfo(RootPath).DriveFormat is "9p" or "v9fs")
         {
             throw new IOException($"{directory} is on a 9P share, such as a Windows drive in WSL2; use a Linux file system");
@@ -34,7 +34,10 @@ internal sealed class TrackedTree : IPresentNames, IDisposable
 
     public bool IsAt(string directory) => Linux.Stat(directory)?.Inode == Root.Inode;
 
-    /// <summary>Null where there is no such file. A file that is seen for the first time is durable as it is.</summary>
+    /// <summary>
+    /// Returns the tracked file at a path, or null if there is none. The contents of a newly tracked file count as
+    /// durable.
+    /// </summary>
     public TrackedFile? Track(string path, bool followsLink = false)
     {
         using var found = Linux.Open(path, Linux.PathOnly, followsLink);
@@ -65,7 +68,7 @@ internal sealed class TrackedTree : IPresentNames, IDisposable
         ? Track(Path.Join(Linux.LinkTo(directory.Handle), name.Text))?.Inode
         : null;
 
-    /// <summary>Takes a path within the data directory.</summary>
+    /// <summary>Returns the directory entry for a path relative to the data directory.</summary>
     public EntryName? NameAt(string? path) =>
         path is not null && Track(Path.Join(RootPath, Path.GetDirectoryName(path))) is { } directory
             ? new EntryName(directory.Inode, Path.GetFileName(path))
@@ -90,7 +93,10 @@ internal sealed class TrackedTree : IPresentNames, IDisposable
         return [.. Walk(Root, "").Where(entry => entry.Inode == inode).Select(entry => entry.Name)];
     }
 
-    /// <summary>A listing can miss a file that is renamed meanwhile, so two in a row must agree.</summary>
+    /// <summary>
+    /// Lists a directory until two consecutive listings agree, because a single listing can miss a file that is being
+    /// renamed.
+    /// </summary>
     public Dictionary<string, ulong> EntriesOf(TrackedFile directory)
     {
         var listed = Linux.List(directory.Handle);
@@ -119,7 +125,7 @@ internal sealed class TrackedTree : IPresentNames, IDisposable
         throw new IOException("a directory changes too fast to be listed");
     }
 
-    /// <summary>The inodes by their present paths. A directory comes before what is in it.</summary>
+    /// <summary>Returns a map from current paths to inodes. Each directory precedes its contents.</summary>
     public SortedDictionary<string, ulong> Paths() =>
         new(Walk(Root, "").ToDictionary(entry => entry.Path, entry => entry.Inode), StringComparer.Ordinal);
 
@@ -138,7 +144,7 @@ internal sealed class TrackedTree : IPresentNames, IDisposable
             return last;
         }
 
-        // The path of a descriptor follows renames.
+        // The descriptor's /proc link shows the current path, even after a rename.
         var path = Linux.PathOf(file.Handle);
         if (!path.StartsWith(RootPath + '/', StringComparison.Ordinal)
             || Track(Path.GetDirectoryName(path)!) is not { } directory)

@@ -2,7 +2,7 @@ using static Testbed.Harness.Clusters.Disks.Parameter;
 
 namespace Testbed.Harness.Clusters.Disks;
 
-/// <summary>What a system call has to do with durability.</summary>
+/// <summary>Classifies system calls by their effect on durability.</summary>
 internal enum CallKind
 {
     FileSync,
@@ -20,17 +20,21 @@ internal enum CallKind
     /// <summary>Watched only for a <see cref="ConnectRedirect"/>.</summary>
     Connect,
 
-    /// <summary>Installs the handler of a signal, which decides whether an interrupted call fails.</summary>
+    /// <summary>Installs a signal handler, whose flags determine whether an interrupted call fails.</summary>
     SignalAction,
 
-    /// <summary><c>io_uring_setup</c>: a bypass that libraries do without where the kernel lacks it.</summary>
+    /// <summary>
+    /// <c>io_uring_setup</c>. io_uring bypasses the filter, but libraries fall back if it is unavailable.
+    /// </summary>
     Ring,
 
-    /// <summary>From now on data can become durable without any system call that the filter sees.</summary>
+    /// <summary>Enables a mechanism that can make data durable without any intercepted system call.</summary>
     Bypass,
 }
 
-/// <summary>The meaning of an argument of a system call. Of two files, it is about the one that changes.</summary>
+/// <summary>
+/// The meaning of a system call argument. If a call involves two files, this refers to the file being modified.
+/// </summary>
 internal enum Parameter
 {
     Other,
@@ -51,7 +55,7 @@ internal enum Parameter
     Signal,
 }
 
-/// <summary>A system call that the filter hands to the harness, with its numbers on the two CPUs.</summary>
+/// <summary>A system call that the filter intercepts, with its numbers on x64 and arm64.</summary>
 internal sealed record WatchedCall(string Name, int? X64, int? Arm64, CallKind Kind, params Parameter[] Parameters)
 {
     /// <summary>RWF_DSYNC and RWF_SYNC.</summary>
@@ -65,7 +69,7 @@ internal sealed record WatchedCall(string Name, int? X64, int? Arm64, CallKind K
     private static readonly WatchedCall WriteWithFlags =
         new("pwritev2", 328, 287, CallKind.Write, Descriptor, Vectors, Count, Offset, Other, Flags);
 
-    // sync_file_range is not among them: it writes no metadata and flushes no cache, so it makes nothing durable.
+    // sync_file_range is omitted: it writes no metadata and flushes no cache, so it makes nothing durable.
     private static readonly WatchedCall[] Always =
     [
         new("fsync", 74, 82, CallKind.FileSync, Descriptor),
@@ -93,7 +97,7 @@ internal sealed record WatchedCall(string Name, int? X64, int? Arm64, CallKind K
 
     public static WatchedCall Foreign { get; } = new("32-bit system calls", null, null, CallKind.Bypass);
 
-    /// <summary>The calls that can make data durable, which is enough to slow or fail a disk.</summary>
+    /// <summary>The calls that can make data durable. These suffice to simulate a slow or failing disk.</summary>
     public static IReadOnlyList<WatchedCall> Syncs { get; } =
     [
         .. Always,
@@ -102,10 +106,10 @@ internal sealed record WatchedCall(string Name, int? X64, int? Arm64, CallKind K
         WriteWithFlags with { AnyFlag = DurableWriteFlags },
     ];
 
-    /// <summary>The calls that a fault can wait for.</summary>
+    /// <summary>The calls that can trigger a fault.</summary>
     public static IReadOnlyList<WatchedCall> SyncsAndNames { get; } = [.. Syncs, .. OnNames];
 
-    /// <summary>The calls that a power failure must know of.</summary>
+    /// <summary>The calls that must be tracked to simulate a power failure.</summary>
     public static IReadOnlyList<WatchedCall> SyncsAndChanges { get; } =
     [
         new("write", 1, 64, CallKind.Write, Descriptor, Other, Count),
@@ -128,14 +132,14 @@ internal sealed record WatchedCall(string Name, int? X64, int? Arm64, CallKind K
         .. OnNames,
     ];
 
-    /// <summary>The call is watched only with one of these flags; null: with any.</summary>
+    /// <summary>If set, the call is intercepted only when it has at least one of these flags.</summary>
     public uint? AnyFlag { get; init; }
 
-    /// <summary>An <c>ioctl</c> is watched only with this request.</summary>
+    /// <summary>If set, an <c>ioctl</c> is intercepted only when it has this request code.</summary>
     public uint? OnlyRequest { get; init; }
 
     public int? Number => Linux.IsArm ? Arm64 : X64;
 
-    /// <summary>Below 0 where the call has no such parameter.</summary>
+    /// <summary>Returns the parameter's position, or -1 if the call has no such parameter.</summary>
     public int IndexOf(Parameter parameter) => Array.IndexOf(Parameters, parameter);
 }

@@ -1,9 +1,9 @@
 namespace Testbed.Harness.Clusters.Disks.Model;
 
 /// <summary>
-/// What the disk holds of one file, as an undo log: the length at the last sync, and the former contents of the
-/// pages that changed since. A page is always saved after its last sync, so an undo never takes synced data, and
-/// an overwrite that was not announced merely survives.
+/// Models a file's durable contents as an undo log: the length at the last sync, plus the old contents of the pages
+/// changed since then. A page is always saved after its last sync, so a rollback never discards synced data. An
+/// overwrite that the model was not notified of simply survives.
 /// </summary>
 internal sealed class DurableFile
 {
@@ -11,31 +11,31 @@ internal sealed class DurableFile
     public const int SectorBytes = 512;
     public const int MaxSavedMebibytes = 256;
 
-    // Calls that copy "all the rest" name a count near 2^63.
+    // Caps the range of a write, because calls that copy up to EOF pass a count near 2^63.
     private const long MaxGrowthOfOneWrite = 16 << 20;
 
     private readonly IFileContents _file;
 
-    // Durable contents by the page's offset, without trailing zeros. So an appended page is an empty array.
+    // Maps page offsets to durable contents. Trailing zeros are trimmed, so an appended page is an empty array.
     private readonly Dictionary<long, byte[]> _saved = [];
     private long _savedBytes;
 
     // The durable length.
     private long _length;
 
-    // The least length that the file was seen with; below _length after a truncation that is not durable.
+    // The smallest observed file length. It is less than _length after an unsynced truncation.
     private long _shortest;
 
-    // The least length that was announced. All durable data behind it are saved.
+    // The smallest length passed to BeforeResize. All durable data beyond this offset has been saved.
     private long _savedFrom;
 
-    // The length that ftruncate or fallocate last asked for; 0 once that is durable.
+    // The length last requested by ftruncate or fallocate, or 0 once that length is durable.
     private long _resizedTo;
 
-    // Writes to a mapping are not announced. So all data are saved, and a page that is not saved is a hole.
+    // Writes through a mapping cannot be intercepted, so all data pages are saved. An unsaved page is then a hole.
     private bool _isMapped;
 
-    /// <summary>Takes what the file holds now for durable.</summary>
+    /// <summary>Creates a model in which the file's current contents are durable.</summary>
     public DurableFile(IFileContents file)
     {
         _file = file;
@@ -44,7 +44,9 @@ internal sealed class DurableFile
 
     public bool HasDurableLength => _file.Length == _length;
 
-    /// <summary>The range has unsynced data beyond the durable length, or in a page that was empty.</summary>
+    /// <summary>
+    /// Returns true if the range has unsynced data beyond the durable length or in a formerly empty page.
+    /// </summary>
     public bool HasGrownIn(ByteRange range)
     {
         if (_isMapped)
@@ -58,7 +60,7 @@ internal sealed class DurableFile
         bool IsNew(long page) => _saved[page].Length == 0 || Math.Min(page + PageBytes, length) > _shortest;
     }
 
-    /// <summary>How much a sync of this range has to read.</summary>
+    /// <summary>Returns the number of mapped bytes that the model must read to sync this range.</summary>
     public long MappedBytesIn(ByteRange range) => _isMapped ? _file.DataIn(range).Sum(data => data.To - data.From) : 0;
 
     public void BeforeWrite(ByteRange range)
@@ -83,7 +85,9 @@ internal sealed class DurableFile
         _resizedTo = length;
     }
 
-    /// <summary>The file is about to be mapped for writing, and may change at any time from now on.</summary>
+    /// <summary>
+    /// Saves all data pages before the file is mapped for writing, since it can then change at any time.
+    /// </summary>
     public void BeforeMap()
     {
         _ = ObserveLength();
@@ -105,7 +109,7 @@ internal sealed class DurableFile
         _resizedTo = 0;
         foreach (var page in SavedPagesIn(range).ToList())
         {
-            // Most pages of a mapping have not changed, and to save them anew would keep the garbage collector busy.
+            // Keep unchanged pages of a mapping. They are the majority, and saving them again would add GC pressure.
             if (!_isMapped || !IsAsSaved(page))
             {
                 _savedBytes -= _saved[page].Length;
@@ -119,7 +123,7 @@ internal sealed class DurableFile
         }
     }
 
-    /// <summary>A truncation reaches the disk, without what was written after it.</summary>
+    /// <summary>Makes a pending truncation durable, but not the writes that followed it.</summary>
     public void CommitTruncation()
     {
         var cut = Math.Min(_shortest, _file.Length);
@@ -137,7 +141,7 @@ internal sealed class DurableFile
         }
     }
 
-    /// <summary>Counts, in each sector, from the first byte that is not durable to the last.</summary>
+    /// <summary>Counts the unsynced bytes. In each sector, counts from the first changed byte to the last.</summary>
     public long UnsyncedBytes()
     {
         var bytes = 0L;
@@ -152,14 +156,14 @@ internal sealed class DurableFile
         return bytes;
     }
 
-    /// <summary>Undoes what is not durable, and returns how many such bytes are left all the same.</summary>
+    /// <summary>Rolls back the unsynced changes, and returns the number of unsynced bytes that survive.</summary>
     /// <param name="target">The file itself, or a copy of it.</param>
-    /// <param name="arrives">Asked for each changed sector whether it reached the disk.</param>
+    /// <param name="arrives">Called for each changed sector. Returns true if the sector reached the disk.</param>
     public long Undo(IFileContents target, Func<bool> arrives)
     {
         var presentLength = ObserveLength();
 
-        // What was written after a truncation lies in new blocks, which the file that is not truncated lacks.
+        // Data written after a truncation is in new blocks, so it cannot survive if the truncation is rolled back.
         var tearsUpTo = _shortest < _length ? _shortest : long.MaxValue;
         var length = _length;
         var torn = 0L;
@@ -229,7 +233,9 @@ internal sealed class DurableFile
         _savedFrom = length;
     }
 
-    /// <summary>A truncation that was not announced cannot be undone, and so has reached the disk.</summary>
+    /// <summary>
+    /// Returns the current length. A truncation that was not intercepted cannot be undone, so it is treated as durable.
+    /// </summary>
     private long ObserveLength()
     {
         var length = _file.Length;
@@ -242,7 +248,10 @@ internal sealed class DurableFile
         return length;
     }
 
-    /// <summary>Throws <see cref="InsufficientMemoryException"/> past <see cref="MaxSavedMebibytes"/>.</summary>
+    /// <summary>
+    /// Adds pages to the undo log. Throws <see cref="InsufficientMemoryException"/> if the log exceeds
+    /// <see cref="MaxSavedMebibytes"/>.
+    /// </summary>
     private void Save(IEnumerable<long> pages)
     {
         Span<byte> buffer = stackalloc byte[PageBytes];
@@ -260,7 +269,7 @@ internal sealed class DurableFile
         }
     }
 
-    /// <summary>The two buffers are used again for the next page.</summary>
+    /// <summary>Enumerates the pages that differ from their durable contents. The two buffers are reused.</summary>
     private IEnumerable<(long Page, byte[] Durable, byte[] Present)> ChangedPages()
     {
         _ = ObserveLength();

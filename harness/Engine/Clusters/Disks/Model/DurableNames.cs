@@ -1,22 +1,24 @@
 namespace Testbed.Harness.Clusters.Disks.Model;
 
 /// <summary>
-/// What the disk holds of a directory tree. By POSIX, each directory has the entries of its own last sync. ext4, XFS
-/// and btrfs all keep more, and the tests hold each rule for that against images of the three.
+/// Models which directory entries are durable. POSIX guarantees only the entries that a directory had when it was last
+/// synced. ext4, XFS and btrfs all persist more, such as the name of a new file when that file is synced. The tests
+/// check each such rule against disk images of all three file systems.
 /// </summary>
-/// <param name="isStrict">Only what POSIX promises is kept.</param>
+/// <param name="isStrict">True to persist only the entries that POSIX guarantees.</param>
 internal sealed class DurableNames(IPresentNames present, ulong root, bool isStrict)
 {
-    // The durable entries, by directory and by the inode that they name. Only Set writes to the two.
+    // The durable entries, indexed by directory and by target inode. Only Set modifies these two maps.
     private readonly Dictionary<ulong, Dictionary<string, ulong>> _entries = [];
     private readonly Dictionary<ulong, List<EntryName>> _names = [];
 
-    // New files that got a durable name by their own sync, their new directories, and what these were renamed from.
-    // ext4 and XFS write all earlier renames with their journal, but btrfs only those of such files.
+    // New files whose names became durable when the file was synced, their new parent directories, and the old names of
+    // any that were renamed. A journal commit persists all earlier renames on ext4 and XFS, but only these renames on
+    // btrfs.
     private readonly HashSet<ulong> _journaled = [];
     private readonly Dictionary<ulong, EntryName> _renamed = [];
 
-    // Durable names that a rename has left free, if only for a moment.
+    // Durable names that a rename has vacated, even if they were reused right away.
     private readonly HashSet<EntryName> _vacated = [];
 
     public bool IsNamed(ulong inode) => _names.ContainsKey(inode);
@@ -37,8 +39,8 @@ internal sealed class DurableNames(IPresentNames present, ulong root, bool isStr
         }
     }
 
-    /// <param name="isDataOnly">As with <c>fdatasync</c>, for which ext4 does not write a mere rename.</param>
-    /// <param name="hasGrown">Data were appended or fill a hole, so that the sync has to write the journal.</param>
+    /// <param name="isDataOnly">True for <c>fdatasync</c>, which on ext4 does not persist a rename alone.</param>
+    /// <param name="hasGrown">True if data was appended or filled a hole, so the sync must commit the journal.</param>
     public void SyncFile(ulong inode, bool isDataOnly = false, bool hasGrown = false)
     {
         if (isStrict)
@@ -76,7 +78,7 @@ internal sealed class DurableNames(IPresentNames present, ulong root, bool isStr
         KeepNamesOf(directory, []);
         foreach (var inode in changed)
         {
-            // On btrfs, any other file that was moved here keeps its former name too.
+            // On btrfs, a moved file that is not in _renamed also keeps its old name.
             if (_renamed.Remove(inode))
             {
                 KeepNamesOf(inode, []);
@@ -86,7 +88,7 @@ internal sealed class DurableNames(IPresentNames present, ulong root, bool isStr
         }
     }
 
-    /// <summary>Its number may be given to another file.</summary>
+    /// <summary>Drops the state of a deleted inode, because its number may be reused.</summary>
     public void Forget(ulong inode)
     {
         _ = SetEntries(inode, new Dictionary<string, ulong>());
@@ -94,7 +96,7 @@ internal sealed class DurableNames(IPresentNames present, ulong root, bool isStr
         _renamed.Remove(inode);
     }
 
-    /// <summary>Changes this directory alone, and returns the inodes that gained or lost a name.</summary>
+    /// <summary>Replaces one directory's durable entries, and returns the inodes that gained or lost a name.</summary>
     public List<ulong> SetEntries(ulong directory, IReadOnlyDictionary<string, ulong> entries)
     {
         List<ulong> changed = [];
@@ -111,14 +113,14 @@ internal sealed class DurableNames(IPresentNames present, ulong root, bool isStr
         return changed;
     }
 
-    /// <summary>The inodes by their durable paths. A directory comes before what is in it.</summary>
+    /// <summary>Returns a map from durable paths to inodes. Each directory precedes its contents.</summary>
     public SortedDictionary<string, ulong> Tree()
     {
         var tree = new SortedDictionary<string, ulong>(StringComparer.Ordinal);
         Add("", [root]);
         return tree;
 
-        // Directories that changed places between their syncs can contain each other.
+        // Guard against cycles, which arise if a parent and a child directory swap places between their syncs.
         void Add(string prefix, ulong[] ancestors)
         {
             foreach (var (text, inode) in EntriesOf(ancestors[^1]).Where(entry => !ancestors.Contains(entry.Value)))
@@ -135,7 +137,7 @@ internal sealed class DurableNames(IPresentNames present, ulong root, bool isStr
 
     private void KeepRenames(Func<ulong, bool> isKept)
     {
-        // Another thread's rename may have been announced, and not have happened yet.
+        // A rename by another thread may have been intercepted but not executed yet.
         var done = _renamed.Where(rename => isKept(rename.Key) && present.Find(rename.Value) != rename.Key).ToList();
         foreach (var (inode, from) in done)
         {
@@ -148,8 +150,11 @@ internal sealed class DurableNames(IPresentNames present, ulong root, bool isStr
         }
     }
 
-    /// <summary>Keeps its present names, and drops those that it was renamed from. It keeps no removal.</summary>
-    /// <param name="callers">The inodes whose names are being kept already.</param>
+    /// <summary>
+    /// Makes an inode's current names durable, and drops the names it was renamed from. Does not make deletions
+    /// durable.
+    /// </summary>
+    /// <param name="callers">The inodes already being processed, to prevent infinite recursion.</param>
     private void KeepNamesOf(ulong inode, ulong[] callers)
     {
         if (!IsNamed(inode) && present.IsDirectory(inode))
@@ -178,7 +183,7 @@ internal sealed class DurableNames(IPresentNames present, ulong root, bool isStr
             affected.Add(name.Directory);
         }
 
-        // A directory is empty when it is removed: what was moved out of it must not vanish with it.
+        // A directory must be empty to be deleted, so files that were moved out of it must stay reachable.
         if (names.Count == 0 && inode != root)
         {
             affected.AddRange(EntriesOf(inode).Values);
@@ -187,7 +192,9 @@ internal sealed class DurableNames(IPresentNames present, ulong root, bool isStr
         affected.ForEach(other => KeepReachable(other, [.. callers, inode]));
     }
 
-    /// <summary>Nothing vanishes because its name was given away, and no directory is in two places.</summary>
+    /// <summary>
+    /// Ensures that an inode stays reachable after its name is reused, and that a directory has only one name.
+    /// </summary>
     private void KeepReachable(ulong inode, ulong[] callers)
     {
         var isTwice = present.IsDirectory(inode) && NamesOf(inode).Count > 1;
@@ -200,7 +207,7 @@ internal sealed class DurableNames(IPresentNames present, ulong root, bool isStr
     private bool IsReachable(ulong inode, HashSet<ulong> visited) =>
         inode == root || (visited.Add(inode) && NamesOf(inode).Exists(name => IsReachable(name.Directory, visited)));
 
-    /// <summary>Returns the inodes that gained or lost the name.</summary>
+    /// <summary>Sets or removes a durable entry, and returns the inodes that gained or lost the name.</summary>
     private ulong[] Set(EntryName name, ulong? inode)
     {
         _vacated.Remove(name);

@@ -1,11 +1,11 @@
 namespace Testbed.Harness.Clusters.Disks.Model;
 
-/// <summary>The bytes of a file from <paramref name="From"/> up to, but without, <paramref name="To"/>.</summary>
+/// <summary>A byte range from <paramref name="From"/> (inclusive) to <paramref name="To"/> (exclusive).</summary>
 internal readonly record struct ByteRange(long From, long To)
 {
     public static ByteRange Onward(long from) => new(from, long.MaxValue);
 
-    /// <summary>Takes any numbers, since a store may pass a system call what the kernel then refuses.</summary>
+    /// <summary>Creates a range, clamping the values because a store may pass invalid system call arguments.</summary>
     public static ByteRange Of(long offset, long count)
     {
         var from = Math.Max(0, offset);
@@ -13,12 +13,14 @@ internal readonly record struct ByteRange(long From, long To)
     }
 }
 
-/// <summary>A file as programs see it now, synced or not.</summary>
+/// <summary>The current contents of a file, including unsynced changes.</summary>
 internal interface IFileContents
 {
     long Length { get; set; }
 
-    /// <summary>The parts of a range that are not holes. Stores preallocate far more than they hold.</summary>
+    /// <summary>
+    /// Returns the parts of a range that are not holes. Stores often preallocate far more than they use.
+    /// </summary>
     IEnumerable<ByteRange> DataIn(ByteRange range);
 
     /// <summary>Fills the buffer, with zeros past the end of the file.</summary>

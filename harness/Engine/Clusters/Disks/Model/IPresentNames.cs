@@ -1,16 +1,16 @@
 namespace Testbed.Harness.Clusters.Disks.Model;
 
-/// <summary>A name in the directory with this inode number.</summary>
+/// <summary>A directory entry, identified by the directory's inode number and the file name.</summary>
 internal readonly record struct EntryName(ulong Directory, string Text);
 
-/// <summary>A directory tree as programs see it now, synced or not. Files and directories are inode numbers.</summary>
+/// <summary>The current directory tree, including unsynced changes. Files are identified by inode number.</summary>
 internal interface IPresentNames
 {
-    /// <summary>Null where nothing has the name.</summary>
+    /// <summary>Returns the inode that an entry refers to, or null if the entry does not exist.</summary>
     ulong? Find(EntryName name);
 
     bool IsDirectory(ulong inode);
 
-    /// <summary>The root and removed files have no name, and a file with hard links has several.</summary>
+    /// <summary>Returns an inode's entries: none for the root or a deleted file, several for hard links.</summary>
     IReadOnlyList<EntryName> NamesOf(ulong inode);
 }
