@@ -8,9 +8,9 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Clusters.Links;
 
-/// <summary>A way to a node past the link proxy.</summary>
-/// <param name="From">Who dials; null: anybody may, for the port takes UDP.</param>
-/// <param name="Name">Of the port in the description; null: it has none.</param>
+/// <summary>A route to a node that bypasses the link proxy.</summary>
+/// <param name="From">The connecting node, or null for a UDP port, whose senders are unknown.</param>
+/// <param name="Name">The port's name in the store description, or null if it is not declared there.</param>
 internal sealed record Bypass(int? From, int To, int Port, string? Name)
 {
     /// <summary>The value of <see cref="From"/> for a client program.</summary>
@@ -32,10 +32,10 @@ internal sealed record Bypass(int? From, int To, int Port, string? Name)
 }
 
 /// <summary>
-/// Looks at the sockets of an external store's nodes while link faults are in force. A fault that some of their
-/// connections escape is not the one that the run reports.
+/// Monitors an external store's sockets during link faults. If any connection bypasses the proxy, the fault was not
+/// injected as planned.
 /// </summary>
-/// <param name="places">Where the nodes listen, as they see it.</param>
+/// <param name="places">The nodes' listening addresses, as seen by the nodes.</param>
 /// <param name="look">
 /// Returns the sockets of each node with its sidecars, followed by those of the client programs. Never throws.
 /// </param>
@@ -44,13 +44,13 @@ internal sealed class BypassWatch(
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    // Looking takes at most a tenth of the time.
+    // Limits scanning to a tenth of the elapsed time.
     private const int RestPerLook = 9;
 
     private readonly ConcurrentDictionary<int, (CancellationTokenSource End, Task Watching)> _watches = new();
     private readonly ConcurrentDictionary<string, Cause> _found = new();
 
-    /// <summary>For each port, the first fault that it escaped.</summary>
+    /// <summary>The first bypass detected for each port.</summary>
     public IReadOnlyList<Cause> Found => [.. _found.Values.OrderBy(cause => cause.Detail, StringComparer.Ordinal)];
 
     public static IEnumerable<Bypass> Find(
@@ -88,7 +88,7 @@ internal sealed class BypassWatch(
         _watches[fault.Id] = (end, Task.Run(() => WatchAsync(fault, links, end.Token)));
     }
 
-    /// <summary>However short the fault was, there has been a look.</summary>
+    /// <summary>Stops monitoring a fault. At least one scan completes, however short the fault was.</summary>
     public async Task EndAsync(PlannedFault fault)
     {
         if (_watches.TryRemove(fault.Id, out var watch))
@@ -100,7 +100,10 @@ internal sealed class BypassWatch(
 
     public void Dispose() => _watches.Values.ToList().ForEach(watch => watch.End.Cancel());
 
-    /// <summary>Processes share all addresses of their machine; a container has its own.</summary>
+    /// <summary>
+    /// Returns true if the socket is connected to the given host and port. A local process is reachable at any address
+    /// of the machine, whereas a container has its own address.
+    /// </summary>
     private static bool Dials(OpenSocket socket, IPAddress host, int port) =>
         socket is { Role: SocketRole.Connected, Remote: var there } && there.Port == port
         && (IPAddress.IsLoopback(host)

@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Clusters.Links;
 
-/// <summary>Takes commands for a cluster's links, whether one proxy carries them or several do.</summary>
+/// <summary>Sends control commands to a cluster's link proxy or proxies.</summary>
 internal interface ILinkControl : IDisposable
 {
     /// <summary>

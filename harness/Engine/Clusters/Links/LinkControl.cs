@@ -8,7 +8,8 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Links;
 
 /// <summary>
-/// The connection to a link proxy's control address: one line there, lines back. Commands go one at a time.
+/// The control connection to a link proxy. Commands are single lines, sent one at a time. A response may have several
+/// lines.
 /// </summary>
 internal sealed class LinkControl(Stream stream) : ILinkControl
 {
@@ -19,8 +20,8 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
     private readonly SemaphoreSlim _turn = new(1);
 
     /// <summary>
-    /// Connects and has a first command answered; tries again while nobody does. Null when nobody did within
-    /// the limit. <paramref name="certificates"/> is the directory with the cluster's certificate; null: no TLS.
+    /// Connects and checks that the proxy responds, retrying until the timeout. Returns null on timeout.
+    /// <paramref name="certificates"/> is the certificate directory, or null without TLS.
     /// </summary>
     public static async Task<LinkControl?> ConnectAsync(
         string address, TimeSpan timeout, CancellationToken cancel, string? certificates = null)
@@ -40,7 +41,7 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
         await _turn.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            // Not the caller's token: an answer nobody read would be taken for the next one.
+            // Do not use the caller's token: an unread response would be mistaken for the next command's response.
             using var timeout = new CancellationTokenSource(AnswerTimeout);
             await stream.WriteAsync(Encoding.UTF8.GetBytes(command + "\n"), timeout.Token)
                 .ConfigureAwait(false);
@@ -75,7 +76,7 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
                 await ClusterCertificate.ConnectAsync(address, certificates, timeout.Token)
                     .ConfigureAwait(false));
 
-            // A published port of an engine takes connections before the proxy behind it listens.
+            // A container engine accepts connections on a published port before the proxy is listening.
             await control.AskAsync("links", cancel).ConfigureAwait(false);
             return control;
         }

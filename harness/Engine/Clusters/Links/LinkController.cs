@@ -7,15 +7,15 @@ using static System.FormattableString;
 namespace Testbed.Harness.Clusters.Links;
 
 /// <summary>
-/// Applies link faults through a link proxy, and waits until its counters show that they took effect and that
-/// they are gone; else it throws <see cref="NodeControlException"/>. Faults may overlap: the rules are always the
-/// union of those in force. Calls may come at the same time.
+/// Injects and heals link faults through a link proxy, and waits until the proxy's counters confirm each change. Throws
+/// <see cref="NodeControlException"/> if they do not. Faults may overlap, in which case their rules are combined.
+/// Thread-safe.
 /// </summary>
 internal sealed class LinkController(ILinkControl control, int nodes) : IDisposable
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Silence that counts as a cut.</summary>
+    /// <summary>How long a link must carry no traffic to count as cut.</summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(300);
 
     private static readonly TimeSpan HealTimeout = TimeSpan.FromSeconds(10);
@@ -23,10 +23,12 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     private readonly ConcurrentDictionary<int, LinkRules> _inForce = [];
     private readonly SemaphoreSlim _turn = new(1);
 
-    /// <summary>For a fault to show. Streams ping at least every second, so there is always traffic.</summary>
+    /// <summary>
+    /// How long to wait for a fault to take effect. Streams ping at least once per second, so there is always traffic.
+    /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(4);
 
-    /// <summary>Null where nodes know no other way to each other than the proxy.</summary>
+    /// <summary>The bypass detector, or null if the nodes can only reach each other through the proxy.</summary>
     public BypassWatch? Bypasses { get; init; }
 
     /// <summary>True if the proxy was started with <see cref="LinkPlan.MirrorPorts"/>.</summary>
@@ -64,13 +66,15 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         }
         catch
         {
-            // Its executor will not undo a fault that was not applied.
+            // Clean up here, because the executor does not heal a fault whose injection failed.
             await LiftAsync(fault).ConfigureAwait(false);
             throw;
         }
     }
 
-    /// <summary>Returns once bytes flow in each direction, or in one while nobody sends in the other.</summary>
+    /// <summary>
+    /// Heals a fault, and waits until traffic flows in both directions, or in one if the other is idle.
+    /// </summary>
     public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var links = LinkSet.Of(fault, node, nodes);
@@ -102,8 +106,8 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     }
 
     /// <summary>
-    /// Waits for a stretch in which nothing passed while every direction held something back; at the timeout
-    /// one direction is enough, the others may have had no traffic.
+    /// Waits for an interval in which no bytes are forwarded and every direction has blocked traffic. At the timeout
+    /// one direction is enough, because the other may be idle.
     /// </summary>
     private Task<FaultEvidence> CutAsync(LinkSet links, PlannedFault fault, CancellationToken cancel)
     {
@@ -115,8 +119,8 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
             timeout,
             async (took, isLate) =>
             {
-                // What was read before the rule came may still be on its way out: silence is counted from the
-                // last byte.
+                // Bytes read before the rule was set may still be in flight, so the quiet period starts at the last
+                // forwarded byte.
                 var now = await AskAsync("counters", cancel).ConfigureAwait(false);
                 quietFrom = now.Sum(links.All).Bytes == last.Bytes ? quietFrom : took;
                 last = now.Sum(links.All);
@@ -129,16 +133,14 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
             cancel);
     }
 
-    /// <summary>
-    /// Waits until bytes took as long as was asked for, and had to wait for each other where they are limited.
-    /// </summary>
+    /// <summary>Waits until traffic shows the requested delay and, if there is a rate limit, has been queued.</summary>
     private async Task<FaultEvidence> SlowAsync(
         LinkSet links, LinkEffect effect, PlannedFault fault, CancellationToken cancel)
     {
         var asked = fault.Asked;
         var delay = TimeSpan.FromMilliseconds(effect.DelayMillis + effect.JitterMillis);
 
-        // Both readings of the counters lie within this time, so slow answers cannot inflate a rate.
+        // This interval spans both counter readings, so a slow response cannot inflate the rate.
         var counted = Stopwatch.StartNew();
         var before = await AskAsync("counters", cancel).ConfigureAwait(false);
         return await UntilAsync(
@@ -169,7 +171,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
             within => $"no traffic on the links of {links.Name} was delayed or throttled within {within}; requested: {asked}",
             cancel).ConfigureAwait(false);
 
-        // Of some pieces every fourth or so takes that much of the jitter.
+        // About one chunk in four gets at least half of the jitter, so a few chunks are enough to reach this.
         bool IsSlow(PairDelays delays) =>
             delays.Pieces > 0 && delays.MaxMillis >= effect.DelayMillis + (effect.JitterMillis / 2);
     }
@@ -185,7 +187,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         within => $"{links.Name} had no connection to reset for {within}",
         cancel);
 
-    /// <param name="look">Gets the time so far, and whether this is the last look.</param>
+    /// <param name="look">Checks for evidence. Receives the elapsed time and whether this is the last attempt.</param>
     private static async Task<FaultEvidence> UntilAsync(
         TimeSpan timeout, Func<TimeSpan, bool, Task<FaultEvidence?>> look, Func<string, string> failure,
         CancellationToken cancel)
@@ -209,7 +211,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
 
     private async Task SetAsync(PlannedFault fault, LinkRules? rules)
     {
-        // It is over at once, and takes no rule.
+        // A reset is instantaneous and needs no rule.
         if (fault.Kind == FaultKinds.Reset)
         {
             return;

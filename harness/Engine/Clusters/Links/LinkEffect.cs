@@ -3,32 +3,34 @@ using Testbed.Faults;
 
 namespace Testbed.Harness.Clusters.Links;
 
-/// <summary>What the link proxy does with the bytes of a pair while a fault is in force.</summary>
-/// <param name="Stalls">Nothing passes.</param>
-/// <param name="DelayMillis">They arrive so much later.</param>
-/// <param name="JitterMillis">By more or less than that.</param>
-/// <param name="BytesPerSecond">No more pass in a second; 0: no limit.</param>
-/// <param name="Egress">Bytes per second that the source may send to all together; 0: no limit.</param>
-/// <param name="Ingress">Bytes per second that the sink may receive from all together; 0: no limit.</param>
+/// <summary>The effect of an active fault on the traffic from one endpoint to another.</summary>
+/// <param name="Stalls">True to block all traffic.</param>
+/// <param name="DelayMillis">The added delay.</param>
+/// <param name="JitterMillis">The maximum random deviation from the delay, in either direction.</param>
+/// <param name="BytesPerSecond">The link's bandwidth limit, or 0 for no limit.</param>
+/// <param name="Egress">The source's total outgoing limit in bytes per second, or 0 for no limit.</param>
+/// <param name="Ingress">The sink's total incoming limit in bytes per second, or 0 for no limit.</param>
 internal readonly record struct LinkEffect(
     bool Stalls, double DelayMillis = 0, double JitterMillis = 0, double BytesPerSecond = 0, double Egress = 0,
     double Ingress = 0)
 {
     private const double NanosPerMilli = 1e6;
 
-    /// <summary>The effect of a fault; that of a reset is over at once.</summary>
+    /// <summary>
+    /// Returns the effect of a fault. A reset is instantaneous, so its effect is never installed as a rule.
+    /// </summary>
     public static LinkEffect Of(PlannedFault fault) => fault.Kind.Arguments.Contains(FaultKinds.Delay)
         ? new LinkEffect(
             false, fault[FaultKinds.Delay] / NanosPerMilli, fault[FaultKinds.Jitter] / NanosPerMilli,
             fault[FaultKinds.Rate], fault[FaultKinds.NodeRate], fault[FaultKinds.NodeRate])
         : new LinkEffect(Stalls: true);
 
-    /// <summary>Both at once, as where the links of two nodes are slow.</summary>
+    /// <summary>Combines two effects, for example on the link between two slow nodes.</summary>
     public static LinkEffect operator +(LinkEffect a, LinkEffect b) => new(
         a.Stalls || b.Stalls, a.DelayMillis + b.DelayMillis, a.JitterMillis + b.JitterMillis,
         Lower(a.BytesPerSecond, b.BytesPerSecond), Lower(a.Egress, b.Egress), Lower(a.Ingress, b.Ingress));
 
-    /// <summary>As the proxy is told: <c>stall</c>, <c>delay=50,jitter=5</c>.</summary>
+    /// <summary>Formats the effect in the proxy's syntax, such as <c>stall</c> or <c>delay=50,jitter=5</c>.</summary>
     public override string ToString()
     {
         string[] words =

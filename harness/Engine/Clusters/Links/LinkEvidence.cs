@@ -3,12 +3,12 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Clusters.Links;
 
-/// <summary>What the proxy's counters showed of a fault.</summary>
+/// <summary>Evidence of a link fault, taken from the proxy's counters.</summary>
 internal abstract record LinkEvidence : FaultEvidence
 {
     private const double Kilo = 1000;
 
-    /// <summary>A clause for each direction of which there is something to say.</summary>
+    /// <summary>Joins the clauses for the two directions, omitting any that is null.</summary>
     protected static string Directions<T>(string name, T towards, T from, Func<T, string?> clause) => string.Join(
         ", ", new[] { (Way: "towards", Said: clause(towards)), (Way: "from", Said: clause(from)) }
             .Where(each => each.Said is not null).Select(each => $"{each.Said} {each.Way} {name}"));
@@ -30,10 +30,10 @@ internal sealed record LinksCut(string Name, TimeSpan Quiet, PairCounters Toward
 
 internal sealed record LinksSlow(string Name, PairDelays Towards, PairDelays From, string Asked) : LinkEvidence
 {
-    /// <summary>Bytes per second on the busiest link; null where links have no limit.</summary>
+    /// <summary>Bytes per second on the busiest link, or null if there is no per-link limit.</summary>
     public double? LinkRate { get; init; }
 
-    /// <summary>Bytes per second in the node's busier direction; null where the node has no limit.</summary>
+    /// <summary>Bytes per second in the node's busier direction, or null if there is no per-node limit.</summary>
     public double? NodeRate { get; init; }
 
     protected override FormattableString Words =>
@@ -52,13 +52,13 @@ internal sealed record LinksReset(string Name, long Count) : LinkEvidence
     protected override FormattableString Words => $"{Connections(Count)} of {Name} reset";
 }
 
-/// <param name="Links">Those that no other fault cuts.</param>
-/// <param name="Waited">At the end of a cut; null after other faults.</param>
-/// <param name="Delays">While the links were slow; null after other faults.</param>
+/// <param name="Links">The healed links, excluding any that another fault still cuts.</param>
+/// <param name="Waited">The traffic held back at the end of a cut, or null for other faults.</param>
+/// <param name="Delays">The delays measured while the links were slow, or null for other faults.</param>
 internal sealed record LinksHealed(LinkSet Links, TimeSpan Took, PairCounters? Waited, PairDelays? Delays)
     : LinkEvidence
 {
-    // A reset has no rule to lift, and lasts until new connections carry bytes.
+    // A reset has no rule to remove, so it lasts until new connections carry traffic.
     public override TimeSpan Lag => Waited is null && Delays is null ? TimeSpan.Zero : Took;
 
     public override string? Refutation => Delays is { AreEnough: true } slow && slow.Late > slow.Pieces / 2

@@ -3,10 +3,12 @@ using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Links;
 
-/// <summary>What a link fault has the proxy do, and with whose bytes.</summary>
+/// <summary>The links that a fault affects, and its effect on them.</summary>
 internal sealed record LinkRules(LinkSet Links, LinkEffect Effect)
 {
-    /// <summary>Of the two network cards that a pair's bytes pass, only that of the fault's node is limited.</summary>
+    /// <summary>
+    /// The effect on each pair. A per-node rate limit applies only at the target node's end of the link.
+    /// </summary>
     public IEnumerable<(LinkPair Pair, LinkEffect Effect)> ByPair =>
     [
         .. Links.Towards.Select(pair => (pair, Effect with { Egress = 0 })),
@@ -14,10 +16,10 @@ internal sealed record LinkRules(LinkSet Links, LinkEffect Effect)
     ];
 }
 
-/// <summary>How faults of links are done: those whose kinds say that they act on links.</summary>
+/// <summary>Provides the faults that are injected through the link proxy.</summary>
 internal static class LinkFaults
 {
-    /// <param name="proxy">The proxy once the cluster runs; null where it was started without.</param>
+    /// <param name="proxy">Returns the running cluster's link controller, or null if it has no proxy.</param>
     public static IEnumerable<FaultProvider> Of(Func<LinkController?> proxy)
     {
         return FaultKinds.All.Where(kind => kind.NeedsLinkProxy).Select(kind => new FaultProvider(
@@ -33,7 +35,7 @@ internal static class LinkFaults
     }
 
     /// <summary>
-    /// The command that puts the union of these faults in force; faults may share pairs.
+    /// Builds the proxy command that applies all these faults. Effects on the same pair are combined.
     /// </summary>
     public static string Command(IEnumerable<LinkRules> faults)
     {

@@ -1,10 +1,10 @@
 namespace Testbed.Harness.Clusters.Links;
 
-/// <summary>The bytes one party sends to another, whoever dialled the connection they travel on.</summary>
-/// <param name="Source">Who sends: a node's name or <see cref="LinkPlan.Client"/>.</param>
-/// <param name="Sink">Who is meant to get them.</param>
+/// <summary>The traffic from one endpoint to another, regardless of which side opened the connection.</summary>
+/// <param name="Source">The sender: a node's name or <see cref="LinkPlan.Client"/>.</param>
+/// <param name="Sink">The receiver.</param>
 internal readonly record struct LinkPair(string Source, string Sink)
 {
-    /// <summary>The form the link proxy knows, <c>n0>n1</c>.</summary>
+    /// <summary>Formats the pair in the link proxy's syntax, such as <c>n0>n1</c>.</summary>
     public override string ToString() => Source + ">" + Sink;
 }

@@ -3,14 +3,14 @@ using Testbed.Harness.Systems;
 
 namespace Testbed.Harness.Clusters.Links;
 
-/// <summary>One link as the proxy is told of it.</summary>
+/// <summary>The proxy's configuration for one link.</summary>
 /// <param name="Listen">IP:port the proxy listens on.</param>
-/// <param name="Target">IP:port where the dialled one really listens.</param>
+/// <param name="Target">IP:port the proxy forwards to.</param>
 internal sealed record PlannedLink(string From, string To, string Listen, string Target);
 
 /// <summary>
-/// Who dials whom through the link proxy: one listener per ordered pair of nodes and one per node for the
-/// client. Clusters of processes and of containers differ only in the addresses.
+/// The link proxy's routing plan: one listener per ordered pair of nodes, plus one per node for the client. Process and
+/// container clusters differ only in their addresses.
 /// </summary>
 internal sealed class LinkPlan
 {
@@ -19,17 +19,17 @@ internal sealed class LinkPlan
     /// <summary>The option that makes the proxy refuse connections to closed ports. Linux only.</summary>
     public const string MirrorPorts = "--mirror-ports";
 
-    /// <summary>A node that dials its own listener, which no fault is about.</summary>
+    /// <summary>
+    /// The source name for a node that connects to its own listener. Faults do not affect such links.
+    /// </summary>
     private const string Others = "others";
 
     private readonly string[][] _views;
 
     /// <summary>Plans the links.</summary>
     /// <param name="nodes">IP:port of every node as the proxy reaches it.</param>
-    /// <param name="listenAt">
-    /// IP:port of the proxy's listener with a number from 0 to <see cref="CountFor"/> - 1, reachable by nodes
-    /// and client.
-    /// </param>
+    /// <param name="listenAt">Returns the IP:port of the proxy listener with an index from 0 to <see cref="CountFor"/>
+    /// - 1. Both the nodes and the client must be able to reach it.</param>
     public LinkPlan(IReadOnlyList<string> nodes, Func<int, string> listenAt)
     {
         var links = new List<PlannedLink>(CountFor(nodes.Count));
@@ -58,8 +58,8 @@ internal sealed class LinkPlan
         }
     }
 
-    /// <summary>Links whose nodes all have the same view.</summary>
-    /// <param name="peers">What every node dials, in node order.</param>
+    /// <summary>Creates a plan in which all nodes use the same peer addresses.</summary>
+    /// <param name="peers">The peer addresses, in node order.</param>
     public LinkPlan(IReadOnlyList<PlannedLink> links, string[] client, string[] peers)
     {
         Links = links;
@@ -68,14 +68,13 @@ internal sealed class LinkPlan
     }
 
     /// <summary>
-    /// The links of nodes that tell each other one address for each port, the same to all: the links to a port share
-    /// a listener, and the proxy finds out who dials. Clients may be sent there, too.
+    /// Creates a plan for nodes that advertise a single address per port to all peers. The links to a port share one
+    /// listener, and the proxy identifies the source of each connection. Clients may be redirected there too.
     /// </summary>
-    /// <param name="nodes">Where they listen, as the proxy reaches them.</param>
+    /// <param name="nodes">The nodes' listening addresses, as seen from the proxy.</param>
     /// <param name="ports">See <see cref="SystemDescription.ReachedPorts"/>.</param>
-    /// <param name="listenAt">
-    /// IP:port of the proxy's listener with a number from 0 to <see cref="SharedCountFor"/> - 1.
-    /// </param>
+    /// <param name="listenAt">Returns the IP:port of the proxy listener with an index from 0 to
+    /// <see cref="SharedCountFor"/> - 1.</param>
     /// <param name="redirects">Adds the <see cref="RedirectedLinks"/>.</param>
     public static LinkPlan Shared(
         IReadOnlyList<NodePlace> nodes, IReadOnlyList<string> ports, Func<int, string> listenAt, bool redirects = false)
@@ -102,33 +101,35 @@ internal sealed class LinkPlan
         };
     }
 
-    /// <summary>Of an external store: its nodes, which reach each other through the proxy.</summary>
+    /// <summary>The addresses of an external store's nodes, including their proxy addresses.</summary>
     public IReadOnlyList<NodePlace> Places { get; private init; } = [];
 
     public IReadOnlyList<PlannedLink> Links { get; }
 
-    /// <summary>What the client dials, in node order: a cluster's <see cref="ICluster.Addresses"/>.</summary>
+    /// <summary>
+    /// The addresses that the client connects to, in node order. See <see cref="ICluster.Addresses"/>.
+    /// </summary>
     public IReadOnlyList<string> ClientView { get; }
 
     public int Nodes => _views.Length;
 
     /// <summary>
-    /// A node's own view, for its <c>--nodes</c>: the listeners it dials, and its real address as its own.
+    /// Returns a node's <c>--nodes</c> list: proxy addresses for its peers, and its own real address.
     /// </summary>
     public IReadOnlyList<string> NodeView(int node) => _views[node];
 
-    /// <summary>How many listeners a cluster needs.</summary>
+    /// <summary>Returns the number of listeners needed with one listener per link.</summary>
     public static int CountFor(int nodes) => nodes * nodes;
 
-    /// <summary>How many a cluster needs whose nodes have one address each for all others.</summary>
+    /// <summary>Returns the number of listeners needed if the links to each port share a listener.</summary>
     public static int SharedCountFor(int nodes, int ports) => nodes * (1 + ports);
 
     public static string NodeName(int node) => string.Create(CultureInfo.InvariantCulture, $"n{node}");
 
-    /// <summary>Arguments of <c>testbed-linkd</c>.</summary>
-    /// <param name="control">IP:port where it takes commands.</param>
-    /// <param name="exitWithParent">True: it ends when its standard input ends.</param>
-    /// <param name="certificates">Directory with the cluster's certificate, as it sees it; null: no TLS.</param>
+    /// <summary>Returns the command-line arguments for <c>testbed-linkd</c>.</summary>
+    /// <param name="control">The IP:port on which the proxy accepts commands.</param>
+    /// <param name="exitWithParent">True if the proxy should exit when its standard input is closed.</param>
+    /// <param name="certificates">The certificate directory as seen by the proxy, or null without TLS.</param>
     public IReadOnlyList<string> Arguments(string control, bool exitWithParent, string? certificates = null)
     {
         var words = new List<string> { "--control", control };

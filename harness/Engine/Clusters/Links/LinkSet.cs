@@ -2,21 +2,23 @@ using Testbed.Faults;
 
 namespace Testbed.Harness.Clusters.Links;
 
-/// <summary>The bytes that a fault is about, by the way they go.</summary>
-/// <param name="Name">For whom the fault is, in messages: <c>n1</c>, <c>n0,n1</c>.</param>
-/// <param name="Towards">Those that are sent there.</param>
-/// <param name="From">Those that are sent from there.</param>
+/// <summary>The links that a fault affects, grouped by direction.</summary>
+/// <param name="Name">The fault's target as shown in messages, such as <c>n1</c> or <c>n0,n1</c>.</param>
+/// <param name="Towards">The target's incoming links.</param>
+/// <param name="From">The target's outgoing links.</param>
 internal sealed record LinkSet(string Name, IReadOnlyList<LinkPair> Towards, IReadOnlyList<LinkPair> From)
 {
     public IReadOnlyList<LinkPair> All { get; } = [.. Towards, .. From];
 
     public IEnumerable<IReadOnlyList<LinkPair>> Directions => new[] { Towards, From }.Where(pairs => pairs.Count > 0);
 
-    /// <summary>True when every direction shows something, or one where that is enough.</summary>
+    /// <summary>
+    /// Returns true if every direction matches the predicate, or any direction if <c>isOneEnough</c> is set.
+    /// </summary>
     public bool Show(Func<IReadOnlyList<LinkPair>, bool> shows, bool isOneEnough) =>
         isOneEnough ? Directions.Any(shows) : Directions.All(shows);
 
-    /// <summary>What a fault is about in a cluster of so many nodes.</summary>
+    /// <summary>Returns the links that a fault affects in a cluster of the given size.</summary>
     public static LinkSet Of(PlannedFault fault, int node, int nodes)
     {
         var reach = fault.Kind.Links
@@ -37,7 +39,7 @@ internal sealed record LinkSet(string Name, IReadOnlyList<LinkPair> Towards, IRe
         string NameOf(int party) => party == nodes ? LinkPlan.Client : LinkPlan.NodeName(party);
     }
 
-    /// <summary>The same without some pairs.</summary>
+    /// <summary>Returns a copy without the given pairs.</summary>
     public LinkSet Without(IReadOnlyCollection<LinkPair> pairs) =>
         new(Name, [.. Towards.Except(pairs)], [.. From.Except(pairs)]);
 }

@@ -12,13 +12,13 @@ internal enum SocketRole
     Datagrams,
 }
 
-/// <summary>A socket as Linux lists it for a network, in /proc/PID/net.</summary>
-/// <param name="Inode">As in the links of /proc/PID/fd: <c>socket:[4711]</c>.</param>
+/// <summary>An entry in the socket tables under /proc/PID/net.</summary>
+/// <param name="Inode">The inode in the format used by /proc/PID/fd, such as <c>socket:[4711]</c>.</param>
 internal sealed partial record OpenSocket(SocketRole Role, IPEndPoint Local, IPEndPoint Remote, string Inode)
 {
     public static IReadOnlyList<string> Tables { get; } = ["net/tcp", "net/tcp6", "net/udp", "net/udp6"];
 
-    /// <summary>Those in the text of these tables that carry something, or may.</summary>
+    /// <summary>Parses the connected, listening and UDP sockets from the text of the tables.</summary>
     public static IEnumerable<OpenSocket> In(string tables) => Line().Matches(tables).Select(line => new OpenSocket(
         line.Groups["state"].Value switch
         {
@@ -29,7 +29,9 @@ internal sealed partial record OpenSocket(SocketRole Role, IPEndPoint Local, IPE
         EndOf(line.Groups["local"].Value), EndOf(line.Groups["remote"].Value),
         $"socket:[{line.Groups["inode"].Value}]"));
 
-    /// <summary>Of <c>0100007F:1F90</c>: the address is in words of this machine's byte order.</summary>
+    /// <summary>
+    /// Parses an endpoint such as <c>0100007F:1F90</c>. The address consists of 32-bit words in host byte order.
+    /// </summary>
     private static IPEndPoint EndOf(string text)
     {
         uint[] words = [.. text[..^5].Chunk(8).Select(word => Hex(word))];
@@ -40,7 +42,8 @@ internal sealed partial record OpenSocket(SocketRole Role, IPEndPoint Local, IPE
             uint.Parse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
     }
 
-    // After the state: queues, timer, retransmits, user, timeout. 07 is "closed", which TCP never lists.
+    // The five skipped columns are queues, timer, retransmits, user and timeout. State 07 (closed) appears only for
+    // UDP.
     [GeneratedRegex(@"^ *\d+: (?<local>\w+:\w{4}) (?<remote>\w+:\w{4}) (?<state>01|0A|07)(?: +\S+){5} +(?<inode>\d+)", RegexOptions.Multiline)]
     private static partial Regex Line();
 }

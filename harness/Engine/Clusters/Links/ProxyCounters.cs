@@ -3,24 +3,28 @@ using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Links;
 
-/// <summary>What has become of the bytes of some pairs.</summary>
-/// <param name="Bytes">Handed on so far.</param>
-/// <param name="WaitingBytes">Held back now; at least, the proxy does not see what waits at the sender.</param>
-/// <param name="Held">Connections on which something is held back now.</param>
+/// <summary>The traffic counters for a set of link pairs.</summary>
+/// <param name="Bytes">The bytes forwarded so far.</param>
+/// <param name="WaitingBytes">The bytes currently held back. This is a lower bound, because the proxy cannot see the
+/// sender's buffers.</param>
+/// <param name="Held">The number of connections on which data is currently held back.</param>
 internal readonly record struct PairCounters(long Bytes, long WaitingBytes, long Held);
 
-/// <summary>How long the pieces of bytes have taken that passed over some slow links.</summary>
-/// <param name="Queued">Pieces that waited because the link was busy with others.</param>
-/// <param name="Late">Pieces that the proxy kept far longer than their delay.</param>
-/// <param name="MedianMillis">Of the latest pieces on the busiest link.</param>
+/// <summary>Delay statistics for the chunks of data forwarded over slow links.</summary>
+/// <param name="Queued">The number of chunks that waited behind other chunks.</param>
+/// <param name="Late">The number of chunks that the proxy held far longer than the requested delay.</param>
+/// <param name="MedianMillis">The median delay of recent chunks on the busiest link.</param>
 internal readonly record struct PairDelays(
     long Pieces, double MeanMillis, double MaxMillis, long Queued, long Late, double MedianMillis)
 {
-    /// <summary>The first few pieces meet code that is not compiled yet.</summary>
+    /// <summary>True if there are enough samples. The first few chunks are slowed by JIT compilation.</summary>
     public bool AreEnough => Pieces >= 16;
 }
 
-/// <summary>The answer to <c>counters</c> or <c>delays</c>: lines of <c>WORD n0>n1 name value ...</c>.</summary>
+/// <summary>
+/// Parses the proxy's response to <c>counters</c> or <c>delays</c>. Each line has the form <c>WORD n0>n1 name value
+/// ...</c>.
+/// </summary>
 internal sealed class ProxyCounters(IEnumerable<string> lines)
 {
     private const double MicrosPerMilli = 1e3;
@@ -28,7 +32,10 @@ internal sealed class ProxyCounters(IEnumerable<string> lines)
     private readonly ILookup<(LinkPair Pair, string Name), long> _values =
         lines.SelectMany(Values).ToLookup(value => (value.Pair, value.Name), value => value.Number);
 
-    /// <summary>A pair's bytes go up the link that its source dialled, and down the one that its sink did.</summary>
+    /// <summary>
+    /// Sums the counters of the pairs. A pair's traffic flows upstream on connections opened by its source, and
+    /// downstream on connections opened by its sink.
+    /// </summary>
     public PairCounters Sum(IReadOnlyList<LinkPair> pairs)
     {
         return new(Both("bytes"), Both("waiting"), Both("held"));
@@ -51,7 +58,7 @@ internal sealed class ProxyCounters(IEnumerable<string> lines)
             Of(pairs, "queued").Sum(), Of(pairs, "late").Sum(), Of([busiest], "median_us").Sum() / MicrosPerMilli);
     }
 
-    /// <summary>Throws <see cref="NodeControlException"/>.</summary>
+    /// <summary>Parses a counter value. Throws <see cref="NodeControlException"/> if it is not a number.</summary>
     public static long Number(string word) =>
         long.TryParse(word, CultureInfo.InvariantCulture, out var number) ? number : throw NotUnderstood(word);
 

@@ -12,7 +12,7 @@ namespace Testbed.Harness.Clusters.Links;
 /// </summary>
 internal static class RedirectedLinks
 {
-    /// <summary>No store is told these addresses, so the proxy may choose them.</summary>
+    /// <summary>Lets the proxy choose the port, because the store never sees these addresses.</summary>
     private const string AnyPort = "127.0.0.1:0";
 
     public static IEnumerable<PlannedLink> Between(IReadOnlyList<NodePlace> nodes) =>
@@ -22,7 +22,10 @@ internal static class RedirectedLinks
         from target in nodes[sink].Listeners.Values
         select new PlannedLink(LinkPlan.NodeName(source), LinkPlan.NodeName(sink), AnyPort, target);
 
-    /// <summary>The redirect of each node that has one, by name. Throws <see cref="ClusterStartException"/>.</summary>
+    /// <summary>
+    /// Queries the proxy's ports and returns the redirects by node name. Throws <see cref="ClusterStartException"/> on
+    /// failure.
+    /// </summary>
     public static async Task<Dictionary<string, ConnectRedirect>> AskAsync(
         ILinkControl proxy, LinkController controller, LinkPlan plan, CancellationToken cancel)
     {

@@ -6,12 +6,12 @@ using static Testbed.Harness.Clusters.Packets.TrafficControl;
 namespace Testbed.Harness.Clusters.Packets;
 
 /// <summary>
-/// The packets of processes, which share the loopback interface of a network of their own: those of a node
-/// are told by the ports on which it listens.
+/// Applies netem to local processes that share the loopback interface of a private network namespace. A node's packets
+/// are identified by its listening ports.
 /// </summary>
 internal sealed class LoopbackQueue(Func<int, IEnumerable<int>> portsOf) : IPacketQueue
 {
-    // The kernel's queue has 16 bands; the first three carry what is nobody's.
+    // The prio qdisc has 16 bands. The first three carry unclassified traffic.
     private const int FirstBand = 4;
     private const int LastBand = 16;
 
@@ -70,7 +70,7 @@ internal sealed class LoopbackQueue(Func<int, IEnumerable<int>> portsOf) : IPack
         },
         cancel);
 
-    // Numbers of queues are hexadecimal.
+    // tc class ids and handles are hexadecimal.
     private static string Class(int band) => string.Create(CultureInfo.InvariantCulture, $"1:{band:x}");
 
     private static string Handle(int band) => string.Create(CultureInfo.InvariantCulture, $"{band:x}0:");

@@ -3,13 +3,13 @@ using System.Text.RegularExpressions;
 
 namespace Testbed.Harness.Clusters.Packets;
 
-/// <summary>What netem has done with packets, by the kernel's own count.</summary>
-/// <param name="Reordered">Packets that overtook others.</param>
+/// <summary>The kernel's packet counters for a netem qdisc.</summary>
+/// <param name="Reordered">The number of packets sent ahead of earlier ones.</param>
 internal readonly partial record struct PacketCounts(long Passed, long Dropped, long Reordered)
 {
     /// <summary>
-    /// Reads what <c>tc -s qdisc show</c> says of the netem with a handle, such as <c>1:</c>; zeros where it
-    /// does not name it.
+    /// Parses the output of <c>tc -s qdisc show</c> for the netem qdisc with the given handle, such as <c>1:</c>.
+    /// Returns zeros if it is not listed.
     /// </summary>
     public static PacketCounts Of(string statistics, string handle)
     {
@@ -26,7 +26,7 @@ internal readonly partial record struct PacketCounts(long Passed, long Dropped, 
     private string Part(long some) =>
         some == 0 ? "0" : FormattableString.Invariant($"{some} ({100.0 * some / (Passed + Dropped):0.0} %)");
 
-    // Netem counts those that overtake others as requeued.
+    // Netem reports reordered packets as requeues.
     [GeneratedRegex(@"(?<passed>\d+) pkts? \(dropped (?<dropped>\d+), overlimits \d+ requeues (?<reordered>\d+)\)")]
     private static partial Regex Counts();
 }

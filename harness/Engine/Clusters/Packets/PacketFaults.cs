@@ -6,16 +6,16 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Packets;
 
 /// <summary>
-/// Loses, repeats and reorders packets by the kernel's netem. Above TCP only time is lost, which shows what a
-/// store makes of it.
+/// Drops, duplicates and reorders packets with the kernel's netem. TCP turns these faults into delays, so they test how
+/// a store copes with irregular latency.
 /// </summary>
-/// <param name="queue">Where netem is put; null: this cluster was started without.</param>
+/// <param name="queue">Returns the packet queue, or null if the cluster was started without one.</param>
 internal sealed class PacketFaults(Func<IPacketQueue?> queue)
 {
-    // Only among packets that wait can one overtake others.
+    // Netem can only reorder packets if it also delays them.
     private const string Waiting = "delay 10ms";
 
-    // Netem does not count those it sends twice: after so many expected ones some were.
+    // Netem does not count duplicates. Assume that some occurred once their expected number reaches this value.
     private const double EnoughTwice = 10;
     private const double Hundred = 100;
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
@@ -26,7 +26,7 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
         Prepare = launch => launch with { PacketQueue = true },
     };
 
-    /// <summary>What netem shall do, in the words of <c>tc</c>.</summary>
+    /// <summary>Returns the fault's netem options in <c>tc</c> syntax.</summary>
     public static string NetemOf(PlannedFault fault)
     {
         return string.Join(' ', ((string[])
@@ -68,8 +68,8 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
         }
         catch
         {
-            // Its executor will not undo a fault that was not applied. The kernel may refuse to remove what
-            // it never had; that must not hide why it never had it.
+            // Clean up here, because the executor does not heal a fault whose injection failed. Removing a qdisc that
+            // was never installed may fail, and that must not hide the original error.
             await Queue.EndAsync(node, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;

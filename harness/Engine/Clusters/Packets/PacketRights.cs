@@ -3,30 +3,27 @@ using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Clusters.Packets;
 
-/// <summary>
-/// What the kernel would let this user do with packets. It is tried where it affects no other traffic.
-/// </summary>
+/// <summary>Checks whether the current user can inject packet faults, without affecting other traffic.</summary>
 internal static class PacketRights
 {
-    // The machine's own users, by the number that Linux gives them on every machine.
+    // The initial user namespace, which has the same inode number on every Linux machine.
     private const string FirstUsers = "user:[4026531837]";
 
-    // What the kernel says to who has no right to change a network.
+    // Part of the error message for a user who lacks permission to configure the network.
     private const string Forbidden = "not permitted";
 
-    /// <summary>True where containers may run on another machine, whose kernel cannot be asked.</summary>
+    /// <summary>True if containers may run on another machine, whose kernel cannot be checked.</summary>
     public static bool IsEngineElsewhere => (Environment.GetEnvironmentVariable("DOCKER_HOST") ?? "")
         .StartsWith("tcp:", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
-    /// True where this process is in a network of its own, in which nobody else's packets are, and may change
-    /// what becomes of them.
+    /// Returns true if this process is in a private network namespace and has permission to configure it.
     /// </summary>
     public static bool HasOwnNetwork(string program)
     {
         return ((Target("/proc/self/ns/user") is { } users && users != FirstUsers)
                 || (Target("/proc/1/ns/net") is { } first && first != Target("/proc/self/ns/net")))
-            // There is no such queue; who may not change anything is told so instead.
+            // This qdisc does not exist, so the command is harmless. It only tests for a permission error.
             && !Complaint(program, "qdisc del dev lo parent fffe:1")
                 .Contains(Forbidden, StringComparison.Ordinal);
 
@@ -43,8 +40,10 @@ internal static class PacketRights
         }
     }
 
-    /// <summary>What this machine's kernel lacks, with what to do; null: nothing that is known.</summary>
-    /// <param name="cluster">Processes need a queue that tells them apart, too.</param>
+    /// <summary>
+    /// Describes a missing kernel module and how to load it. Returns null if none is known to be missing.
+    /// </summary>
+    /// <param name="cluster">The cluster kind. Process clusters also need the prio qdisc to separate the nodes.</param>
     public static string? Lacks(string program, ClusterKind cluster)
     {
         if (cluster == ClusterKind.Docker && IsEngineElsewhere)
@@ -58,15 +57,17 @@ internal static class PacketRights
             .FirstOrDefault(lack => lack is not null);
     }
 
-    /// <summary>What follows from what <c>tc</c> said when a queue was tried in an empty network.</summary>
+    /// <summary>Interprets the error output of <c>tc</c> from adding a qdisc in an empty network namespace.</summary>
     internal static string? LackOf(string queue, string complaint) =>
-        // Without such a network, or where it may not be changed, nothing is known.
+        // The test is inconclusive if the namespace could not be created or configured.
         complaint.Length == 0 || complaint.StartsWith("unshare", StringComparison.Ordinal)
         || complaint.Contains(Forbidden, StringComparison.Ordinal) ? null
             : $"packet faults need the {queue} qdisc, which this machine's kernel lacks; as root, load it with "
                 + $"'modprobe sch_{queue}' (Fedora: package kernel-modules-extra), or use slow-link or reset";
 
-    /// <summary>What a program says against a command; empty where it obeys or is not there.</summary>
+    /// <summary>
+    /// Runs a command and returns its error output, or an empty string if it succeeds or is not installed.
+    /// </summary>
     private static string Complaint(string program, string command) => ProgramSearch.Find(program, "/") is { } path
         && TrafficControl.RunAsync(path, command).GetAwaiter().GetResult() is { ExitCode: not 0 } result
         ? result.Errors.Trim() : "";

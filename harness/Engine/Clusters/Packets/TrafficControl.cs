@@ -5,17 +5,18 @@ using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Packets;
 
-/// <summary>The program <c>tc</c>, through which the kernel is told what to do with packets.</summary>
+/// <summary>Runs <c>tc</c>, which configures the kernel's traffic control.</summary>
 internal static class TrafficControl
 {
-    /// <summary>What to do where it is not installed.</summary>
+    /// <summary>The error message for when <c>tc</c> is not installed.</summary>
     public const string NotThere = "packet faults need Linux and the tc program; install iproute2";
 
-    /// <summary>The whole path of the program; null where it is not installed.</summary>
+    /// <summary>The full path of <c>tc</c>, or null if it is not installed.</summary>
     public static string? Program => OperatingSystem.IsLinux() ? ProgramSearch.Find("tc", "/") : null;
 
     /// <summary>
-    /// Why the packets of such a cluster cannot be lost here, with what to do; null: they can.
+    /// Explains why packet faults are unavailable for this cluster kind, and how to enable them. Returns null if they
+    /// are available.
     /// </summary>
     public static string? Missing(ClusterKind cluster) =>
         Program is not { } program ? NotThere
@@ -26,8 +27,8 @@ internal static class TrafficControl
             : null);
 
     /// <summary>
-    /// Runs it in this process's network; returns what it printed. It is never given up half-way: the kernel would
-    /// keep what nobody knows of. Throws <see cref="NodeControlException"/>.
+    /// Runs <c>tc</c> in this process's network namespace and returns its output. It cannot be cancelled, because that
+    /// could leave untracked state in the kernel. Throws <see cref="NodeControlException"/> on failure.
     /// </summary>
     public static async Task<string> RunAsync(string command)
     {
@@ -38,7 +39,7 @@ internal static class TrafficControl
     public static Task<ProgramResult> RunAsync(string program, string command) => ProgramRun.RunAsync(
         [program, .. command.Split(' ')], "/", ReadOnlyDictionary<string, string>.Empty, CancellationToken.None);
 
-    /// <summary>What the program said against a command.</summary>
+    /// <summary>Creates an exception from the error output of <c>tc</c>.</summary>
     public static NodeControlException Refusal(string errors) =>
         new("the kernel's netem cannot be used: tc says " + errors.ReplaceLineEndings(" ").Trim());
 }

@@ -10,8 +10,8 @@ using Testbed.Operations;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// The state file of a cluster that outlives the harness: enough to find, ask, restart and end exactly its
-/// processes.
+/// The state file of a cluster that outlives the harness. It holds everything needed to identify, query, restart and
+/// stop the cluster's processes.
 /// </summary>
 internal sealed record ClusterState
 {
@@ -22,11 +22,11 @@ internal sealed record ClusterState
     public string Schema { get; init; } = CurrentSchema;
 
     /// <summary>
-    /// Name that tells its nodes' data from another cluster's; null: started by a version that gave none.
+    /// The id that distinguishes this cluster's data from another's. Null in files from older versions.
     /// </summary>
     public string? Cluster { get; init; }
 
-    /// <summary>When it was started, ISO 8601 UTC.</summary>
+    /// <summary>The cluster's start time in UTC, in ISO 8601 format.</summary>
     public required string StartedUtc { get; init; }
 
     public required string Strategy { get; init; }
@@ -34,21 +34,19 @@ internal sealed record ClusterState
     /// <summary>The file that describes an external store; every command reads it again.</summary>
     public string? Description { get; init; }
 
-    /// <summary>What the <see cref="ProcessMark"/>s of its processes begin with; null: not known.</summary>
+    /// <summary>The prefix of the cluster's <see cref="ProcessMark"/>s, or null if it is unknown.</summary>
     public string? Marks { get; init; }
 
     public required int DataElements { get; init; }
     public required string Durability { get; init; }
 
-    /// <summary>
-    /// What was said for the options that systems have of their own; in the file each has its own line.
-    /// </summary>
+    /// <summary>The values of system-specific options. Each is stored as a top-level property in the file.</summary>
     [JsonIgnore]
     public SystemSettings Settings { get; init; } = SystemSettings.None;
 
     public required ulong Seed { get; init; }
 
-    /// <summary>The node program; null for the one next to the harness, or that of the description.</summary>
+    /// <summary>The node program, or null for the bundled program or the one in the store description.</summary>
     public string? NodeProgram { get; init; }
 
     [JsonPropertyName("log_folder")]
@@ -57,32 +55,34 @@ internal sealed record ClusterState
     [JsonPropertyName("data_folder")]
     public required string DataDirectory { get; init; }
 
-    /// <summary>The directory around both was there before the cluster, and stays.</summary>
+    /// <summary>
+    /// True if the parent of the log and data directories existed beforehand, and so must not be deleted.
+    /// </summary>
     [JsonPropertyName("is_users_folder")]
     public bool IsUsersDirectory { get; init; }
 
-    /// <summary>Its nodes and clients speak TLS.</summary>
+    /// <summary>True if the nodes and clients use TLS.</summary>
     public bool Tls { get; init; }
 
-    /// <summary>The first so many nodes founded the cluster; 0: all.</summary>
+    /// <summary>The number of nodes that bootstrapped the cluster, or 0 for all.</summary>
     public int Founders { get; init; }
 
     /// <summary>The nodes in order.</summary>
     public required IReadOnlyList<MemberState> Members { get; init; }
 
-    /// <summary>The directory around logs and data; keeps a copy of this file.</summary>
+    /// <summary>The parent of the log and data directories. It also holds a copy of the state file.</summary>
     [JsonIgnore]
     public string DirectoryPath => Path.GetDirectoryName(DataDirectory) ?? DataDirectory;
 
-    /// <summary>Directory of the certificate that nodes and clients show each other; null: no TLS.</summary>
+    /// <summary>The directory of the certificate shared by nodes and clients, or null without TLS.</summary>
     [JsonIgnore]
     public string? Certificates => Tls ? CertificatesIn(DirectoryPath) : null;
 
-    /// <summary>A node that ends forgets.</summary>
+    /// <summary>True if a node loses its data when it exits.</summary>
     [JsonIgnore]
     public bool IsVolatile => DurabilityWords.Parse(Durability) == Operations.Durability.Memory;
 
-    /// <summary>What the nodes hold outlives their processes, and lies there.</summary>
+    /// <summary>True if the nodes persist their data and the data directory exists.</summary>
     [JsonIgnore]
     public bool HasKeptData => !IsVolatile && Directory.Exists(DataDirectory);
 
@@ -90,16 +90,16 @@ internal sealed record ClusterState
     public SystemDescription System =>
         (Description is null ? KnownSystems.Of(Strategy) : ExternalSystems.Load(Description)).WithProgram(NodeProgram);
 
-    /// <summary>How messages name it: <c>raft (3 nodes)</c>, <c>ecc (5,3)</c>.</summary>
+    /// <summary>The cluster's display name, such as <c>raft (3 nodes)</c> or <c>ecc (5,3)</c>.</summary>
     [JsonIgnore]
     public string Shape => System.NameOf(
         new ClusterLayout(Members.Count(m => !m.Removed), DataElements, SystemSettings.None));
 
-    /// <summary>True while any of its nodes runs.</summary>
+    /// <summary>True if any node is running.</summary>
     [JsonIgnore]
     public bool IsUp => Enumerable.Range(0, Members.Count).Any(node => PidOf(node) > 0);
 
-    /// <summary>In the order in which <see cref="ProcessHost"/> gives them out; 0: not chosen yet.</summary>
+    /// <summary>All ports, in the order that <see cref="ProcessHost"/> assigns them. An unassigned port is 0.</summary>
     [JsonIgnore]
     public IReadOnlyList<int> Ports =>
     [
@@ -138,11 +138,11 @@ internal sealed record ClusterState
         NodeProgram = NodeProgram,
         Seed = Seed,
 
-        // A command asks once, and its first call takes long.
+        // A CLI command probes only once, and the first request of a process is slow.
         ProbeTimeout = TimeSpan.FromSeconds(2),
     };
 
-    /// <summary>The process of a node; null while it is down.</summary>
+    /// <summary>Returns a node's process, or null if the node is down.</summary>
     public NodeProcess? Find(int node)
     {
         try
@@ -152,22 +152,25 @@ internal sealed record ClusterState
         }
         catch (ArgumentException)
         {
-            // It has ended just now.
+            // The process has just exited.
             return null;
         }
     }
 
-    /// <summary>Of its first process that lives, which may be a daemon that the first one left; 0: none.</summary>
+    /// <summary>
+    /// Returns the pid of the node's first live process, which may be a daemon forked by the original one. Returns 0 if
+    /// there is none.
+    /// </summary>
     public int PidOf(int node) => Members[node].IsAlive ? Members[node].Pid
         : Members[node].Pid > 0 && MarkOf(node) is { } mark && new ProcessTree(0, mark).Look() is [var first, ..]
             ? first.Pid : 0;
 
-    /// <summary>Kills what is left once the nodes have ended, such as their sidecars.</summary>
+    /// <summary>Kills any processes that remain after the nodes have exited, such as sidecars.</summary>
     public void EndRest() => (Marks is null ? null : Reaper.Start("", Marks))?.Dispose();
 
     public string LogOf(int node) => Path.Combine(LogDirectory, $"n{node}.log");
 
-    /// <summary>Where the state lies unless said otherwise.</summary>
+    /// <summary>Returns the default path of the state file.</summary>
     public static string DefaultPath()
     {
         var root = Environment.GetEnvironmentVariable("XDG_STATE_HOME");
@@ -180,14 +183,14 @@ internal sealed record ClusterState
     }
 
     /// <summary>
-    /// Reads a state file; null when there is none. Throws <see cref="ClusterStartException"/> when it is not
-    /// one, or one of another version.
+    /// Reads a state file, or returns null if it does not exist. Throws <see cref="ClusterStartException"/> if the file
+    /// is invalid or has a different schema version.
     /// </summary>
     public static ClusterState? Load(string path)
     {
         try
         {
-            // The form first: of a later one only its name is known.
+            // Check the schema first, because the other properties may differ in a newer version.
             using var json = JsonDocument.Parse(File.ReadAllText(path));
             var schema = json.RootElement.GetProperty("schema").GetString() ?? "";
             return schema == CurrentSchema
@@ -211,8 +214,8 @@ internal sealed record ClusterState
     }
 
     /// <summary>
-    /// Writes it, whole or not at all, and a copy beside the data. Throws <see cref="UsageException"/> for a
-    /// system that only another version knows: what was said for its options would be lost.
+    /// Writes the state file atomically, plus a copy next to the data. Throws <see cref="UsageException"/> if this
+    /// version does not know the system, because its option values would be lost.
     /// </summary>
     public void Save(string path)
     {
@@ -220,7 +223,7 @@ internal sealed record ClusterState
         var lines = JsonSerializer.SerializeToNode(this, ClusterStateJson.Default.ClusterState)!.AsObject();
         foreach (var option in KnownSystems.Options)
         {
-            // Also those of other systems: earlier versions miss a line that is not there.
+            // Write the options of other systems too, because older versions require every property.
             lines[option.Key] = Settings[option] is not { } value ? null
                 : option.Words.Count > 0 ? value : long.Parse(value, CultureInfo.InvariantCulture);
         }
@@ -234,7 +237,7 @@ internal sealed record ClusterState
     }
 
     /// <summary>
-    /// Where the copy lies in a cluster's directory: with it the directory alone can be taken up.
+    /// Returns the path of the state file's copy, which allows resuming a cluster from its directory alone.
     /// </summary>
     public static string CopyIn(string directory) => Path.Combine(directory, "cluster.json");
 
@@ -267,22 +270,21 @@ internal sealed record ClusterState
     }
 }
 
-/// <summary>One node of a state file; pid 0 when it is down on purpose.</summary>
-/// <param name="Address">host:port of its gRPC.</param>
-/// <param name="Metrics">host:port of its metrics; null: none.</param>
-/// <param name="Start">When that process began, as the system tells it.</param>
-/// <param name="Joins">
-/// It does not found the cluster but joins it: added later, or its data were removed.
-/// </param>
-/// <param name="Removed">It was taken out of the cluster; its number and address wait for a new one.</param>
+/// <summary>A node's entry in the state file. The pid is 0 if the node was stopped on purpose.</summary>
+/// <param name="Address">The host:port of the node's gRPC endpoint.</param>
+/// <param name="Metrics">The host:port of the metrics endpoint, or null if there is none.</param>
+/// <param name="Start">The process start time, as reported by the OS.</param>
+/// <param name="Joins">True if the node joins an existing cluster, because it was added later or its data was
+/// deleted.</param>
+/// <param name="Removed">True if the node was removed. A new node can reuse its number and address.</param>
 internal sealed record MemberState(
     string Address, string? Metrics, int Pid, string? Start, bool Joins = false, bool Removed = false)
 {
-    /// <summary>The further ports of an external store, in the order of its description.</summary>
+    /// <summary>The additional ports of an external store, in the order of its description.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<int>? Ports { get; init; }
 
-    /// <summary>One that has not run yet, at ports that <paramref name="port"/> gives.</summary>
+    /// <summary>Creates the entry for a new node, calling <paramref name="port"/> to allocate each port.</summary>
     public static MemberState New(SystemDescription system, Func<int> port) => new(
         Processes.Ports.Loopback(port()), system.UsesBundledNode ? Processes.Ports.Loopback(port()) : null, 0, null)
     {

@@ -1,38 +1,39 @@
 namespace Testbed.Harness.Clusters.Processes;
 
-/// <summary>What a process is to a run.</summary>
+/// <summary>The role of a process in a run.</summary>
 internal enum ProcessRole
 {
-    /// <summary>Nodes and their sidecars, and what keeps them running.</summary>
+    /// <summary>Nodes, their sidecars and their supervising processes.</summary>
     Store,
 
-    /// <summary>All else that the harness starts: client programs, generators.</summary>
+    /// <summary>Any other process that the harness starts, such as client programs and generators.</summary>
     Generator,
 
     LinkProxy,
 }
 
-/// <summary>Sums the CPU time of a run's processes from look to look, while they come and go. Pure.</summary>
-/// <param name="harness">Its process id. Its own time is left out: that is known more exactly.</param>
-/// <param name="roleOf">Null for a process that has the role of its parent, if any.</param>
+/// <summary>Accumulates the CPU time of a run's processes by role, as they start and exit. Does no I/O.</summary>
+/// <param name="harness">The harness's pid. Its own CPU time is excluded, because it is measured more precisely
+/// elsewhere.</param>
+/// <param name="roleOf">Returns a process's role, or null to inherit its parent's role, if any.</param>
 internal sealed class CpuLedger(int harness, Func<ProcessStat, ProcessRole?> roleOf)
 {
     private readonly Dictionary<ProcessRole, long> _ticks = [];
     private readonly Dictionary<int, ProcessStat> _strangers = [];
     private Dictionary<int, Member> _members = [];
 
-    /// <summary>Null: no such process was ever seen.</summary>
+    /// <summary>Returns a role's total CPU ticks, or null if no process with that role was seen.</summary>
     public long? Ticks(ProcessRole role) => _ticks.TryGetValue(role, out var ticks) ? ticks : null;
 
-    /// <summary>The processes that had a role at the last look, without the harness.</summary>
+    /// <summary>Returns the processes that had this role at the last scan, excluding the harness.</summary>
     public IReadOnlyList<int> Pids(ProcessRole role) =>
         [.. _members.Keys.Where(pid => pid != harness && _members[pid].Role == role)];
 
     /// <summary>Whether the nodes were found among the machine's processes.</summary>
     public bool SawStore { get; private set; }
 
-    /// <param name="pids">All of the machine's.</param>
-    /// <param name="read">Is asked only once about a stranger.</param>
+    /// <param name="pids">The ids of all processes on the machine.</param>
+    /// <param name="read">Reads a process's statistics. Called only once for a process outside the run.</param>
     public void Look(IEnumerable<int> pids, Func<int, ProcessStat?> read)
     {
         var all = pids.Select(pid => _strangers.GetValueOrDefault(pid) ?? read(pid)).OfType<ProcessStat>()
@@ -61,19 +62,20 @@ internal sealed class CpuLedger(int harness, Func<ProcessStat, ProcessRole?> rol
         var ended = before.Values.ToLookup(member => member.Stat.Parent);
         foreach (var (pid, member) in _members)
         {
-            // A parent inherits the whole time of a child, of which most was counted while that lived.
+            // A parent inherits the total time of a reaped child. Subtract the part that was already counted.
             var unseen = Math.Max(0, member.ChildTicks - ended[pid].Sum(child => child.Stat.Ticks));
             Add(member.Role, member.OwnTicks);
             Add(pid == harness ? ProcessRole.Store : member.Role, unseen);
         }
 
-        // Nobody inherits the last moments of a tree that was killed. They must not pass for another program's.
+        // No parent inherits the final CPU time of a killed tree. Estimate it from the previous interval, so that it is
+        // not attributed to other programs.
         Add(ProcessRole.Store, before.Values.Where(member => !_members.ContainsKey(member.Stat.Parent))
             .Sum(member => member.OwnTicks));
     }
 
     private void Add(ProcessRole role, long ticks) => _ticks[role] = _ticks.GetValueOrDefault(role) + ticks;
 
-    /// <summary>With what it, and the children that it waited for, added since the look before.</summary>
+    /// <summary>A process, with the ticks that it and its reaped children have added since the previous scan.</summary>
     private sealed record Member(ProcessStat Stat, ProcessRole Role, long OwnTicks, long ChildTicks);
 }

@@ -1,18 +1,18 @@
 namespace Testbed.Harness.Clusters.Processes;
 
-/// <summary>CPU seconds so far; only differences mean something.</summary>
-/// <param name="Generator">The harness, and what it started besides the cluster.</param>
-/// <param name="Proxy">Null: no link proxy is seen.</param>
-/// <param name="Run">These and the store; null where its processes are not seen.</param>
-/// <param name="Machine">Null where the system does not tell.</param>
+/// <summary>Cumulative CPU seconds. Only differences between readings are meaningful.</summary>
+/// <param name="Generator">The time of the harness and its child processes, excluding the cluster.</param>
+/// <param name="Proxy">The time of the link proxy, or null if none is visible.</param>
+/// <param name="Run">The total including the store, or null if the store's processes are not visible.</param>
+/// <param name="Machine">The machine-wide times, or null if the OS does not report them.</param>
 internal sealed record CpuReading(double Generator, double? Proxy, double? Run, MachineCpu? Machine)
 {
-    /// <summary>What the harness has started besides the cluster.</summary>
+    /// <summary>The pids of processes that the harness started outside the cluster.</summary>
     public IReadOnlyList<int> OtherProcesses { get; init; } = [];
 }
 
-/// <summary>Reads what a run and its machine have used. From one thread at a time.</summary>
-/// <param name="roleOf">Names the cluster's processes, where they are this machine's.</param>
+/// <summary>Measures the CPU usage of a run and of its machine. Not thread-safe.</summary>
+/// <param name="roleOf">Identifies the cluster's processes, if they run on this machine.</param>
 internal sealed class CpuMeter(Func<ProcessStat, ProcessRole?>? roleOf = null)
 {
     private readonly CpuLedger _ledger = new(Environment.ProcessId, roleOf ?? (_ => null));
@@ -21,7 +21,7 @@ internal sealed class CpuMeter(Func<ProcessStat, ProcessRole?>? roleOf = null)
 
     public CpuReading Read()
     {
-        // In a container the harness may be the first process, which no tree looks at.
+        // In a container the harness may be pid 1, which the listing omits.
         _ledger.Look(_listing.Recent().Union([Environment.ProcessId]), ProcessStat.Read);
         var generator = Environment.CpuUsage.TotalTime.TotalSeconds + (Seconds(ProcessRole.Generator) ?? 0);
         var proxy = Seconds(ProcessRole.LinkProxy);

@@ -5,10 +5,10 @@ namespace Testbed.Harness.Clusters.Processes;
 /// <summary>The .NET installation that runs the harness.</summary>
 internal static class DotnetInstallation
 {
-    /// <summary>Its directory; null for a harness that brings its own runtime.</summary>
+    /// <summary>The installation directory, or null if the harness is self-contained.</summary>
     public static string? Root { get; } = Find();
 
-    /// <summary>Its command; the one on the path where there is no such installation.</summary>
+    /// <summary>The installation's <c>dotnet</c> executable, falling back to the one on the PATH.</summary>
     public static string Command => Root is null ? "dotnet" : Path.Combine(Root, FileName);
 
     private static string FileName => OwnPlatform.ProgramFile("dotnet");

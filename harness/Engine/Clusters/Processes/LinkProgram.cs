@@ -2,6 +2,8 @@ namespace Testbed.Harness.Clusters.Processes;
 
 internal static class LinkProgram
 {
-    /// <summary>Its command; throws <see cref="ClusterStartException"/> when it is not there.</summary>
+    /// <summary>
+    /// Returns the link proxy's command. Throws <see cref="ClusterStartException"/> if the program is missing.
+    /// </summary>
     public static IReadOnlyList<string> Command() => NodeProgram.In(NodeProgram.DirectoryOf("linkd"), "testbed-linkd");
 }

@@ -2,20 +2,25 @@ using System.Globalization;
 
 namespace Testbed.Harness.Clusters.Processes;
 
-/// <summary>Seconds that the CPUs which this process may use have spent so far, as Linux tells them.</summary>
-/// <param name="Programs">Sampled at the timer's ticks, so only roughly right over a short time.</param>
-/// <param name="Interrupts">Mostly the run's own packets and timers, so they are no other program's.</param>
-/// <param name="Idle">Waiting for a disk included.</param>
+/// <summary>Cumulative seconds per CPU state, as reported by Linux, for the CPUs that this process may use.</summary>
+/// <param name="Programs">User and system time. It is sampled at timer ticks, so it is imprecise over short
+/// intervals.</param>
+/// <param name="Interrupts">Interrupt time. It mostly comes from the run's own packets and timers, so it is not
+/// attributed to other programs.</param>
+/// <param name="Idle">Idle time, including I/O wait.</param>
 internal sealed record MachineCpu(int Cpus, double Programs, double Interrupts, double Idle, double Stolen)
 {
-    /// <summary>The limit of this process's control group, and the seconds that all in it used; null: none.</summary>
+    /// <summary>The CPU quota of this process's cgroup and the seconds it has used, or null without a quota.</summary>
     public (double Cpus, double Used)? Quota { get; init; }
 
-    /// <summary>How often a control group ran out of its quota, which stops all in it until the next period.</summary>
+    /// <summary>The number of periods in which a cgroup exhausted its quota and its processes were throttled.</summary>
     public long ThrottledPeriods { get; init; }
 
-    /// <summary>Looks for affinity and limit once. What it returns gives null where the system does not tell.</summary>
-    /// <param name="text">Of a file; empty where there is none.</param>
+    /// <summary>
+    /// Reads the CPU affinity and quota once, and returns a sampling function. That function returns null if the OS
+    /// does not report CPU times.
+    /// </summary>
+    /// <param name="text">Returns a file's contents, or an empty string if the file does not exist.</param>
     public static Func<MachineCpu?> Reader(Func<string, string> text)
     {
         var allowed = Lines(text("/proc/self/status")).Where(words => words is ["Cpus_allowed_list:", _])
@@ -26,7 +31,7 @@ internal sealed record MachineCpu(int Cpus, double Programs, double Interrupts, 
         var tightest = limited.MinBy(group => group.Cpus);
         return () =>
         {
-            // user, nice, system, idle, iowait, irq, softirq, steal. Some sandboxes show zeros.
+            // The columns are user, nice, system, idle, iowait, irq, softirq, steal. Some sandboxes report zeros.
             var cpus = Lines(text("/proc/stat"))
                 .Where(words => words.Length > 8 && allowed.Contains(words[0])).ToList();
             return Seconds(1, 2, 3, 4) > 0
@@ -42,7 +47,7 @@ internal sealed record MachineCpu(int Cpus, double Programs, double Interrupts, 
         };
     }
 
-    /// <summary>The group of this process and those above it, in either version.</summary>
+    /// <summary>Returns this process's cgroup and its ancestors, for cgroup v1 or v2.</summary>
     private static IEnumerable<ControlGroup> Groups(Func<string, string> text) =>
         from parts in text("/proc/self/cgroup").Split('\n').Select(line => line.Split(':', 3))
         where parts.Length == 3 && (parts[1].Length == 0 || parts[1].Split(',').Contains("cpu"))
@@ -75,6 +80,6 @@ internal sealed record MachineCpu(int Cpus, double Programs, double Interrupts, 
     private static double Number(string word) =>
         double.TryParse(word, CultureInfo.InvariantCulture, out var number) ? number : double.NaN;
 
-    /// <param name="Cpus">Its quota; not above zero: it has none.</param>
+    /// <param name="Cpus">The CPU quota. Positive only if the cgroup has a quota.</param>
     private sealed record ControlGroup(double Cpus, string StatFile, Func<double> UsedSeconds);
 }

@@ -5,7 +5,8 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// A program that was started, with all its descendants on Linux; elsewhere only kill and pause find them.
+/// A running program. On Linux it includes all descendant processes. On other systems, only kill and pause reach the
+/// descendants.
 /// </summary>
 internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 {
@@ -24,13 +25,13 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     private volatile bool _isEnding;
     private volatile int _daemon;
 
-    // Only where there is no tree.
+    // Used only on systems other than Linux, where there is no process tree.
     private volatile IReadOnlyList<int> _pausedDescendants = [];
 
-    /// <summary>Starts it; throws <see cref="ClusterStartException"/>.</summary>
-    /// <param name="logFile">Where that sends its output.</param>
-    /// <param name="start">In place of <see cref="Process.Start(ProcessStartInfo)"/>.</param>
-    /// <param name="interference">Asked at its exit; see <see cref="NodeEnd.Interference"/>.</param>
+    /// <summary>Starts the program. Throws <see cref="ClusterStartException"/> on failure.</summary>
+    /// <param name="logFile">The file that receives the program's output.</param>
+    /// <param name="start">An optional replacement for <see cref="Process.Start(ProcessStartInfo)"/>.</param>
+    /// <param name="interference">Called when the program exits, to set <see cref="NodeEnd.Interference"/>.</param>
     public NodeProcess(
         string name, ProcessStartInfo info, string logFile, string? mark = null,
         Func<ProcessStartInfo, Process?>? start = null, Func<string?>? interference = null)
@@ -53,7 +54,10 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         Exit = WatchAsync(info.RedirectStandardError ? PumpLogAsync() : Task.CompletedTask);
     }
 
-    /// <summary>Takes up one that an earlier harness started. It is no child, so its exit code stays unknown.</summary>
+    /// <summary>
+    /// Adopts a process that an earlier harness invocation started. It is not a child process, so its exit code is
+    /// unavailable.
+    /// </summary>
     public NodeProcess(string name, Process process, string logFile, string? mark)
     {
         Name = name;
@@ -67,28 +71,30 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
     public string Name { get; }
 
-    /// <summary>Of its first process.</summary>
+    /// <summary>The id of the root process.</summary>
     public int Pid { get; }
 
-    /// <summary>Of its first process, see <see cref="ProcessIdentity"/>.</summary>
+    /// <summary>The start token of the root process. See <see cref="ProcessIdentity"/>.</summary>
     public string? StartToken { get; }
 
     public Task<NodeEnd> Exit { get; }
 
     public Stream Input => _process.StandardInput.BaseStream;
 
-    /// <summary>Only an embedded store has one; the output of other nodes goes to their logs.</summary>
+    /// <summary>The standard output of an embedded store. Other nodes write their output to their logs.</summary>
     public Stream Output => _process.StandardOutput.BaseStream;
 
     public ProcessTree? Tree => _tree;
 
-    /// <summary>Null while it lives.</summary>
+    /// <summary>The program's exit, or null while it is running.</summary>
     public NodeEnd? Ended { get; private set; }
 
-    /// <summary>How it ended and what it wrote last; null while it lives.</summary>
+    /// <summary>The exit status and the last log line, or null while the program is running.</summary>
     public string? LastWords => Ended is { } exit ? $"{exit}; its log ends with: {LastLogLine}" : null;
 
-    /// <summary>Called after each look at its processes, and before and after its end.</summary>
+    /// <summary>
+    /// Called after each scan of the process tree, before the program is terminated, and after it exits.
+    /// </summary>
     public Action Looked { get; set; } = () => { };
 
     /// <summary>Set for a program that exits when its input closes.</summary>
@@ -98,17 +104,17 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
     public string Where => FormattableString.Invariant($"pid {(_daemon == 0 ? Pid : _daemon)}");
 
-    /// <summary>Those that lived when it was last looked at.</summary>
+    /// <summary>The processes that were alive at the last scan.</summary>
     public IEnumerable<(int Pid, string? StartToken)> Processes =>
         Ended is not null ? [] : _tree?.Known.Select(stat => (stat.Pid, (string?)stat.StartToken))
             ?? [(Pid, StartToken), .. _pausedDescendants.Select(pid => (pid, (string?)null))];
 
-    /// <summary>State letters of its processes now; empty where the system does not tell.</summary>
+    /// <summary>The current state letter of each process, or empty if the OS does not report states.</summary>
     public string States => string.Concat(_tree?.Look().Select(stat => stat.State) ?? []);
 
     private string LastLogLine => LogTail.LastLine(_logFile, Ended?.Code);
 
-    /// <summary>Whether a process was one of its own when it was last looked at.</summary>
+    /// <summary>Returns true if the process belonged to this tree at the last scan.</summary>
     public bool Has(ProcessStat stat) =>
         _tree?.Known.Any(known => known.Pid == stat.Pid && known.Start == stat.Start) == true;
 
@@ -122,7 +128,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     {
         _isEnding = true;
 
-        // What its processes leave behind can be told from that of others only while they live.
+        // Record resources such as shared memory now. They can only be attributed to processes that are alive.
         Looked();
         if (_tree is null && (!orderly || (OperatingSystem.IsWindows() && !_hasInput)))
         {
@@ -130,13 +136,13 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         }
         else if (OperatingSystem.IsWindows())
         {
-            // Windows has no SIGTERM; the end of its input tells the node to end.
+            // Windows has no SIGTERM, so closing standard input tells the node to exit.
             StopRequest = EndOfInput;
             _process.StandardInput.Close();
         }
         else if (orderly && CloseInput is not null && _tree?.Look().Any(stat => stat.HandlesTerminate) == false)
         {
-            // Without a handler, SIGTERM would end it as a kill does, before it has closed its store.
+            // Without a handler, SIGTERM would kill the program before it could close its store.
             StopRequest = EndOfInput;
             CloseInput();
         }
@@ -161,13 +167,13 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
             var states = await StatesOnceAsync(state => state == 'T', cancel).ConfigureAwait(false);
 
-            // One that waits within the kernel, as for its vforked child, stops as soon as it comes back.
+            // A process in state D, such as one waiting for a vforked child, stops as soon as it leaves the kernel.
             return states.All(state => state is 'T' or 't' or 'D') ? new Signalled("SIGSTOP", states, Where)
                 : throw new NodeControlException($"{Name} did not stop running after SIGSTOP");
         }
         catch when (HostOs.Current.Has(OsFeature.Pause))
         {
-            // Nobody heals a fault that was not injected.
+            // Resume here, because the executor does not heal a fault whose injection failed.
             _ = TrySend(UnixSignal.Continue);
             throw;
         }
@@ -182,7 +188,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
             "SIGCONT", await StatesOnceAsync(state => state != 'T', cancel).ConfigureAwait(false), Where);
     }
 
-    /// <summary>False when it is gone, or a process refused.</summary>
+    /// <summary>Sends a signal. Returns false if the program has exited or the signal could not be sent.</summary>
     public bool TrySend(int signal) => Ended is null && ErrorOf(signal) == 0;
 
     public NodeUse Sample()
@@ -205,7 +211,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         }
     }
 
-    /// <summary>Kills what still lives.</summary>
+    /// <summary>Kills any remaining processes.</summary>
     public async ValueTask DisposeAsync()
     {
         try
@@ -217,7 +223,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         }
         catch (Exception e) when (e is NodeControlException or InvalidOperationException or TimeoutException)
         {
-            // Gone between the question and the act, or the system does not let go of it.
+            // The process exited just after the check, or the OS cannot kill it.
         }
     }
 
@@ -228,8 +234,8 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         int? code = _process.ExitCode;
         if (!_isEnding && _tree is { IsAlive: true })
         {
-            // A launcher that succeeded has left a daemon, which is the node now. What a server that failed
-            // has left would only hold its ports and files.
+            // If the root exited with 0, it was a launcher, and its daemon is now the node. Otherwise kill the
+            // remaining processes, which would keep ports and files open.
             if (code == 0)
             {
                 (code, _daemon) = (null, _tree.Look() is [var first, ..] ? first.Pid : 0);
@@ -252,7 +258,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
             await Task.Delay(ExitPoll).ConfigureAwait(false);
         }
 
-        // The kernel tells only how many it has killed, not which.
+        // The kernel reports only the number of OOM kills, not the victims.
         var isOutOfMemory = code == NodeEnd.Killed && !_isEnding && OomKiller.Kills() > _oomKillsBefore;
         var isKilledOnWindows = code == NodeEnd.KilledOnWindows && _isEnding;
         Ended = new NodeEnd(code) { OutOfMemory = isOutOfMemory, IsKilledOnWindows = isKilledOnWindows }
@@ -310,7 +316,8 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 }
 
 /// <summary>
-/// The state letters of a node's processes after a signal; empty where the system does not tell.
+/// Evidence of a signal. <c>States</c> has the resulting state letter of each process, or is empty if the OS does not
+/// report states.
 /// </summary>
 internal sealed record Signalled(string Signal, string States, string Where) : FaultEvidence
 {

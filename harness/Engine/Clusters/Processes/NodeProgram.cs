@@ -6,45 +6,45 @@ namespace Testbed.Harness.Clusters.Processes;
 
 internal static class NodeProgram
 {
-    /// <summary>Tells a node which cluster it belongs to; nodes that do not know it ignore it.</summary>
+    /// <summary>
+    /// The environment variable that passes the cluster id to a node. Nodes without support ignore it.
+    /// </summary>
     private const string ClusterVariable = "TESTBED_CLUSTER";
 
-    // The sockets and pipes for debuggers stay in the temporary directory when a process is killed. Who wants to
-    // look into a node sets the variable to 1.
+    // Diagnostics are off by default, because a killed process leaves its debugger sockets and pipes in the temporary
+    // directory. Set this variable to 1 to debug a node.
     private const string DiagnosticsVariable = "DOTNET_EnableDiagnostics";
 
-    // Ctrl-C on a terminal goes to the whole foreground group. The nodes ignore it (an ignored signal stays
-    // ignored across exec), so that an interrupted run still has a cluster to drain against. Output goes
-    // straight to the file: no pump to lose lines.
+    // Ctrl-C goes to the terminal's whole foreground process group. The nodes ignore it (an ignored signal stays
+    // ignored across exec), so that an interrupted run can still drain its operations. Output is redirected straight to
+    // the file, so no lines can be lost in a pipe.
     private const string Script = "log=$1; shift; trap '' INT HUP; exec \"$@\" 2>>\"$log\"";
 
     /// <summary>
-    /// The command of a system's nodes: what it names, or else our node program as <see
-    /// cref="Command(string?)"/> finds it.
+    /// Returns the command for a system's nodes: the system's own program, or else the result of
+    /// <see cref="Command(string?)"/>.
     /// </summary>
     public static IReadOnlyList<string> Command(SystemDescription system, string? given) =>
         system.WithProgram(given).Program is { } program ? [program] : Command(given);
 
-    /// <summary>
-    /// The command of our node program: the one given, or the one built next to the harness.
-    /// </summary>
+    /// <summary>Returns the command for the given node program, or for the bundled one if none is given.</summary>
     public static IReadOnlyList<string> Command(string? given) =>
         given is null ? In(DirectoryOf("node"), "testbed-node")
         : File.Exists(given) ? Runnable(Path.GetFullPath(given))
         : throw new ClusterStartException($"the node program {given} does not exist");
 
-    /// <summary>Where a Testbed program lies next to the harness.</summary>
+    /// <summary>Returns the directory of a program that is bundled with the harness.</summary>
     public static string DirectoryOf(string program) =>
         ForThisPlatform(Path.Combine(AppContext.BaseDirectory, program));
 
     /// <summary>
-    /// A package for all platforms has, in a directory of its own, what was built with ReadyToRun for the one that
-    /// made it. There it comes first.
+    /// Returns the subdirectory for this platform if it exists, or else the directory itself. A portable package has
+    /// such a subdirectory with ReadyToRun binaries for the platform it was built on.
     /// </summary>
     internal static string ForThisPlatform(string directory) =>
         Path.Combine(directory, OwnPlatform.Name) is var own && Directory.Exists(own) ? own : directory;
 
-    /// <summary>The command of a Testbed program that lies in a directory.</summary>
+    /// <summary>Returns the command that runs a Testbed program from the given directory.</summary>
     public static IReadOnlyList<string> In(string directory, string name)
     {
         var program = Path.Combine(directory, OwnPlatform.ProgramFile(name));
@@ -58,14 +58,14 @@ internal static class NodeProgram
     }
 
     /// <summary>
-    /// How to start a command with its output in a file, and with a <see cref="ProcessMark"/>.
+    /// Builds the start info for a command that logs to a file and carries a <see cref="ProcessMark"/>.
     /// </summary>
-    /// <param name="answers">Its standard output carries answers, so only standard error goes to the file.</param>
+    /// <param name="answers">True if standard output carries responses, so only standard error is logged.</param>
     public static ProcessStartInfo StartInfo(
         IReadOnlyList<string> command, string logFile, bool tied, string? cluster = null, string? mark = null,
         bool answers = false)
     {
-        // The limit on file locks is -w to dash and -x to bash.
+        // The ulimit option for file locks is -w in dash and -x in bash.
         var marking = mark is null || !OperatingSystem.IsLinux() ? ""
             : $"{{ ulimit -S -w {mark} || ulimit -S -x {mark}; }} 2>/dev/null; ";
         var script = marking + Script + (answers ? "" : " >&2") + (tied ? "" : " </dev/null");

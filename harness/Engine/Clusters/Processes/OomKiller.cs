@@ -6,7 +6,7 @@ internal static class OomKiller
 {
     private const string Counter = "oom_kill ";
 
-    /// <summary>How many processes this machine's kernel has killed for memory; null: it does not say.</summary>
+    /// <summary>Returns the number of OOM kills on this machine, or null if the kernel does not report it.</summary>
     public static long? Kills()
     {
         try

@@ -6,20 +6,23 @@ using System.Security.Cryptography;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// Loopback ports that no other run chooses, even while their node is down. They come in blocks, and a block
-/// belongs to whoever has bound its first port for UDP. That lock works across users, and ends with its process.
+/// Reserves loopback ports so that no other run chooses them, even while their node is down. Ports are reserved in
+/// blocks, by binding a UDP socket to the block's first port. This lock works across users and is released when the
+/// process exits.
 /// </summary>
 internal sealed class PortReservation : IDisposable
 {
-    // Below the range for outgoing connections: a reconnecting client could otherwise get the port of a node that
-    // is down as its source port, and the node could not come back.
+    // Stay below the ephemeral port range. Otherwise a reconnecting client could get a stopped node's port as its
+    // source port, and the node could not restart.
     private const int First = 15_000;
     private const int Last = 32_000;
     private const int BlockSize = 32;
 
     private readonly List<Socket> _locks = [];
 
-    /// <summary>Different free ports. Other programs may still take one; callers try again then.</summary>
+    /// <summary>
+    /// Returns distinct free ports. An unrelated program may still take one, in which case callers retry.
+    /// </summary>
     public IReadOnlyList<int> Take(int count)
     {
         if (!RangeIsOurs())
@@ -39,13 +42,13 @@ internal sealed class PortReservation : IDisposable
 
     public void Dispose() => _locks.ForEach(socket => socket.Dispose());
 
-    /// <summary>The ports of a block; none where it is in use.</summary>
+    /// <summary>Reserves a block and returns its ports, or an empty array if the block is in use.</summary>
     private int[] Reserve(int lockPort)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         var ports = Shuffled(lockPort + 1, BlockSize - 1);
 
-        // A cluster that outlives its harness holds no lock. Any node of it that runs keeps the block for all.
+        // A cluster that outlives its harness holds no lock, so skip the block if any of its ports is in use.
         if (TryBind(socket, lockPort) && ports.All(Ports.IsFree))
         {
             _locks.Add(socket);
@@ -78,7 +81,7 @@ internal sealed class PortReservation : IDisposable
 
     private static IReadOnlyList<int> ChosenBySystem(int count)
     {
-        // All are held until all are known, or the system could hand out the same one twice.
+        // Keep all listeners open until the end, or the OS could assign the same port twice.
         var listeners = Enumerable.Range(0, count)
             .Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToList();
         try

@@ -8,8 +8,8 @@ namespace Testbed.Harness.Clusters.Processes;
 internal static class Ports
 {
     /// <summary>
-    /// Different ports that were free a moment ago, for servers that start at once. Servers that may be down
-    /// for a while need a <see cref="PortReservation"/>.
+    /// Returns distinct ports that are currently free, for servers that start immediately. Servers that may be down for
+    /// a while need a <see cref="PortReservation"/>.
     /// </summary>
     public static IReadOnlyList<int> Choose(int count)
     {
@@ -17,14 +17,16 @@ internal static class Ports
         return reservation.Take(count);
     }
 
-    /// <summary>Those of <c>--base-port</c>; throws <see cref="ClusterStartException"/> for one in use.</summary>
+    /// <summary>
+    /// Returns consecutive ports for <c>--base-port</c>. Throws <see cref="ClusterStartException"/> if one is in use.
+    /// </summary>
     public static IReadOnlyList<int> From(int first, int count) =>
         Enumerable.Range(first, count).FirstOrDefault(port => !IsFree(port)) is > 0 and var taken
             ? throw new ClusterStartException(
                 $"port {taken} is in use; choose another --base-port or leave it out to get free ports")
             : [.. Enumerable.Range(first, count)];
 
-    /// <summary>The port as host:port.</summary>
+    /// <summary>Formats a loopback port as host:port.</summary>
     public static string Loopback(int port) =>
         string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
 
@@ -32,8 +34,9 @@ internal static class Ports
         address.AsSpan(address.LastIndexOf(':') + 1), NumberStyles.None, CultureInfo.InvariantCulture);
 
     /// <summary>
-    /// The kernel accepts connections for a paused server, too. Only one that runs ends a connection whose
-    /// client has nothing to say, whatever its protocol; for a paused one this waits until it is cancelled.
+    /// Returns true if a server is running at the address. The kernel accepts connections even for a paused server, so
+    /// this half-closes the connection and waits for a reaction, which works with any protocol. For a paused server it
+    /// waits until cancelled.
     /// </summary>
     public static async Task<bool> AnswersAsync(string address, CancellationToken cancel)
     {
@@ -43,7 +46,7 @@ internal static class Ports
             await socket.ConnectAsync(address[..address.LastIndexOf(':')].Trim('[', ']'), Of(address), cancel)
                 .ConfigureAwait(false);
 
-            // A free port among those for outgoing connections can connect to itself.
+            // A connection to an unused ephemeral port can end up connected to itself.
             var isItself = socket.RemoteEndPoint!.Equals(socket.LocalEndPoint);
             socket.Shutdown(SocketShutdown.Send);
             _ = await socket.ReceiveAsync(new byte[1], cancel).ConfigureAwait(false);

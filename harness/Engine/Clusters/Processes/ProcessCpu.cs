@@ -2,10 +2,13 @@ using System.Runtime.InteropServices;
 
 namespace Testbed.Harness.Clusters.Processes;
 
-/// <summary>Reads the CPU clock of a process, which counts nanoseconds where /proc counts ticks of 10 ms.</summary>
+/// <summary>Reads a process's CPU clock, which has nanosecond resolution, unlike the 10 ms ticks in /proc.</summary>
 internal static class ProcessCpu
 {
-    /// <summary>The time of all its threads, ended ones included; null when it is gone, or not on Linux.</summary>
+    /// <summary>
+    /// Returns the CPU time of all threads, including finished ones. Returns null if the process has exited or the OS
+    /// is not Linux.
+    /// </summary>
     public static double? Seconds(int pid)
     {
         if (!OperatingSystem.IsLinux() || GetCpuClock(pid, out var clock) != 0 || GetTime(clock, out var time) != 0)

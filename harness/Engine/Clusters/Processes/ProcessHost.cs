@@ -11,21 +11,22 @@ using Testbed.Reports;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>Runs nodes, their sidecars and the link proxy as child processes on loopback.</summary>
-/// <param name="probe">In place of the system's, for tests.</param>
-/// <param name="kept">
-/// Of a cluster that outlives the harness. It names the ports, and whoever keeps it ends the nodes and removes
-/// their data.
-/// </param>
+/// <param name="probe">Replaces the system's probe in tests.</param>
+/// <param name="kept">The state of a cluster that outlives the harness. If set, it supplies the ports, and the caller
+/// is responsible for stopping the nodes and deleting their data.</param>
 internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = null, ClusterState? kept = null)
     : INodeHost
 {
-    /// <summary>Names the node to its processes, and to the link proxy where they lost their mark.</summary>
+    /// <summary>
+    /// The environment variable with the node's name. The link proxy uses it to identify processes that have lost their
+    /// mark.
+    /// </summary>
     private const string NodeVariable = "TESTBED_NODE";
 
-    /// <summary>Steps before the first start count as the last sidecar: no fault is for them.</summary>
+    /// <summary>The sidecar number given to preparation commands, so that faults do not affect them.</summary>
     private const int Preparation = 99;
 
-    /// <summary>Unlike /tmp it is on a disk, where syncs cost what they do.</summary>
+    /// <summary>A temporary directory that, unlike /tmp, is on a real disk, so syncs have a realistic cost.</summary>
     public const string SharedTemporary = "/var/tmp";
 
     private static readonly TimeSpan ProxyTimeout = TimeSpan.FromSeconds(30);
@@ -34,7 +35,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     private readonly string _marks = kept?.Marks ?? ProcessMark.NewPrefix();
 
-    // The newest life of each, by the name of its log.
+    // The latest process of each node, sidecar and proxy, keyed by log name.
     private readonly ConcurrentDictionary<string, NodeProcess> _processes = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<int, NodeLaunch> _launches = new();
     private readonly StrayOutput _strayOutput = new(options.System.Redact);
@@ -89,11 +90,13 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         ? $"port {taken} is still in use: a process started by a node has outlived the node"
         : Directory.Exists(DataDirectory) ? $"{DataDirectory} could not be removed" : null;
 
-    /// <summary>All processes of the cluster are gone: a port that is still in use is somebody else's.</summary>
+    /// <summary>
+    /// True if another program took one of the ports. Valid only after all cluster processes have exited.
+    /// </summary>
     public bool PortWasTaken => options.BasePort == 0 && (!_ports.All(Ports.IsFree)
         || (IsBuiltIn && _processes.Values.Any(process => process.Ended?.Code == NodeEnd.PortInUse)));
 
-    /// <summary>The link proxy; null where there is none.</summary>
+    /// <summary>The link proxy's process, or null if there is no proxy.</summary>
     public NodeProcess? Proxy => _processes.GetValueOrDefault("links");
 
     private bool IsBuiltIn => options.System.UsesBundledNode;
@@ -129,7 +132,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
             _reaper = Reaper.Start(DataDirectory, _marks);
         }
 
-        // Released order, which --base-port shows: clients, metrics, further ports, links, control.
+        // Users of --base-port rely on this order: client, metrics, additional, link and control ports.
         var free = new Queue<string>(ports.Select(Ports.Loopback));
         string[] Take(int count) => [.. Enumerable.Range(0, count).Select(_ => free.Dequeue())];
         var direct = Take(options.Nodes);
@@ -173,7 +176,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         Directory.CreateDirectory(node.Start.DataDirectory);
         foreach (var (name, text) in node.Recipe.Files)
         {
-            // A node that starts again keeps what it has made of its files.
+            // Do not overwrite files on a restart, because the node may have modified them.
             var file = new FileInfo(Path.Combine(node.Start.DataDirectory, name));
             if (!file.Exists)
             {
@@ -207,7 +210,10 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         return Task.CompletedTask;
     }
 
-    /// <summary>The port of an embedded store is the relay's, and says nothing about the node.</summary>
+    /// <summary>
+    /// Returns true if a server responds on the node's port. Always false for an embedded store, whose port belongs to
+    /// the relay.
+    /// </summary>
     public async Task<bool> StillAnswersAsync(int node, CancellationToken cancel) =>
         _relay is null && await TimeProvider.System.WithinAsync(
             SilenceTimeout, token => Ports.AnswersAsync(_cluster!.Site.Nodes[node].Address, token), cancel)
@@ -284,7 +290,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         }
         catch
         {
-            // Or the next start would take it for prepared.
+            // Otherwise the next start would treat the directory as already prepared.
             Directory.Delete(data, recursive: true);
             throw;
         }
@@ -343,7 +349,10 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
             ?? "not ready in time; its log ends with: " + await proxy.LastLogLineAsync().ConfigureAwait(false)));
     }
 
-    /// <summary>The logs of a node's sidecars begin with its name.</summary>
+    /// <summary>
+    /// Returns the sockets of each node, followed by those of the clients. Sidecars are matched to their node by the
+    /// prefix of their log name.
+    /// </summary>
     private IReadOnlyList<OpenSocket>[] Sockets() => ProcessSockets.Of(Enumerable.Range(0, options.Nodes).Select(
         node => _processes.Where(each => each.Key.Split('-')[0] == LinkPlan.NodeName(node))
             .SelectMany(each => each.Value.Processes, (_, process) => process.Pid)).Append(_clients.Pids));

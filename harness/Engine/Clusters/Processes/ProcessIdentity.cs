@@ -4,12 +4,12 @@ using System.Globalization;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// Tells a process from a later one with the same id, so that nothing is ever sent to a stranger: the id
-/// together with the start time.
+/// Identifies a process by its pid and start time, so that a signal never goes to an unrelated process that has reused
+/// the pid.
 /// </summary>
 internal static class ProcessIdentity
 {
-    /// <summary>A text that only this process has; null when no such process lives.</summary>
+    /// <summary>Returns a token based on the process's start time, or null if the process is not running.</summary>
     public static string? StartToken(int pid)
     {
         if (OperatingSystem.IsLinux())
@@ -31,13 +31,13 @@ internal static class ProcessIdentity
         }
     }
 
-    /// <summary>True when the process with this id is still the one the token was taken of.</summary>
+    /// <summary>Returns true if the process is running and still matches the start token.</summary>
     public static bool IsAlive(int pid, string startToken) => StartToken(pid) == startToken;
 }
 
 /// <summary>
-/// What Linux says of a process in /proc/PID/stat. Ticks are CPU time, with that of the children it has
-/// waited for; it does not wait for any while it ignores SIGCHLD.
+/// The fields of /proc/PID/stat. <c>Ticks</c> is the CPU time, including that of reaped children. A process that
+/// ignores SIGCHLD does not accumulate its children's time.
 /// </summary>
 internal sealed record ProcessStat(
     int Pid, char State, int Parent, long Ticks, long Threads, long Start, bool IgnoresChildren)
@@ -45,30 +45,30 @@ internal sealed record ProcessStat(
     private const int ChildSignal = 17;
     private const int ForkedWithoutExec = 0x40; // PF_FORKNOEXEC
 
-    /// <summary>The children's part of the ticks.</summary>
+    /// <summary>The part of the CPU ticks that was used by reaped children.</summary>
     public long ChildTicks { get; init; }
 
-    /// <summary>It has a handler for SIGTERM, be it only that of its runtime.</summary>
+    /// <summary>True if the process has a SIGTERM handler, including one installed by its runtime.</summary>
     public bool HandlesTerminate { get; init; }
 
     /// <summary>True if the process has not called exec since it was forked.</summary>
     public bool IsFork { get; init; }
 
-    /// <summary>The first 15 characters of its program's name.</summary>
+    /// <summary>The first 15 characters of the program name.</summary>
     public string Name { get; init; } = "";
 
     /// <summary>
-    /// The first thread of a killed process can be a zombie while others still end; until the last one has,
-    /// its files and ports are in use.
+    /// True until all threads have exited. The main thread of a killed process can be a zombie while other threads
+    /// still keep its files and ports open.
     /// </summary>
     public bool IsAlive => State is not ('Z' or 'X') || Threads > 1;
 
     public string StartToken => Start.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Null when there is no such process, or no Linux.</summary>
+    /// <summary>Reads a process's statistics. Returns null if it does not exist or the OS is not Linux.</summary>
     public static ProcessStat? Read(int pid)
     {
-        // From the third field on; the second, the name, may itself hold spaces and parentheses.
+        // Split from the third field on, because the second (the name) may contain spaces and parentheses.
         var text = Text(pid, "stat");
         var fields = text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
         return fields.Length <= 31 ? null : new ProcessStat(
@@ -84,11 +84,13 @@ internal sealed record ProcessStat(
         long At(int place) => long.Parse(fields[place], CultureInfo.InvariantCulture);
     }
 
-    /// <summary>A file of /proc/PID; empty when the process is gone or somebody else's.</summary>
+    /// <summary>
+    /// Reads a file in /proc/PID. Returns an empty string if the process has exited or access is denied.
+    /// </summary>
     public static string Text(int pid, string file) =>
         TextOf(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/{file}"));
 
-    /// <summary>Any file of the kernel's; empty where it cannot be read.</summary>
+    /// <summary>Reads a kernel pseudo-file. Returns an empty string if it cannot be read.</summary>
     public static string TextOf(string path)
     {
         try

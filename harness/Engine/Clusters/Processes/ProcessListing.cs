@@ -1,19 +1,22 @@
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// Lists processes for a sampler. A listing takes a CPU from the load, and finds nothing new unless the
-/// kernel has given out a process id since the last one. From one thread at a time.
+/// Caches the process list for a sampler. Listing /proc takes CPU time from the workload, and finds nothing new unless
+/// the kernel has allocated a pid since the last listing. Not thread-safe.
 /// </summary>
 internal sealed class ProcessListing
 {
-    /// <summary>Some sandboxes show no true id, and a process has its id just before /proc shows it.</summary>
+    /// <summary>
+    /// Forces a periodic refresh, because some sandboxes report a fake last pid, and a pid is allocated shortly before
+    /// it appears in /proc.
+    /// </summary>
     private const long MaxAgeMillis = 2_000;
 
     private IReadOnlyList<int> _pids = [];
     private string _newestId = "";
     private long _listedMillis;
 
-    /// <summary>The machine's processes, and perhaps some that have ended.</summary>
+    /// <summary>Returns the machine's pids. The list may include processes that have exited.</summary>
     public IReadOnlyList<int> Recent()
     {
         var newestId = ProcessStat.TextOf("/proc/loadavg").Split(' ')[^1].TrimEnd();

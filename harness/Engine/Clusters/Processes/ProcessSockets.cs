@@ -4,7 +4,9 @@ namespace Testbed.Harness.Clusters.Processes;
 
 internal static class ProcessSockets
 {
-    /// <summary>The sockets of some groups of processes, which share this process's network.</summary>
+    /// <summary>
+    /// Returns the sockets of each group of processes. They must be in this process's network namespace.
+    /// </summary>
     public static IReadOnlyList<OpenSocket>[] Of(IEnumerable<IEnumerable<int>> groups)
     {
         var all = OpenSocket.Tables.SelectMany(table => OpenSocket.In(ProcessStat.Text(Environment.ProcessId, table)))
@@ -20,7 +22,7 @@ internal static class ProcessSockets
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It has ended.
+            // The process has exited.
             return [];
         }
     }

@@ -4,17 +4,17 @@ using System.Security.Cryptography;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// The mark by which the processes of a node are known: its limit on file locks, which Linux has not enforced
-/// since 2.4 and shows to everybody in /proc/PID/limits. Every descendant inherits it. Unlike a process
-/// group, a parent or an environment variable it outlasts setsid, being orphaned and setproctitle, and unlike
-/// a control group it needs no rights. The reaper and the link proxy read it, too.
+/// Tags a node's processes with a unique value for the file lock limit. Linux has not enforced this limit since 2.4,
+/// and exposes it to all users in /proc/PID/limits. Every descendant inherits it. Unlike a process group, parent pid or
+/// environment variable, it survives setsid, reparenting and setproctitle. Unlike a cgroup, it needs no privileges. The
+/// reaper and the link proxy also read it.
 /// </summary>
 internal static class ProcessMark
 {
-    /// <summary>What the marks of a new cluster begin with: 7357 and ten random digits.</summary>
+    /// <summary>Returns a mark prefix for a new cluster: 7357 followed by ten random digits.</summary>
     public static string NewPrefix() => "7357" + RandomNumberGenerator.GetString("0123456789", 10);
 
-    /// <summary>Of a node (sidecar 0) or one of its sidecars: the last two digits name the node.</summary>
+    /// <summary>Returns the mark of a node (sidecar 0) or a sidecar. The last two digits identify the node.</summary>
     public static string Of(string prefix, int node, int sidecar) =>
         string.Create(CultureInfo.InvariantCulture, $"{prefix}{sidecar:00}{node:00}");
 
@@ -23,12 +23,12 @@ internal static class ProcessMark
 }
 
 /// <summary>
-/// A process on Linux and all its descendants: those that carry its mark, and children of those known, whose
-/// limits <c>su</c> may have reset. From any thread.
+/// Tracks a Linux process and all its descendants. A process is a member if it carries the mark or its parent is a
+/// member, since <c>su</c> may reset the mark. Thread-safe.
 /// </summary>
 internal sealed class ProcessTree
 {
-    // A tree that forks as fast as it is signalled must not hold the harness for ever.
+    // Prevents an endless loop if the tree forks as fast as it is signalled.
     private const int MaxRounds = 100;
     private const int NoSuchProcess = 3;
 
@@ -36,13 +36,13 @@ internal sealed class ProcessTree
     private readonly long _start;
     private readonly Lock _lock = new();
 
-    // Parents before their children.
+    // Ordered so that parents precede their children.
     private readonly OrderedDictionary<int, Member> _members = [];
     private readonly HashSet<int> _strangers = [];
     private readonly ProcessListing _listing = new();
     private readonly TreeMemory _memory = new(ProcessStat.Text, TimeProvider.System);
 
-    // What those used that ended without a parent in the tree that took over their counters.
+    // The usage of exited processes whose counters were not inherited by a parent in the tree.
     private Counters _retired;
     private Counters _reported;
     private volatile IReadOnlyList<ProcessStat> _living = [];
@@ -57,15 +57,16 @@ internal sealed class ProcessTree
         }
     }
 
-    /// <summary>Those that lived when it was last looked at, parents first.</summary>
+    /// <summary>The processes that were alive at the last scan, parents first.</summary>
     public IReadOnlyList<ProcessStat> Known => _living;
 
     /// <summary>
-    /// A sample has met a process that ignores SIGCHLD. Linux drops what its children used when they end (times(2)).
+    /// True if a sampled process ignored SIGCHLD. Linux discards the usage of such a process's children when they exit;
+    /// see times(2).
     /// </summary>
     public bool MayMissChildren { get; private set; }
 
-    /// <summary>Cheap while one of those known lives.</summary>
+    /// <summary>True if any process in the tree is alive. Rescans only if all known processes have exited.</summary>
     public bool IsAlive =>
         _living.Any(known => ProcessIdentity.IsAlive(known.Pid, known.StartToken)) || Look().Count > 0;
 
@@ -83,7 +84,7 @@ internal sealed class ProcessTree
         }
     }
 
-    /// <summary>The descendants of a process on a Unix without /proc, parents first.</summary>
+    /// <summary>Lists a process's descendants, parents first, using <c>ps</c> on systems without /proc.</summary>
     public static async Task<IReadOnlyList<int>> DescendantsByPsAsync(int root, CancellationToken cancel)
     {
         var listed = await ProgramRun.RunAsync(["ps", "-A", "-o", "ppid=", "-o", "pid="], null, null, cancel)
@@ -100,7 +101,7 @@ internal sealed class ProcessTree
         return descendants;
     }
 
-    /// <summary>Those that live now, parents first.</summary>
+    /// <summary>Rescans the tree and returns its live processes, parents first.</summary>
     public IReadOnlyList<ProcessStat> Look() => Look(() => [.. AllPids()]);
 
     private IReadOnlyList<ProcessStat> Look(Func<IReadOnlyList<int>> list)
@@ -113,10 +114,11 @@ internal sealed class ProcessTree
         }
     }
 
-    /// <summary>Signals all; returns the error number of a refusal, or 0.</summary>
+    /// <summary>Sends a signal to every process. Returns the errno of the last failure, or 0 on success.</summary>
     public int Signal(int signal)
     {
-        // What is forked during a kill or a pause must not escape; what helps with an orderly end may.
+        // Repeat SIGKILL and SIGSTOP to catch newly forked processes. Helpers forked during a graceful shutdown are
+        // left alone.
         var rounds = signal == UnixSignal.Kill || signal == UnixSignal.Stop ? MaxRounds : 1;
         var (done, refusal) = (new HashSet<int>(), 0);
         for (var round = 0; round < rounds; round++)
@@ -127,7 +129,7 @@ internal sealed class ProcessTree
                 break;
             }
 
-            // No parent runs while its children are stopped or killed: it would act on that.
+            // Stop or kill parents first and resume them last, so that they cannot react to their children's state.
             foreach (var pid in signal == UnixSignal.Continue ? Enumerable.Reverse(next) : next)
             {
                 refusal = UnixSignal.TrySend(pid, signal, out var error) || error == NoSuchProcess
@@ -138,7 +140,9 @@ internal sealed class ProcessTree
         return refusal;
     }
 
-    /// <summary>What all have used, those that ended included; empty once none lives.</summary>
+    /// <summary>
+    /// Returns the total usage, including exited processes. The result is empty once all have exited.
+    /// </summary>
     public NodeUse Sample()
     {
         lock (_lock)
@@ -147,7 +151,7 @@ internal sealed class ProcessTree
             MayMissChildren |= living.Any(stat => stat.IgnoresChildren);
             var (privateBytes, sharedBytes) = _memory.Measure(living);
 
-            // A child that is waited for between two reads is missing for one sample. Counters never fall.
+            // Keep the counters monotonic: a child that is reaped between two reads is missing from one sample.
             _reported =
                 _members.Values.Aggregate(_retired, (sum, member) => sum + member.Used).AtLeast(_reported);
             return living.Count == 0 ? default : new NodeUse
@@ -163,7 +167,8 @@ internal sealed class ProcessTree
 
     private void UpdateMembers()
     {
-        // Those whose children's counters stay in the tree: alive, or taken over by such a one.
+        // The processes whose children's counters stay in the tree, because they are alive or were reaped by another
+        // process in this set.
         var heirs = new HashSet<int>();
         foreach (var (pid, member) in _members.ToList())
         {
@@ -211,7 +216,7 @@ internal sealed class ProcessTree
     private sealed record Member(ProcessStat Stat, Counters Used);
 
     /// <summary>
-    /// Of a process and the children it has waited for; bytes are null where Linux does not tell.
+    /// The usage of a process and its reaped children. Byte counts are null if Linux does not report them.
     /// </summary>
     private readonly record struct Counters(double CpuSeconds, long? Read, long? Written)
     {

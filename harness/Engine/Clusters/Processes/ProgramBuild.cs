@@ -2,19 +2,19 @@ using System.Reflection.PortableExecutable;
 
 namespace Testbed.Harness.Clusters.Processes;
 
-/// <summary>How a Testbed program was compiled, in the word that stands in manifests.</summary>
+/// <summary>The compilation modes of a Testbed program, as named in manifests.</summary>
 internal static class ProgramBuild
 {
-    /// <summary>Native AOT: a native program that stands alone.</summary>
+    /// <summary>Native AOT: a standalone native executable.</summary>
     public const string Aot = "aot";
 
-    /// <summary>ReadyToRun: .NET runs it, and finds most of its code compiled.</summary>
+    /// <summary>ReadyToRun: runs on the .NET runtime, with most code precompiled.</summary>
     public const string ReadyToRun = "readytorun";
 
-    /// <summary>JIT: .NET compiles it as it runs.</summary>
+    /// <summary>JIT: compiled at run time.</summary>
     public const string Jit = "jit";
 
-    /// <summary>The word for a program whose assembly, if it has one, is this file.</summary>
+    /// <summary>Detects the compilation mode from a program's assembly. A missing assembly means Native AOT.</summary>
     public static string Of(string assembly)
     {
         if (!File.Exists(assembly))
@@ -30,7 +30,7 @@ internal static class ProgramBuild
         }
         catch (BadImageFormatException)
         {
-            // .NET will say so when it starts it.
+            // The runtime will report the invalid assembly when the program starts.
             return Jit;
         }
     }

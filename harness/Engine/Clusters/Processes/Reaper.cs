@@ -4,15 +4,15 @@ using System.Globalization;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// A tiny shell process that outlives a crash of the harness. A node notices the end of its standard input by
-/// itself, but a paused one cannot: at the end of its own input the reaper wakes and kills the processes it
-/// was told of, if they are still the same, and all that carry a <see cref="ProcessMark"/> of the cluster.
-/// Then it removes their shared memory and temporary data. Not needed on Windows, where nodes cannot be paused.
+/// A small shell process that cleans up if the harness crashes. A running node exits when its standard input closes,
+/// but a paused node cannot. When the reaper's own input closes, it kills the registered processes (unless their pids
+/// were reused) and all processes with the cluster's <see cref="ProcessMark"/>. It then removes their shared memory and
+/// temporary data. Not needed on Windows, where nodes cannot be paused.
 /// </summary>
 internal sealed class Reaper : IDisposable
 {
-    // The last line counts: "pid:start ... shm:id ...". Field 22 of stat is the start time; 20th after the
-    // name was cut off.
+    // Only the last input line is used, in the form "pid:start ... shm:id ...". The start time is field 22 of
+    // /proc/PID/stat, or field 20 after the pid and name are stripped.
     private const string Script = """
         exec >/dev/null 2>&1
         trap '' INT HUP TERM
@@ -51,8 +51,8 @@ internal sealed class Reaper : IDisposable
     private Reaper(Process shell) => _shell = shell;
 
     /// <summary>
-    /// Starts one; null on Windows. It removes what nodes left in the data directory, where others may keep
-    /// something too, and the whole of its own directory.
+    /// Starts a reaper, or returns null on Windows. The reaper deletes all of <c>ownDirectory</c>, but only the nodes'
+    /// files in <c>dataDirectory</c>, which may contain other files.
     /// </summary>
     public static Reaper? Start(string dataDirectory, string marks = "", string ownDirectory = "")
     {
@@ -61,8 +61,7 @@ internal sealed class Reaper : IDisposable
             return null;
         }
 
-        // Its own session, where the tool exists: it also survives when the harness's whole process group is
-        // killed.
+        // Use setsid if available, so that the reaper survives a kill of the harness's whole process group.
         string[] words =
         [
             .. new[] { "/usr/bin/setsid", "/bin/setsid" }.Where(File.Exists).Take(1),
@@ -72,7 +71,7 @@ internal sealed class Reaper : IDisposable
         return new Reaper(shell);
     }
 
-    /// <summary>Tells which processes live now; replaces what was told before.</summary>
+    /// <summary>Sends the reaper the list of live processes, which replaces the previous list.</summary>
     /// <param name="segments">See <see cref="SharedSegments"/>.</param>
     public void Watch(IEnumerable<(int Pid, string? StartToken)> nodes, IEnumerable<int>? segments = null)
     {
@@ -95,13 +94,14 @@ internal sealed class Reaper : IDisposable
             }
             catch (IOException)
             {
-                // Somebody ended the reaper. Nodes still notice the end of their own input; only a paused one
-                // would be left.
+                // The reaper was killed. Nodes still exit when their input closes, so only a paused node could leak.
             }
         }
     }
 
-    /// <summary>Ends it; call after the nodes are gone and <see cref="Watch"/> was told so.</summary>
+    /// <summary>
+    /// Stops the reaper. Call this after the nodes have exited and <see cref="Watch"/> has been updated.
+    /// </summary>
     public void Dispose()
     {
         lock (_lock)
@@ -118,7 +118,7 @@ internal sealed class Reaper : IDisposable
             }
             catch (IOException)
             {
-                // It ended before us; nothing is left to tell it.
+                // The reaper has already exited.
             }
         }
 

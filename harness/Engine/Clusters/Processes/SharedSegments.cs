@@ -3,16 +3,18 @@ using System.Globalization;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// The System V shared memory that a cluster's processes have made, on Linux. It outlives a process that is killed,
-/// and a machine has only so many segments: once they are used up, no PostgreSQL starts there.
+/// Tracks the System V shared memory segments that a cluster creates on Linux. Segments outlive a killed process, and
+/// their number is limited. Once they are exhausted, PostgreSQL cannot start on the machine.
 /// </summary>
 internal sealed class SharedSegments
 {
-    // Older than the cluster, or left by a process whose id a node may get later.
+    // Segments that predate the cluster, or whose creator has exited, so that a node could reuse its pid.
     private readonly HashSet<int> _foreign = [.. Read().Select(segment => segment.Id)];
     private readonly SortedSet<int> _own = [];
 
-    /// <summary>Adds those of these processes; returns the ids of all of the cluster's that still exist.</summary>
+    /// <summary>
+    /// Records the segments created by these processes, and returns all of the cluster's existing segments.
+    /// </summary>
     public IReadOnlyList<int> Update(IEnumerable<int> livingPids)
     {
         var segments = Read();
@@ -35,7 +37,7 @@ internal sealed class SharedSegments
 
     private static List<(int Id, int Creator)> Read() =>
     [
-        // key, shmid, perms, size, cpid, ...
+        // The columns are key, shmid, perms, size, cpid, ...
         .. from line in ProcessStat.TextOf("/proc/sysvipc/shm").Split('\n').Skip(1)
            let words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
            where words.Length > 4

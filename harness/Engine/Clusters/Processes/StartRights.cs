@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// Whether a Testbed program may be started. Packages keep no right to execute; whoever installs one gets it
-/// back for himself alone, or not at all.
+/// Makes a bundled program executable. Packages do not preserve execute permissions, and installation restores them
+/// only for the installing user, if at all.
 /// </summary>
 internal static class StartRights
 {
@@ -14,10 +14,12 @@ internal static class StartRights
     private const int BuildCharacters = 16;
     private const int KeptBuilds = 4;
 
-    /// <summary>No run lasts longer, and nodes are started again until its end.</summary>
+    /// <summary>
+    /// How long to keep a cached copy. It must outlast any run, because nodes can restart at any time.
+    /// </summary>
     private static readonly TimeSpan LongestRun = TimeSpan.FromDays(30);
 
-    /// <summary>Who may read a program may start it: true once that holds.</summary>
+    /// <summary>Grants execute permission to everyone who has read permission. Returns false on failure.</summary>
     public static bool Ensure(string program)
     {
         if (OperatingSystem.IsWindows())
@@ -26,7 +28,7 @@ internal static class StartRights
         }
 
         var mode = File.GetUnixFileMode(program);
-        // Each right to execute is two bits below that to read.
+        // Each execute bit is two positions below the corresponding read bit.
         var wanted = mode | (UnixFileMode)((int)(mode & Reading) >> 2);
         if (wanted == mode)
         {
@@ -45,26 +47,26 @@ internal static class StartRights
     }
 
     /// <summary>
-    /// A copy of a program that stands alone, for its user to start. It is made once for each build. Throws
-    /// <see cref="ClusterStartException"/>.
+    /// Returns the path of an executable copy of a standalone program, cached per build. Throws
+    /// <see cref="ClusterStartException"/> on failure.
     /// </summary>
     public static string Copy(string program, string directory)
     {
         try
         {
             using var original = File.OpenRead(program);
-            // Its time and length may be those of another build: packages can give all files one time.
+            // Identify the build by hash. Size and timestamp can collide, since packages may use a fixed timestamp.
             var build = Convert.ToHexStringLower(SHA256.HashData(original))[..BuildCharacters];
             var copy = new FileInfo(Path.Combine(directory, build, Path.GetFileName(program)));
             CachedDirectories.Use(copy.DirectoryName!);
-            // A machine that went down may have kept only a part of it.
+            // Check the length, because a machine crash may have left a truncated copy.
             if (copy.Exists && copy.Length == original.Length)
             {
                 return copy.FullName;
             }
 
             Directory.CreateDirectory(copy.DirectoryName!);
-            // Others may be making the same copy, on other machines with the same home, too.
+            // Other processes may be creating the same copy, even on other machines that share the home directory.
             var partial = $"{copy.FullName}.{Guid.NewGuid():N}.partial";
             File.Copy(program, partial);
             if (!OperatingSystem.IsWindows())
@@ -84,7 +86,7 @@ internal static class StartRights
         }
     }
 
-    /// <summary>Other directories lie beside those of the copies.</summary>
+    /// <summary>Returns true if the name is a build hash. The cache also contains unrelated directories.</summary>
     private static bool IsBuild(string directory) => directory.Length >= BuildCharacters
         && directory.Take(BuildCharacters).All(char.IsAsciiHexDigitLower);
 }

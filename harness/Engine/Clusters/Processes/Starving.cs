@@ -6,14 +6,14 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// Leaves nodes a share of a CPU, whatever program they run: each is stopped and let go in turns, by a thread
-/// of its own, which a busy thread pool cannot delay.
+/// Limits a node's CPU share by alternating SIGSTOP and SIGCONT, which works for any program. Each node gets a
+/// dedicated thread, so a busy thread pool cannot affect the timing.
 /// </summary>
 internal sealed class Starving(Cluster cluster)
 {
     private const double TurnMillis = 100;
 
-    // So many turns show what becomes of the share on this machine.
+    // The number of stop/continue cycles over which the actual share is measured.
     private const int Enough = 10;
 
     private readonly ConcurrentDictionary<int, (ManualResetEventSlim End, Task<string> Over)> _starved = new();
@@ -56,7 +56,10 @@ internal sealed class Starving(Cluster cluster)
         return await turns.Over.ConfigureAwait(false);
     }
 
-    /// <summary>Until it is to end or the process does. The first turns are seen as null if it never stood.</summary>
+    /// <summary>
+    /// Stops and continues the process until the fault ends or the process exits. After the sampled cycles, completes
+    /// <c>seen</c> with the measured share, or with null if the process never stopped.
+    /// </summary>
     private static string TakeTurns(
         NodeProcess process, double share, int sampledTurns, ManualResetEventSlim end,
         TaskCompletionSource<string?> seen)
@@ -64,10 +67,10 @@ internal sealed class Starving(Cluster cluster)
         var (ran, stood, hasStood) = (0.0, 0.0, false);
         for (var turn = 1; !end.IsSet && process.TrySend(UnixSignal.Stop); turn++)
         {
-            // Who wakes up late stands or runs for too long; the next turns make up for it.
+            // A late wake-up makes a phase too long, so later cycles compensate.
             stood += Pass(Math.Clamp(((ran + (share * TurnMillis)) * (1 - share) / share) - stood, 1, 2 * TurnMillis));
 
-            // Where the system does not tell the state, it is believed.
+            // If the OS does not report process states, assume that the signal worked.
             hasStood |= process.States is var states && (states.Length == 0 || states.Contains('T'));
             ran += process.TrySend(UnixSignal.Continue) ? Pass(share * TurnMillis) : 0;
             _ = turn == sampledTurns && seen.TrySetResult(hasStood ? Ran() : null);

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Testbed.Harness.Clusters.Processes;
 
-/// <summary>Signals by kill(2); the framework itself only knows SIGKILL and SIGTERM.</summary>
+/// <summary>Sends signals with kill(2), because .NET itself supports only SIGKILL and SIGTERM.</summary>
 internal static class UnixSignal
 {
     public const int Kill = 9;
@@ -13,10 +13,10 @@ internal static class UnixSignal
 
     public static int Continue => OperatingSystem.IsLinux() ? 18 : 19;
 
-    /// <summary>Sends a signal; false with the error number when the system refuses.</summary>
+    /// <summary>Sends a signal. On failure, returns false and sets <c>error</c> to the errno.</summary>
     public static bool TrySend(int pid, int signal, out int error)
     {
-        // Zero and negative ids mean process groups to kill(2), and -1 everything there is.
+        // kill(2) treats zero and negative pids as process groups, and -1 as all processes.
         ArgumentOutOfRangeException.ThrowIfLessThan(pid, 2);
         var sent = KillNative(pid, signal) == 0;
         error = sent ? 0 : Marshal.GetLastPInvokeError();

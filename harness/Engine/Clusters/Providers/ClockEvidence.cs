@@ -13,7 +13,8 @@ internal sealed record ClockWrong(TimeSpan Ahead, TimeSpan AskedAhead, double Pe
         $"{Ahead.TotalSeconds:F3} s ahead (requested: {AskedAhead.TotalSeconds:0.###} s), {PercentFaster:F2} % faster (requested: {AskedPercent:0.##} %)";
 
     /// <summary>
-    /// False for a clock that did not obey, however little was asked for; readings may be off by half of it.
+    /// Returns true if the measurement is within 50 % of the requested change, or within 1 if none was requested. The
+    /// relative tolerance detects an unchanged clock, however small the request.
     /// </summary>
     private static bool IsNear(double measured, double asked) =>
         Math.Abs(measured - asked) <= (asked == 0 ? 1 : Math.Abs(asked) / 2);

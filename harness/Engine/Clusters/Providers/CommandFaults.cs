@@ -12,8 +12,8 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Clusters.Providers;
 
-/// <summary>What a probe showed, and how long after a command began.</summary>
-/// <param name="ByReadiness">The readiness probe showed it, not the fault's own.</param>
+/// <summary>Evidence from a probe that a command took effect, with the time since the command started.</summary>
+/// <param name="ByReadiness">True if the readiness probe was used instead of the fault's own probe.</param>
 internal sealed record CommandSeen(string Command, TimeSpan Took, bool IsInForce, bool ByReadiness) : FaultEvidence
 {
     protected override FormattableString Words =>
@@ -24,8 +24,8 @@ internal sealed record CommandSeen(string Command, TimeSpan Took, bool IsInForce
 }
 
 /// <summary>
-/// Faults of a cluster that runs already, by the commands of its description. A command's word counts for nothing:
-/// probes must show what it did. Disposing undoes whatever is still in force.
+/// Injects faults into an attached cluster by running commands from the store description. A successful exit code is
+/// not enough: a probe must confirm each command's effect. Disposing undoes any active faults.
 /// </summary>
 internal sealed class CommandFaults : IAsyncDisposable
 {
@@ -41,7 +41,10 @@ internal sealed class CommandFaults : IAsyncDisposable
     private readonly ConcurrentDictionary<int, (PlannedFault Fault, int Node)> _toUndo = new();
     private readonly ConcurrentDictionary<int, string> _flaws = new();
 
-    /// <summary>Throws <see cref="ClusterStartException"/> for what would keep a planned fault from its undo.</summary>
+    /// <summary>
+    /// Validates the commands. Throws <see cref="ClusterStartException"/> if a planned fault could not be injected or
+    /// undone.
+    /// </summary>
     public CommandFaults(ExternalSystem system, ClusterOptions options)
     {
         (_system, _options) = (system, options);
@@ -63,7 +66,7 @@ internal sealed class CommandFaults : IAsyncDisposable
                 Require(system.File.Find(program) is not null, $"there is no program '{program}' for the fault {kind}");
             }
 
-            // ssh joins its arguments, and gives them to a shell at the other end.
+            // ssh joins its arguments and passes them to a remote shell.
             var remote = section.Commands.Where(words => words.Any(word => Path.GetFileName(word) == "ssh"))
                 .SelectMany(words => words.Where(word => Placeholders.Names(word).Any())).ToList();
             Require(
@@ -78,7 +81,7 @@ internal sealed class CommandFaults : IAsyncDisposable
             _ = condition ? true : throw new ClusterStartException(otherwise);
     }
 
-    /// <summary>How long after its command a fault may take to show.</summary>
+    /// <summary>How long to wait for a fault to take effect after its command finishes.</summary>
     public TimeSpan EffectTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>See <see cref="ICluster.Flaws"/>.</summary>
@@ -94,11 +97,11 @@ internal sealed class CommandFaults : IAsyncDisposable
                 : $"the evidence probe of {fault.Kind} already succeeded on {name} before the fault");
         }
 
-        // Also a command that fails may have done something.
+        // Register the undo first, because even a failed command may have had an effect.
         _toUndo[fault.Id] = (fault, node);
         try
         {
-            // Probed meanwhile: the command of a restart may end only when the node is back.
+            // Probe while the command runs, because a restart command may only return once the node is back.
             var running = RunAsync(section.Inject, node);
             var took = await SeenAsync(section, node, isInForce: true, running, EffectTimeout, cancel)
                 .ConfigureAwait(false);
@@ -148,7 +151,9 @@ internal sealed class CommandFaults : IAsyncDisposable
         _transport.Dispose();
     }
 
-    /// <summary>Once: a second undo, such as an unpause, may well fail.</summary>
+    /// <summary>
+    /// Runs the undo command unless it has already succeeded. Repeating it, such as an unpause, may fail.
+    /// </summary>
     private async Task UndoAsync(PlannedFault fault, int node)
     {
         if (_toUndo.ContainsKey(fault.Id))
@@ -171,7 +176,10 @@ internal sealed class CommandFaults : IAsyncDisposable
         }
     }
 
-    /// <summary>How long it took until probes showed that state; null: not by the timeout after the command.</summary>
+    /// <summary>
+    /// Returns the time until a probe confirmed the expected state, or null on timeout. The timeout starts when the
+    /// command finishes.
+    /// </summary>
     private async Task<TimeSpan?> SeenAsync(
         FaultSection section, int node, bool isInForce, Task command, TimeSpan timeout, CancellationToken cancel)
     {
@@ -180,7 +188,8 @@ internal sealed class CommandFaults : IAsyncDisposable
         var limit = (section.Evidence ?? _system.File.Start.Ready).Command.Count > 0 ? ProgramTimeout : ProbeTimeout;
         while (!command.IsFaulted && Stopwatch.GetElapsedTime(ended) < timeout)
         {
-            // A busy node may miss one probe. Silence shows no fault that has a probe of its own.
+            // A busy node may miss one probe, so it takes two timeouts in a row to confirm a fault. Timeouts do not
+            // count if the fault has its own probe.
             var shows = await ShowsAsync(section, node, limit, cancel).ConfigureAwait(false);
             if (shows == isInForce || (isInForce && shows is null && wasSilent && section.Evidence is null))
             {
@@ -194,7 +203,7 @@ internal sealed class CommandFaults : IAsyncDisposable
         return null;
     }
 
-    /// <summary>Whether one probe shows the fault; null: no answer came in time.</summary>
+    /// <summary>Probes once and returns whether the fault is active, or null on timeout.</summary>
     private Task<bool?> ShowsAsync(FaultSection section, int node, TimeSpan timeout, CancellationToken cancel) =>
         TimeProvider.System.WithinAsync<bool?>(
             timeout,
@@ -202,7 +211,10 @@ internal sealed class CommandFaults : IAsyncDisposable
                 : !await IsReadyAsync(node, token).ConfigureAwait(false),
             cancel);
 
-    /// <summary>That a node takes connections says nothing: the kernel does it for a paused one.</summary>
+    /// <summary>
+    /// Checks that the node responds. Connecting is not enough, because the kernel accepts connections for a paused
+    /// process.
+    /// </summary>
     private Task<bool> IsReadyAsync(int node, CancellationToken cancel) =>
         _system.File.Start.Ready is var ready && ready.Texts.Any(text => text.Length > 0)
             ? SucceedsAsync(ready, node, cancel) : Ports.AnswersAsync(_options.AttachTo[node], cancel);
@@ -211,7 +223,8 @@ internal sealed class CommandFaults : IAsyncDisposable
         (await probe.AskAsync(_transport, _nodes[node], cancel).ConfigureAwait(false)).IsYes;
 
     /// <summary>
-    /// Started as a node is: Ctrl-C does not end it half-way, and a server that it leaves holds no pipe of ours.
+    /// Runs a command in the same way as a node, so that Ctrl-C does not interrupt it and any server it starts does not
+    /// inherit the harness's pipes.
     /// </summary>
     private async Task RunAsync(IReadOnlyList<string> words, int node)
     {

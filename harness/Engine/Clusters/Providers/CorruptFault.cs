@@ -5,7 +5,7 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Clusters.Providers;
 
-/// <summary>Kills a node and damages its files; the heal is a start.</summary>
+/// <summary>Kills a node and corrupts its files. Healing the fault restarts the node.</summary>
 internal sealed class CorruptFault(Cluster cluster)
 {
     private const int MaxNames = 8;
@@ -20,7 +20,7 @@ internal sealed class CorruptFault(Cluster cluster)
     {
         var (how, node, isKilled) = (fault.Corruption!, cluster[index], false);
 
-        // What a description puts there is configuration, which a sidecar may be using.
+        // Skip files created from the store description. They are configuration, which a sidecar may be using.
         using var files = new NodeFiles(cluster.Site.Nodes[index].DataHere, node.Recipe.Files.Keys);
         try
         {
@@ -32,7 +32,7 @@ internal sealed class CorruptFault(Cluster cluster)
             var killed = await node.KillAsync(cancel).ConfigureAwait(false);
             isKilled = true;
 
-            // The damage is done to the disk, so a later power failure must not undo it.
+            // The corruption counts as durable, so a later power failure must not undo it.
             cluster.Launch.Watches.ElementAtOrDefault(index)?.Disk?.Forget();
             var random = new FaultRandom(cluster.Options.Seed + ((ulong)fault.Id << 48));
             var damages = await Task.Run(
@@ -48,7 +48,9 @@ internal sealed class CorruptFault(Cluster cluster)
         }
     }
 
-    /// <summary>A kill could have left such a copy. Then the node goes on, so that the copy grows old.</summary>
+    /// <summary>
+    /// Pauses the node to take a crash-consistent copy of its files, then lets it run so that the copy becomes stale.
+    /// </summary>
     private async Task KeepAsync(ClusterNode node, NodeFiles files, Corruption how, CancellationToken cancel)
     {
         _ = await node.PauseAsync(cancel).ConfigureAwait(false);

@@ -4,7 +4,7 @@ using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Providers;
 
-/// <summary>Asks a node for an action that the store's description names, such as a compaction.</summary>
+/// <summary>Runs an action from the store description on a node, such as a compaction.</summary>
 internal sealed class DescribedActions(Cluster cluster)
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);

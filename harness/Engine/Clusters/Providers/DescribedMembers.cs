@@ -4,21 +4,22 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Providers;
 
 /// <summary>
-/// Changes the members of an external store by the probes of its description. Each is repeated, at one node
-/// after the other, until it succeeds or the time is over: then it throws <see cref="NodeControlException"/>
-/// with the last answer.
+/// Changes an external store's membership using the requests in its description. Each step is retried on the other
+/// nodes in turn until it succeeds. On timeout, throws <see cref="NodeControlException"/> with the last error.
 /// </summary>
 internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    // By node: the id that was removed last. A node that lags may still list it.
+    // The most recently removed member id of each node. A lagging node may still list it.
     private readonly string?[] _former = new string?[cluster.Count];
 
     private MembersSection Steps => system.File.Members;
 
-    /// <summary>An answer may be lost, so whether the member is still there is asked before each try.</summary>
+    /// <summary>
+    /// Removes a member. Each attempt first checks that it still exists, because a response may be lost.
+    /// </summary>
     public Task<FaultEvidence> RemoveAsync(int node, CancellationToken cancel) => RepeatAsync(
         "remove", node,
         async asked =>
@@ -33,10 +34,10 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
         },
         cancel);
 
-    /// <summary>Starts a node whose data are gone as a new member, in place of the one that it was.</summary>
+    /// <summary>Starts a wiped node as a new member that replaces its previous membership.</summary>
     public async Task<FaultEvidence> RejoinAsync(int node, CancellationToken cancel)
     {
-        // A heal that was cut short is called again.
+        // The node may already be running if this is a retry of an interrupted heal.
         var removed = cluster[node].Running is null && Steps.Remove is not null
             ? await RemoveAsync(node, cancel).ConfigureAwait(false) : null;
         return await JoinAsync(node, cancel, removed).ConfigureAwait(false);
@@ -96,7 +97,10 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
         },
         cancel);
 
-    /// <summary>The member's id; empty where the description does not ask for it; null: it is none.</summary>
+    /// <summary>
+    /// Returns the node's member id, or null if it is not a member. Returns an empty string if the description has no
+    /// find step.
+    /// </summary>
     private async Task<string?> FindAsync(int asked, int node, CancellationToken cancel)
     {
         if (Steps.Find is not { } find)
@@ -110,7 +114,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
 
     private async Task<ProbeResult> AskAsync(Probe probe, int asked, int node, string found, CancellationToken cancel)
     {
-        // The probe is sent from here, and tells of the member as the other nodes reach it.
+        // The request goes to an address as seen from the harness, but names the member as its peers see it.
         var (values, member) =
             (system.Values(cluster.Site.Places, asked), system.Values(cluster.Site.Nodes[asked].Places, node));
         values[Placeholders.Found] = found;
@@ -155,7 +159,9 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
     }
 }
 
-/// <summary>The id is the store's own; empty where its description does not ask for it.</summary>
+/// <summary>
+/// Evidence of a membership change. <c>Id</c> is the store's member id, or empty if the description has no find step.
+/// </summary>
 internal sealed record MemberChanged(string Id, string Change) : FaultEvidence
 {
     protected override FormattableString Words => $"member {Id}{(Id.Length == 0 ? "" : " ")}{Change}";

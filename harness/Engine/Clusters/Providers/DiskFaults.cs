@@ -7,8 +7,8 @@ using Testbed.Operations;
 namespace Testbed.Harness.Clusters.Providers;
 
 /// <summary>
-/// Faults of disk and power, done from outside by answering a node's syncs. Where its host cannot watch them, and
-/// where writes are to fail, a built-in node does it to itself.
+/// Injects disk and power faults by intercepting a node's syncs. If the host cannot intercept syncs, or if writes must
+/// fail, a built-in node injects the fault in-process instead.
 /// </summary>
 internal sealed class DiskFaults(Cluster cluster)
 {
@@ -40,7 +40,7 @@ internal sealed class DiskFaults(Cluster cluster)
         var environment = launch.Environment.ToDictionary();
         if (losesPower)
         {
-            // Or .NET maps shared memory for each method that it compiles, and waits for the harness each time.
+            // Otherwise .NET maps shared memory for each method it compiles, and blocks on the harness every time.
             environment["DOTNET_EnableWriteXorExecute"] = "0";
         }
 
@@ -59,7 +59,10 @@ internal sealed class DiskFaults(Cluster cluster)
             };
     }
 
-    /// <summary>A process whose launch has not returned yet cannot be given a fault, so it must not be held.</summary>
+    /// <summary>
+    /// Raises an event unless the node's launch is still in progress. Such a node cannot receive a fault yet, so it
+    /// must not be blocked.
+    /// </summary>
     private Task Raise(ClusterEvent seen) =>
         cluster[seen.Node].State == NodeState.Down ? Task.CompletedTask : cluster.Events.Raise(seen);
 
@@ -78,7 +81,7 @@ internal sealed class DiskFaults(Cluster cluster)
         await FirstAsync(node, "slow", () => watch.Counts.Delayed > before.Delayed, timeout, cancel)
             .ConfigureAwait(false);
 
-        // Only from the first one on: a sync that was under way would count as a slow one.
+        // Measure from the first delayed sync, so that a sync already in progress is not counted as slow.
         var (first, begun) = (watch.Counts, Stopwatch.GetTimestamp());
         var sampling = fault.EvidenceTimeout(elapsed.Elapsed + Reaction + delay) - elapsed.Elapsed;
         _ = await WithinAsync(sampling, () => watch.Counts.Since(first).Delayed >= Measured, cancel)
@@ -107,7 +110,7 @@ internal sealed class DiskFaults(Cluster cluster)
             isBuiltIn && (FaultKinds.FailsWrites(fault) || cluster.Options.Durability != Durability.Fsync)
                 ? within.Inject(fault, node, cancel) : FailSyncsAsync(fault, cluster[node], cancel);
 
-        // A store that lives on may still be about to end of its errors, as PostgreSQL is for seconds.
+        // Kill a surviving node, because the errors may still make it exit. PostgreSQL takes seconds to do so.
         async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
         {
             if (cluster[node] is { ExitExpected: true, State: NodeState.Up } survivor)
@@ -120,7 +123,9 @@ internal sealed class DiskFaults(Cluster cluster)
         }
     }
 
-    /// <summary>A store may end of a failed sync or live on; either is its answer, and no crash.</summary>
+    /// <summary>
+    /// Makes the node's syncs fail. The store may exit or keep running, and neither counts as a crash.
+    /// </summary>
     private async Task<FaultEvidence> FailSyncsAsync(PlannedFault fault, ClusterNode node, CancellationToken cancel)
     {
         var life = node.Running ?? throw new NodeControlException($"{node.Name} is not running");
@@ -146,7 +151,7 @@ internal sealed class DiskFaults(Cluster cluster)
             cluster.Options.System.Redact(await life.LastLogLineAsync().ConfigureAwait(false)));
     }
 
-    /// <summary>Waits until the rule has met a sync. Where none comes, it takes the rule back and throws.</summary>
+    /// <summary>Waits until the rule has affected a sync. On timeout, clears the rule and throws.</summary>
     private async Task FirstAsync(int node, string what, Func<bool> hasMet, TimeSpan timeout, CancellationToken cancel)
     {
         if (await WithinAsync(timeout, hasMet, cancel).ConfigureAwait(false))
@@ -173,7 +178,7 @@ internal sealed class DiskFaults(Cluster cluster)
     }
 }
 
-/// <summary>Times are means, and null where no sync could be timed.</summary>
+/// <summary>Evidence that syncs were delayed. The durations are means, or null if no sync could be timed.</summary>
 internal sealed record SyncsSlowed(TimeSpan? Takes, double PerSecond, TimeSpan? Before, string Asked) : FaultEvidence
 {
     protected override FormattableString Words =>
@@ -183,7 +188,7 @@ internal sealed record SyncsSlowed(TimeSpan? Takes, double PerSecond, TimeSpan? 
         time is null ? "" : FormattableString.Invariant($"{words} {time.Value.TotalMilliseconds:F1} ms");
 }
 
-/// <summary>The exit is null where the node lives on.</summary>
+/// <summary>Evidence that syncs failed. <c>Exit</c> is null if the node is still running.</summary>
 internal sealed record SyncsFailed(long Count, NodeEnd? Exit, string LastLogLine) : FaultEvidence
 {
     protected override FormattableString Words =>

@@ -6,8 +6,7 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Providers;
 
 /// <summary>
-/// Faults that a built-in node injects into itself when its admin service is told to: of disk, power and
-/// clocks.
+/// Disk, power and clock faults that a built-in node injects into itself, on request to its admin service.
 /// </summary>
 internal sealed class InProcessFaults(Cluster cluster)
 {
@@ -34,7 +33,7 @@ internal sealed class InProcessFaults(Cluster cluster)
     private Task<FaultEvidence> StartAsync(PlannedFault fault, int node, CancellationToken cancel) =>
         cluster[node].EnsureRunningAsync(cancel);
 
-    /// <summary>Returns once syncs were held up, with what writes take from then on.</summary>
+    /// <summary>Slows the disk, waits until syncs are delayed, and reports the resulting write latency.</summary>
     private async Task<FaultEvidence> SlowDownAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         using var admin = AdminOf(node);
@@ -77,7 +76,7 @@ internal sealed class InProcessFaults(Cluster cluster)
         return Text($"disk speed restored; {now.HeldSyncs} syncs were delayed since the node started");
     }
 
-    /// <summary>Returns once the node has ended of the first error.</summary>
+    /// <summary>Makes the disk fail, and waits until the node exits on the first error.</summary>
     private async Task<FaultEvidence> FailDiskAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         using var admin = AdminOf(node);
@@ -121,13 +120,13 @@ internal sealed class InProcessFaults(Cluster cluster)
             }
             catch (NodeControlException refused)
             {
-                // Or it has ended already, before its answer left.
+                // This also happens if the node exits before it can send its response.
                 refusal = refused.Message;
             }
         }
     }
 
-    /// <summary>Returns once the node is gone, with what its log has lost.</summary>
+    /// <summary>Simulates a power failure, kills the node, and reports how much of its log was lost.</summary>
     private async Task<FaultEvidence> TakePowerAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         using var admin = AdminOf(node);
@@ -148,7 +147,7 @@ internal sealed class InProcessFaults(Cluster cluster)
         var wrong = await admin.ClockAsync(cancel).ConfigureAwait(false);
         var found = new ClockWrong(wrong.Ahead - right.Ahead, ahead, 0, percent);
 
-        // The longer it is watched, the less it counts that readings are inexact on a busy machine.
+        // A longer observation reduces the effect of imprecise readings on a busy machine.
         for (var begun = Stopwatch.GetTimestamp(); !found.DriftsAsAsked && Stopwatch.GetElapsedTime(begun) < s_timeout;)
         {
             await Task.Delay(fault.EvidenceTimeout(TimeSpan.FromSeconds(1), s_poll), cancel).ConfigureAwait(false);

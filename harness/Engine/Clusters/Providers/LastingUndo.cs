@@ -3,8 +3,8 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Providers;
 
 /// <summary>
-/// Undoings that take steps which cannot be taken twice. Whoever gives up waiting for one, as a run does at
-/// its end, leaves it at work, and waits for the same one when it asks again. One at a time for each node.
+/// Runs undo operations that are not idempotent, at most one per node. If a caller stops waiting, as at the end of a
+/// run, the operation continues, and the next call waits for that same operation.
 /// </summary>
 internal sealed class LastingUndo(int nodes) : IAsyncDisposable
 {
@@ -12,8 +12,8 @@ internal sealed class LastingUndo(int nodes) : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
 
     /// <summary>
-    /// Waits for the undoing of a node that is under way, or else for <paramref name="undo"/>, which is
-    /// cancelled only when this object ends.
+    /// Waits for the node's pending undo operation, or starts <paramref name="undo"/> if there is none. The operation
+    /// itself is cancelled only on disposal.
     /// </summary>
     public async Task<FaultEvidence> RunAsync(
         int node, Func<CancellationToken, Task<FaultEvidence>> undo, CancellationToken cancel)
@@ -29,7 +29,7 @@ internal sealed class LastingUndo(int nodes) : IAsyncDisposable
         }
     }
 
-    /// <summary>Cancels what is under way, and returns once nothing is.</summary>
+    /// <summary>Cancels the pending operations and waits for them to finish.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_end.IsCancellationRequested)

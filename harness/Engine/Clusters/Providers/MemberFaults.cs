@@ -4,19 +4,19 @@ using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Providers;
 
-/// <summary>Members that come, go and change places under load.</summary>
+/// <summary>Provides the membership faults: leadership transfer, removal and replacement.</summary>
 internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
 {
     private readonly SemaphoreSlim _gate = new(1);
     private readonly LastingUndo _returns = new(cluster.Count);
 
-    // By node: the incarnation that voted when it was last replaced.
+    // Each node's voting incarnation at the time it was last replaced.
     private readonly long[] _replaced = new long[cluster.Count];
 
     public MemberChanges Changes { get; } =
         new(() => [.. cluster.Site.Nodes.Select(node => node.Address)], cluster.Options.Certificates);
 
-    /// <summary>Null for the built-in stores.</summary>
+    /// <summary>Changes the membership of an external store. Null for the built-in stores.</summary>
     public DescribedMembers? Described { get; } =
         cluster.Options.System is ExternalSystem system ? new(cluster, system) : null;
 
@@ -36,7 +36,7 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
             (_, node, cancel) => WipeAsync(node, cancel), (_, node, cancel) => RejoinAsync(node, cancel)),
     ];
 
-    /// <summary>Afterwards no node is started or changed any more.</summary>
+    /// <summary>Cancels pending changes, so that no node is started or changed afterwards.</summary>
     public async ValueTask DisposeAsync()
     {
         await _returns.DisposeAsync().ConfigureAwait(false);
@@ -44,7 +44,7 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
         _gate.Dispose();
     }
 
-    /// <summary>Whoever leads cannot take over from itself: then the next node does.</summary>
+    /// <summary>Transfers leadership to the node, or to the next node if it is already the leader.</summary>
     private async Task<FaultEvidence> TransferAsync(int node, CancellationToken cancel)
     {
         var leader = await Changes.LeadsAsync(cancel).ConfigureAwait(false);
@@ -53,7 +53,7 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
     }
 
     /// <summary>
-    /// A removed node's process still believes in its old part: the member that comes is new.
+    /// Adds a node as a new member. It is wiped first, because a removed node still has its old membership state.
     /// </summary>
     public Task<FaultEvidence> AddAsync(int node, string address, Action<string> progress, CancellationToken cancel) =>
         Changes.AddAsync(
@@ -65,7 +65,7 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
             },
             progress, cancel);
 
-    /// <summary>First half of a replacement.</summary>
+    /// <summary>Begins a replacement by killing the node and deleting its data.</summary>
     public async Task<FaultEvidence> WipeAsync(int node, CancellationToken cancel)
     {
         _replaced[node] = cluster.Options.System.ChangesMembers
@@ -73,7 +73,9 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
         return await cluster[node].WipeAsync(cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Second half: returns once the empty node has taken the place of the former one.</summary>
+    /// <summary>
+    /// Completes a replacement: starts the empty node and waits until it has replaced the old member.
+    /// </summary>
     public async Task<FaultEvidence> RejoinAsync(int node, CancellationToken cancel)
     {
         var started = await (Described?.RejoinAsync(node, cancel) ?? cluster[node].EnsureRunningAsync(cancel))

@@ -5,8 +5,8 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Providers;
 
 /// <summary>
-/// Tells a built-in node to inject faults into itself, and reads what shows them. Throws
-/// <see cref="NodeControlException"/> where it refuses or does not answer.
+/// Asks a built-in node to inject faults into itself, and reads the metrics that confirm them. Throws
+/// <see cref="NodeControlException"/> if the node refuses or does not respond.
 /// </summary>
 internal sealed class NodeAdminClient(int node, string address, string? certificates) : IDisposable
 {
@@ -14,7 +14,7 @@ internal sealed class NodeAdminClient(int node, string address, string? certific
 
     private readonly NodeProbe _probe = new(address, certificates);
 
-    /// <summary>Tells it; an empty order only asks how it is.</summary>
+    /// <summary>Sends a fault command. An empty command only queries the current fault state.</summary>
     public async Task<NodeFaultState> InjectAsync(FaultCommand fault, CancellationToken cancel)
     {
         try
@@ -27,7 +27,7 @@ internal sealed class NodeAdminClient(int node, string address, string? certific
         }
     }
 
-    /// <summary>What it has written to its log since it started; null when it does not answer.</summary>
+    /// <summary>Returns the node's log write counters since startup, or null if it does not respond.</summary>
     public async Task<LogWrites?> WritesAsync(CancellationToken cancel)
     {
         var status = NodeStatus.Of(await _probe.StatusAsync(cancel).ConfigureAwait(false));
@@ -36,7 +36,10 @@ internal sealed class NodeAdminClient(int node, string address, string? certific
             ? new LogWrites(count, micros, Stopwatch.GetTimestamp()) : null;
     }
 
-    /// <summary>Its clocks against the harness's: of some readings the quickest, which is the most exact.</summary>
+    /// <summary>
+    /// Compares the node's clocks with the harness's. Takes several readings and uses the one with the shortest round
+    /// trip, which is the most accurate.
+    /// </summary>
     public async Task<ClockReading> ClockAsync(CancellationToken cancel)
     {
         var (best, quickest) = (new ClockReading(), TimeSpan.MaxValue);
@@ -59,28 +62,28 @@ internal sealed class NodeAdminClient(int node, string address, string? certific
     public void Dispose() => _probe.Dispose();
 }
 
-/// <summary>Writes of a log, each with its sync.</summary>
+/// <summary>The number and total duration of log writes, including their syncs.</summary>
 internal sealed record LogWrites(long Count, long SumMicros, long Timestamp)
 {
     public double MeanMillis => SumMicros / 1e3 / Math.Max(1, Count);
 
-    /// <summary>Those since an earlier count.</summary>
+    /// <summary>Returns the difference from an earlier reading.</summary>
     public LogWrites Since(LogWrites earlier) =>
         new(Count - earlier.Count, SumMicros - earlier.SumMicros, Timestamp);
 
-    /// <summary>How many came in a second since an earlier count.</summary>
+    /// <summary>Returns the writes per second since an earlier reading.</summary>
     public double PerSecond(LogWrites earlier) =>
         (Count - earlier.Count) / Stopwatch.GetElapsedTime(earlier.Timestamp, Timestamp).TotalSeconds;
 }
 
-/// <summary>A node's clocks at a moment.</summary>
-/// <param name="Ahead">How far its time of day is ahead of ours.</param>
-/// <param name="Uptime">What its monotonic clock showed.</param>
-/// <param name="At">What ours did.</param>
+/// <summary>A reading of a node's clocks.</summary>
+/// <param name="Ahead">How far the node's wall clock is ahead of the harness's.</param>
+/// <param name="Uptime">The node's monotonic clock.</param>
+/// <param name="At">The harness's monotonic clock at the same moment.</param>
 internal readonly record struct ClockReading(TimeSpan Ahead, TimeSpan Uptime, TimeSpan At)
 {
     /// <summary>
-    /// How much faster than ours its clock has run since an earlier reading, in hundredths.
+    /// Returns how much faster the node's clock has run than the harness's since an earlier reading, in percent.
     /// </summary>
     public double PercentFaster(ClockReading earlier) =>
         100 * (((Uptime - earlier.Uptime) / (At - earlier.At)) - 1);

@@ -5,22 +5,27 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Clusters.Providers;
 
-/// <summary>A descriptor by which a process holds a file of a node's data directory.</summary>
-/// <param name="Path">Within the data directory.</param>
+/// <summary>A process's open descriptor for a file in a node's data directory.</summary>
+/// <param name="Path">The path relative to the data directory.</param>
 internal readonly record struct OpenFile(int Pid, int Descriptor, string Path, FileStat Stat)
 {
-    /// <summary>Those of <c>open</c>; 0 once it is closed. Throws <see cref="IOException"/>.</summary>
+    /// <summary>
+    /// The <c>open</c> flags, or 0 if the descriptor is closed. Throws <see cref="IOException"/> on failure.
+    /// </summary>
     public int Flags => Convert.ToInt32(
         ProcessStat.Text(Pid, Invariant($"fdinfo/{Descriptor}")).Split('\n')
             .FirstOrDefault(line => line.StartsWith("flags:", StringComparison.Ordinal))?.Split('\t')[^1] ?? "0",
         8);
 
-    /// <summary>The threads or descriptors of a process; none once it is gone.</summary>
+    /// <summary>Lists a process's thread ids or descriptors. Returns nothing if the process has exited.</summary>
     public static IEnumerable<int> Numbered(int pid, string directory) =>
         Linux.Entries(Invariant($"/proc/{pid}/{directory}"))
             .Select(path => int.Parse(System.IO.Path.GetFileName(path), CultureInfo.InvariantCulture));
 
-    /// <summary>Throws <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.</summary>
+    /// <summary>
+    /// Lists the data files that a process has open. Throws <see cref="IOException"/> or
+    /// <see cref="UnauthorizedAccessException"/> on failure.
+    /// </summary>
     public static List<OpenFile> Of(int pid, WatchedLife life) =>
     [
         .. from descriptor in Numbered(pid, "fd")
@@ -31,7 +36,10 @@ internal readonly record struct OpenFile(int Pid, int Descriptor, string Path, F
         select new OpenFile(pid, descriptor, path, stat.Value),
     ];
 
-    /// <summary>What processes outside a node's tree have open for writing, as far as this user may see.</summary>
+    /// <summary>
+    /// Lists the data files that processes outside the node's tree have open for writing. Skips processes that cannot
+    /// be inspected.
+    /// </summary>
     public static List<OpenFile> WrittenByOthers(IEnumerable<int> pids, ProcessTree tree, WatchedLife life)
     {
         List<OpenFile> found = [];
@@ -39,13 +47,13 @@ internal readonly record struct OpenFile(int Pid, int Descriptor, string Path, F
         {
             try
             {
-                // Other nodes' containers have the same paths.
+                // Compare file identities, because other nodes' containers use the same paths.
                 found.AddRange(Of(pid, life).Where(file => (file.Flags & Linux.AnyWrite) != 0
                     && Linux.Stat(System.IO.Path.Combine(life.Directory, file.Path))?.Identity == file.Stat.Identity));
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // Another user's, and so no sidecar.
+                // The process belongs to another user, so it is not a sidecar.
             }
         }
 

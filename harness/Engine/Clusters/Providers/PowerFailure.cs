@@ -7,8 +7,8 @@ using static System.FormattableString;
 namespace Testbed.Harness.Clusters.Providers;
 
 /// <summary>
-/// Takes the power of a node whose disk is followed. No sync ends from now on; the node runs on for a while, is
-/// killed, and loses all that it has not synced. See docs/design/power-failures.md.
+/// Simulates a power failure on a node whose disk is tracked. It blocks all syncs, lets the node run briefly, kills it,
+/// and rolls back its unsynced changes. See docs/design/power-failures.md.
 /// </summary>
 internal sealed class PowerFailure(Cluster cluster)
 {
@@ -43,18 +43,20 @@ internal sealed class PowerFailure(Cluster cluster)
             watch.Rule = default;
         }
 
-        // A doubt came up at the last moment. The fault was a mere kill, and must not count as applied.
+        // Tracking failed at the last moment. The node was only killed, so the fault must not count as applied.
         var failure = NotJudged(node, watch.Disk!.Doubt ?? "had its files changed by another fault");
         _ = await node.EnsureRunningAsync(cancel).ConfigureAwait(false);
         throw failure;
     }
 
-    /// <summary>Workers of the pool generate the load, and must not wait for a disk.</summary>
+    /// <summary>
+    /// Runs disk I/O on a dedicated thread, to avoid blocking the pool threads that generate the load.
+    /// </summary>
     private static Task<T> OnOwnThread<T>(Func<T> work) => Task.Factory.StartNew(
         work, CancellationToken.None,
         TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously, TaskScheduler.Default);
 
-    /// <returns>The node's files that other processes write.</returns>
+    /// <returns>The node's files that other processes have open for writing.</returns>
     private static List<OpenFile> Inspect(ProcessTree tree, SyncWatch watch)
     {
         watch.Disk!.Inspect();
@@ -73,7 +75,8 @@ internal sealed class PowerFailure(Cluster cluster)
             return $"syncs {outside}, which a power-off would not affect; keep its data in {{data}}";
         }
 
-        // A sidecar may write a file for a moment, as Sentinel does its configuration: the disk follows that.
+        // Check a second time: the disk model can handle brief writes by a sidecar, such as Sentinel rewriting its
+        // configuration.
         var still = OpenFile.WrittenByOthers(others.Select(file => file.Pid), tree, watch.Life);
         if (still.Find(file => others.Exists(then => then.Stat.Identity == file.Stat.Identity)).Path is { } shared)
         {
@@ -108,8 +111,8 @@ internal sealed class PowerFailure(Cluster cluster)
     }
 }
 
-/// <param name="Undone">What its disk lost.</param>
-/// <param name="HeldSyncs">Syncs that never ended.</param>
+/// <param name="Undone">The changes that were rolled back.</param>
+/// <param name="HeldSyncs">The number of syncs that were blocked and never completed.</param>
 /// <param name="Origin">See <see cref="SyncTally.MeasuredFrom"/>.</param>
 internal sealed record PowerLost(Rollback Undone, long HeldSyncs, long? Origin, FaultEvidence Killed) : FaultEvidence
 {

@@ -2,7 +2,7 @@ using Testbed.Faults;
 
 namespace Testbed.Harness.Clusters.Providers;
 
-/// <summary>Faults that take no more than the life cycle of a node.</summary>
+/// <summary>Provides the faults that only need process control: kill, stop, restart and pause.</summary>
 internal static class SignalFaults
 {
     public static IEnumerable<FaultProvider> Of(Cluster cluster)
