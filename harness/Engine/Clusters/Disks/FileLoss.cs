@@ -36,7 +36,7 @@ internal sealed record FileLoss(string Path, long UnsyncedBytes, NameFate Name, 
 {
     private const int MaxNamed = 4;
 
-    /// <summary>True if a change to the file's name was rolled back despite a later sync of another file.</summary>
+    /// <summary>True if a change to the file's name was rolled back despite a later sync.</summary>
     public bool IsReordered { get; init; }
 
     /// <summary>True if the node wrote to the file but never started a sync of it.</summary>

@@ -88,7 +88,7 @@ internal sealed partial class SyncTally
         if (reordered.Count > 0)
         {
             _missingDirectorySync = "the loss may depend on a reordering that POSIX allows, but that ext4, XFS and btrfs often avoid: "
-                + $"{node} lost directory changes despite a later sync of another file ({FileLoss.Describe(reordered, MeasuredFrom)}); "
+                + $"{node} lost directory changes despite a later sync ({FileLoss.Describe(reordered, MeasuredFrom)}); "
                 + "sync the directory to prevent this";
         }
     }
