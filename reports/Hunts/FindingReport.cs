@@ -4,7 +4,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>A finding as a page, and as a text for an issue.</summary>
+/// <summary>Renders a finding as an HTML page, and as Markdown for a bug report.</summary>
 public static class FindingReport
 {
     private const int LinesPerNode = 15;
@@ -50,7 +50,9 @@ public static class FindingReport
 
     internal static string Sentence(Finding finding) => Titled(finding.Run.Manifest, ": ", WhatFailed(finding));
 
-    /// <summary>The reason of the run's verdict may be about another failure in the same run.</summary>
+    /// <summary>
+    /// Describes this finding's failure. The run's verdict may be about a different failure in the same run.
+    /// </summary>
     internal static string WhatFailed(Finding finding)
     {
         Summary summary = finding.Run.Summary;
@@ -73,7 +75,7 @@ public static class FindingReport
         };
     }
 
-    /// <summary>What the screen shows of it, too.</summary>
+    /// <summary>Builds the short summary of a finding, which is also printed to the terminal.</summary>
     internal static Block[] Brief(Finding finding)
     {
         Manifest m = finding.Run.Manifest;
@@ -121,7 +123,10 @@ public static class FindingReport
             + (finding.Recurrence.IsSmallest || finding.Run.Summary.Faults.Count == 0 ? "" : "; fewer may do");
     }
 
-    /// <summary>Where no answer is wrong, only the logs can say why a node ended, lags or serves no more.</summary>
+    /// <summary>
+    /// Builds the evidence for a finding: a counterexample if a response was wrong, and log lines if a node crashed,
+    /// lagged or stopped serving.
+    /// </summary>
     private static Block[] Evidence(Finding finding)
     {
         Summary summary = finding.Run.Summary;
@@ -147,7 +152,7 @@ public static class FindingReport
     private static string Version(Manifest m) => RunWords.Version(m)
         ?? (m.KnownNodeSource is { } source ? "built from " + source : "version unknown (start.version asks for it)");
 
-    /// <summary>The faults, the operations of the example, and what the nodes wrote meanwhile.</summary>
+    /// <summary>Builds a timeline of the faults, the counterexample's operations and the nodes' log lines.</summary>
     private static IEnumerable<string> Events(Finding finding, ReportClock clock)
     {
         List<(double At, string Who, string What)> events = [];
@@ -165,7 +170,7 @@ public static class FindingReport
             select (clock.Seconds(one.Item.InvokeNs ?? one.Item.CompleteNs), AnomalyText.Name(one.Index),
                 $"{string.Join("; ", one.Item.Steps)}: {one.Item.Type}"));
 
-        // Without an example, what counts is how the run ended.
+        // Without a counterexample, show events up to the end of the run.
         double to = events.Count == 0 ? double.PositiveInfinity : events.Max(each => each.At) + MarginSeconds;
         List<FaultRow> faults = [.. finding.Run.Faults.Where(f => f.AppliedNs is long ns && clock.Seconds(ns) < to)];
         events.AddRange(

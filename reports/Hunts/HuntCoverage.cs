@@ -1,6 +1,6 @@
 namespace Testbed.Reports;
 
-/// <summary>What the counted runs of a hunt reached, and what never happened in them.</summary>
+/// <summary>Reports which situations the counted runs of a hunt covered, and which they missed.</summary>
 internal static class HuntCoverage
 {
     private const int MaxEvents = 12;
@@ -18,7 +18,7 @@ internal static class HuntCoverage
             Tally("leader change", run => run.LeaderChanges ?? 0);
         }
 
-        // Most stores do not tell of snapshots, so a count of zero says nothing.
+        // Most stores do not report snapshots, so a count of zero is meaningless.
         if (runs.Any(run => run.SnapshotsInstalled > 0))
         {
             Tally("installed snapshot", run => run.SnapshotsInstalled);
@@ -85,7 +85,7 @@ internal static class HuntCoverage
         yield return $"{Units.Count(learned.FileEvents, "kind")} of file events";
     }
 
-    /// <summary>Events hold the store's own text.</summary>
+    /// <summary>Shortens a list of events, and sanitizes them because they contain text from the store.</summary>
     private static List<string> Few(IEnumerable<string> events)
     {
         List<string> all = [.. events.Select(TableLayout.Printable)];

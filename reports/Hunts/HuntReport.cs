@@ -3,10 +3,10 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What a hunt found, what it tried and what it could not.</summary>
+/// <summary>Renders the summary of a hunt: its findings, its coverage and the skipped tests.</summary>
 public static class HuntReport
 {
-    /// <summary>Writes <c>summary.txt</c>; returns the same for a screen with so many columns.</summary>
+    /// <summary>Writes <c>summary.txt</c>, and returns the same text wrapped to the given terminal width.</summary>
     public static string Write(HuntResult hunt, string directory, int width)
     {
         ArgumentNullException.ThrowIfNull(hunt);
@@ -15,7 +15,7 @@ public static class HuntReport
         return PlainWriter.Write(Of(hunt), width);
     }
 
-    /// <summary>Those that are refused for one reason share a line.</summary>
+    /// <summary>Formats the skipped items, with one line per reason.</summary>
     public static IEnumerable<string> NotGiven(IEnumerable<(string Name, string Why)> refused) => refused
         .GroupBy(each => Regex.Replace(each.Why, $"^(?:workload)?{Regex.Escape(each.Name.Split(' ')[^1])} ", "it "), each => each.Name)
         .Select(alike => $"{string.Join(", ", alike)}: {alike.Key}");
@@ -160,7 +160,7 @@ public static class HuntReport
     internal static string Time(TimeSpan time) => time.TotalMinutes < 2
         ? $"{Units.Count((long)time.TotalSeconds)} s" : $"{Units.Count((long)time.TotalMinutes)} min";
 
-    /// <summary>Each with the number of runs that had it.</summary>
+    /// <summary>Lists each name with the number of runs that used it.</summary>
     private static Labelled Counts(string label, IEnumerable<string> names) => new(label,
         string.Join(", ", names.CountBy(name => name).Select(each => $"{each.Key} ({Units.Count(each.Value)})"))
             is { Length: > 0 } line ? [line] : []);

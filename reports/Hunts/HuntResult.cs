@@ -10,10 +10,10 @@ public enum HuntOutcome
     Interrupted,
     NoRunCounted,
 
-    /// <summary>The store can be given faults, but only runs without any counted.</summary>
+    /// <summary>The store supports faults, but none of the counted runs had any.</summary>
     NoFaultTested,
 
-    /// <summary>A run had not ended at the hunt's deadline, so what it showed is not known.</summary>
+    /// <summary>A run was still in progress at the hunt's deadline, so its result is unknown.</summary>
     RunCutOff,
 
     /// <summary>A failure needs a repeat to count, and the hunt's deadline left no time for one.</summary>
@@ -23,7 +23,7 @@ public enum HuntOutcome
     OnlyMeasured,
 }
 
-/// <summary>What a hunt found, and what it tried.</summary>
+/// <summary>The findings and coverage of a hunt.</summary>
 public sealed record HuntResult
 {
     public required string Store { get; init; }
@@ -34,16 +34,16 @@ public sealed record HuntResult
 
     public required HuntChoices Choices { get; init; }
 
-    /// <summary>What the store could not be given, and why.</summary>
+    /// <summary>The faults, workloads and settings that were skipped, each with the reason.</summary>
     public required IReadOnlyList<(string Name, string Why)> Refused { get; init; }
 
     /// <summary>The runs that passed, and those that showed a finding. Repeats are not among them.</summary>
     public required IReadOnlyList<HuntRow> Counted { get; init; }
 
-    /// <summary>The runs that proved nothing.</summary>
+    /// <summary>The inconclusive runs.</summary>
     public required IReadOnlyList<KeptRun> Uncounted { get; init; }
 
-    /// <summary>Panics and failed assertions in the logs of nodes that lived on.</summary>
+    /// <summary>Panics and failed assertions in the logs of nodes that kept running.</summary>
     public required IReadOnlyList<KeptRun> Alarms { get; init; }
 
     public Learned Learned { get; init; } = new(null, null, null, 0, 0);
@@ -53,13 +53,13 @@ public sealed record HuntResult
     /// <inheritdoc cref="HuntOutcome.RunCutOff"/>
     public bool WasRunCutOff { get; init; }
 
-    /// <summary>What ended the trial before the first run, as a clause; null: nothing did.</summary>
+    /// <summary>A clause that explains why the initial trial failed, or null if it did not fail.</summary>
     public string? TrialFailure { get; init; }
 
-    /// <summary>Before the trial, there were faults that the store could be given.</summary>
+    /// <summary>True if at least one fault kind was available before the trial ruled any out.</summary>
     public bool ExpectsFaults { get; init; }
 
-    /// <summary>The search ended at its first new finding.</summary>
+    /// <summary>True if the search stopped at its first new finding.</summary>
     public bool EndedAtFinding { get; init; }
 
     public IReadOnlyList<ListedFinding> Findings { get; init; } = [];
@@ -85,76 +85,77 @@ public sealed record HuntResult
         listed.Finding.Recurrence.OfFirst is { Runs: 0, WereGivenUp: false };
 }
 
-/// <summary>All that a hunt could choose from for its store.</summary>
+/// <summary>The names of the clusters, workloads, client modes and faults available to a hunt.</summary>
 public sealed record HuntChoices(
     IReadOnlyList<string> Clusters, IReadOnlyList<string> Workloads, IReadOnlyList<string> Clients,
     IReadOnlyList<string> Faults)
 {
     public IReadOnlyList<string> Actions { get; init; } = [];
 
-    /// <summary>Such as <c>snapshot-count=100</c>.</summary>
+    /// <summary>The available setting values, such as <c>snapshot-count=100</c>.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
 }
 
-/// <summary>What a hunt has learned of its store, and paced its faults by. Null: it could not be learned.</summary>
-/// <param name="Goodput">Operations a second in a closed loop.</param>
-/// <param name="LogLines">Kinds of lines that the nodes logged under load.</param>
-/// <param name="FileEvents">Kinds of syncs, renames and removals.</param>
+/// <summary>The measurements from which a hunt times its faults. A value is null if it could not be measured.</summary>
+/// <param name="Goodput">The closed-loop goodput in operations per second.</param>
+/// <param name="LogLines">The number of kinds of lines that the nodes logged under load.</param>
+/// <param name="FileEvents">The number of distinct sync, rename and removal events.</param>
 public sealed record Learned(double? Goodput, long? FailoverNanos, long? RestartNanos, int LogLines, int FileEvents);
 
 /// <summary>A run that a reader may want to look at, and why.</summary>
-/// <param name="DirectoryPath">Null: its files were removed.</param>
+/// <param name="DirectoryPath">The run's directory, or null if its files were removed.</param>
 public sealed record KeptRun(string Text, string? DirectoryPath);
 
 public enum FindingState
 {
     New,
 
-    /// <summary>The user has named it, so it does not fail the hunt.</summary>
+    /// <summary>The user listed the finding in <c>--known</c>, so it does not fail the hunt.</summary>
     Known,
 
-    /// <summary>A busy machine can cause it, and no repeat has confirmed it.</summary>
+    /// <summary>A busy machine could have caused the failure, and no repeat has confirmed it.</summary>
     Unconfirmed,
 }
 
-/// <param name="Runs">The runs of the search that showed it.</param>
+/// <param name="Runs">The number of search runs that showed the finding.</param>
 public sealed record ListedFinding(Finding Finding, FindingState State, int Runs, string DirectoryPath);
 
-/// <summary>How many of the repeats that proved something showed the same again.</summary>
-/// <param name="WereGivenUp">Further repeats proved nothing.</param>
+/// <summary>Counts the conclusive repeats of a run, and how many of them reproduced the failure.</summary>
+/// <param name="WereGivenUp">True if repeating stopped because further repeats were inconclusive.</param>
 public sealed record Repeats(int Shown, int Runs, bool WereGivenUp);
 
-/// <param name="Write">Null: the node holds no value.</param>
+/// <param name="Write">The newest write that the node holds, or null if it holds none.</param>
 public sealed record LastWrite(string Node, HistoryOperation? Write);
 
 /// <param name="OfFirst">The repeats of the run that showed the failure first.</param>
-/// <param name="FirstFaults">The faults that were applied in that run.</param>
+/// <param name="FirstFaults">The number of faults applied in that run.</param>
 public sealed record Recurrence(Repeats OfFirst, int FirstFaults, TimeSpan FoundAfter)
 {
-    /// <summary>The repeats with the fewest faults; null: no fault could be left out.</summary>
+    /// <summary>The repeats of the smallest fault plan, or null if no fault could be removed.</summary>
     public Repeats? OfFewest { get; init; }
 
-    /// <summary>Leaving out any more faults was tried.</summary>
+    /// <summary>True if shrinking finished, so no further fault could be removed.</summary>
     public bool IsSmallest { get; init; }
 }
 
-/// <param name="Seconds">On the report's clock; null: before it began; infinite: after the run.</param>
+/// <param name="Seconds">The time on the report's clock. Null if before its start, and infinite if after the
+/// run.</param>
 public sealed record LogLine(string Node, double? Seconds, string Text);
 
-/// <summary>A broken promise, a crash or a store that answers no more, as a maintainer is told of it.</summary>
-/// <param name="Command">Shows it again from the finding's directory.</param>
+/// <summary>A broken promise, a crash or an unresponsive store, with the details for a bug report.</summary>
+/// <param name="Command">The command that reproduces the finding when run in its directory.</param>
 public sealed record Finding(string Name, Cause Cause, RunData Run, Recurrence Recurrence, string Command)
 {
-    /// <summary>The crash or failed start that it is about; null: it is about answers.</summary>
+    /// <summary>The crash or failed start, or null if the finding is about the store's responses.</summary>
     public Reaction? Stop { get; init; }
 
-    /// <summary>Empty unless replicas differ.</summary>
+    /// <summary>The newest write on each replica. Empty unless the replicas differ.</summary>
     public IReadOnlyList<LastWrite> LastWrites { get; init; } = [];
 
-    /// <summary>Null where no operations show it, as for a crash.</summary>
+    /// <summary>The operations that demonstrate the failure. Null if there are none, as for a crash.</summary>
     public Counterexample? Example { get; init; }
 
-    /// <summary>What the command needs and the directory does not hold.</summary>
+    /// <summary>The files and environment variables that the command needs but the directory lacks.</summary>
     public IReadOnlyList<string> Needs { get; init; } = [];
 
     public string? Install { get; init; }

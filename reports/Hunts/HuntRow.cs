@@ -3,10 +3,10 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What is remembered of one run of a hunt, which may make thousands.</summary>
+/// <summary>A summary of one run of a hunt. It is small because a hunt can have thousands of runs.</summary>
 public sealed record HuntRow(string Cluster, string Workload, string Clients)
 {
-    /// <summary>The version that the store told; null: it told none.</summary>
+    /// <summary>The version that the store reported, or null if it is unknown.</summary>
     public string? Version { get; private init; }
 
     /// <summary>True if the run measured the store's failover and restart times, before the search began.</summary>
@@ -17,30 +17,30 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
     /// <summary>The kind of each fault that took effect.</summary>
     public IReadOnlyList<string> Faults { get; private init; } = [];
 
-    /// <summary>The name of each action that a node answered.</summary>
+    /// <summary>The name of each action that a node acknowledged.</summary>
     public IReadOnlyList<string> Actions { get; private init; } = [];
 
-    /// <summary>Such as <c>snapshot-count=100</c>.</summary>
+    /// <summary>The run's settings, such as <c>snapshot-count=100</c>.</summary>
     public IReadOnlyList<string> Settings { get; private init; } = [];
 
-    /// <summary>The event of each fault that waited for one, and whether the fault came.</summary>
+    /// <summary>The event of each event-triggered fault, and whether the fault was applied.</summary>
     public IReadOnlyList<(string Event, bool Came)> Waits { get; private init; } = [];
 
-    /// <summary>Faults that began while one of another kind lasted.</summary>
+    /// <summary>The number of faults that started while a fault of another kind was active.</summary>
     public int OverlappingFaults { get; private init; }
 
     public int Restarts { get; private init; }
 
-    /// <summary>Null: the store has one node, or tells of no leader.</summary>
+    /// <summary>The number of leader changes, or null if the store has one node or reports no leader.</summary>
     public int? LeaderChanges { get; private init; }
 
-    /// <summary>Nodes that caught up by a snapshot. Only the built-in stores tell.</summary>
+    /// <summary>The number of times a node caught up from a snapshot. Only the built-in stores report this.</summary>
     public int SnapshotsInstalled { get; private init; }
 
-    /// <summary>Writes whose client never learned the outcome.</summary>
+    /// <summary>The number of writes with an unknown outcome.</summary>
     public long UnknownWrites { get; private init; }
 
-    /// <summary>The causes that break no promise, but that a reader should know.</summary>
+    /// <summary>The causes that break no promise but are still worth reporting.</summary>
     public IReadOnlyList<Cause> Causes { get; private init; } = [];
 
     public static HuntRow Of(string cluster, string workload, string clients, RunData run)
@@ -72,7 +72,10 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
         };
     }
 
-    /// <summary>The faults that were applied. A connection that escaped one link fault may have escaped all.</summary>
+    /// <summary>
+    /// Returns the faults that were fully applied. If a connection bypassed one link fault, no link fault counts,
+    /// because it may have bypassed them all.
+    /// </summary>
     public static IEnumerable<FaultMetrics> WholeFaults(Summary run)
     {
         ArgumentNullException.ThrowIfNull(run);
@@ -81,13 +84,13 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
             fault.AppliedNs is not null && !(hasBypass && FaultKinds.Find(fault.Kind) is { NeedsLinkProxy: true }));
     }
 
-    /// <summary>Nodes are sampled, so this is a lower bound.</summary>
+    /// <summary>Counts leader changes. The result is a lower bound, because roles are only sampled.</summary>
     internal static int? CountLeaderChanges(IEnumerable<NodeRow> samples) =>
         NewLeaders(samples).Count() is > 0 and var leaders ? leaders - 1 : null;
 
     /// <summary>
-    /// The samples at which another node began to call itself leader. A deposed leader that still says so, also after a
-    /// pause, is no change.
+    /// Returns the samples in which a different node first claims to be the leader. A deposed leader that keeps
+    /// claiming the role, even after a pause, does not count as a change.
     /// </summary>
     internal static IEnumerable<NodeRow> NewLeaders(IEnumerable<NodeRow> samples)
     {

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Testbed.Reports;
 
-/// <summary>Chooses the log lines that a finding shows: rare ones stay, and routine ones are folded. Pure.</summary>
+/// <summary>Selects the log lines to show in a finding. Rare lines are kept, and repeated ones are collapsed.</summary>
 public static partial class LogFolding
 {
     /// <summary>A pattern that a node has written more often than this is routine.</summary>
@@ -10,10 +10,12 @@ public static partial class LogFolding
 
     private const int MaxLength = 2_000;
 
-    /// <summary>What lines of one kind share: their text without numbers, times and identifiers.</summary>
+    /// <summary>Masks a line's numbers, times and identifiers, so that similar lines have the same pattern.</summary>
     public static string PatternOf(string line) => WordWithDigit().Replace(line.Trim(), "#");
 
-    /// <summary>A line that is safe for a terminal. Only a dump of data is so long that it is cut.</summary>
+    /// <summary>
+    /// Makes a line safe to print on a terminal. Only very long lines, such as data dumps, are truncated.
+    /// </summary>
     public static string Shorten(string line)
     {
         string text = line.Trim();
@@ -21,10 +23,10 @@ public static partial class LogFolding
     }
 
     /// <summary>
-    /// Of each node, in order, the lines whose patterns are rarest in all logs, and always its last line. A routine
-    /// pattern stands once, where it came last, with its count.
+    /// Returns each node's last line and its lines with the rarest patterns across all logs, in log order. A routine
+    /// pattern appears only at its last occurrence, with a count.
     /// </summary>
-    /// <param name="until">Later lines are left out.</param>
+    /// <param name="until">The time after which lines are omitted.</param>
     internal static IEnumerable<LogLine> Fold(IReadOnlyList<LogLine> logs, double until, int linesPerNode)
     {
         List<Entry> entries = [.. logs.Select((line, place) => new Entry(line, place, PatternOf(line.Text)))];
@@ -45,7 +47,7 @@ public static partial class LogFolding
         }
     }
 
-    /// <summary>The lines that a node wrote under load, or else the last one before.</summary>
+    /// <summary>Returns the lines that a node logged under load or, if there are none, its last earlier line.</summary>
     private static List<Entry> Candidates(List<Entry> log, double until)
     {
         List<Entry> underLoad = log.FindAll(entry => entry.Line.Seconds <= until);
@@ -54,7 +56,7 @@ public static partial class LogFolding
             return underLoad;
         }
 
-        // Logs that arrive only after the run, as from containers, have no times: any line may matter.
+        // Logs collected only after the run, such as container logs, have no timestamps, so consider every line.
         return log.FindLast(entry => entry.Line.Seconds is null) is { } last ? [last] : log;
     }
 

@@ -6,15 +6,15 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>Chooses the operations of a history that explain a finding. Pure.</summary>
+/// <summary>Selects the operations of a history that explain a finding.</summary>
 internal static class FindingEvidence
 {
-    /// <summary>Null where no wrong answer shows the cause.</summary>
+    /// <summary>Returns a counterexample for a cause, or null if the cause is not an incorrect response.</summary>
     public static Counterexample? ExampleOf(Cause cause, PromiseCheck promises) => cause switch
     {
         { Kind: CauseKind.CorruptRead } => promises.CounterexampleOf(Promise.Linearizable),
 
-        // The smallest example of a store that has lost data is often a read that merely looks stale.
+        // Prefer a lost write, because the smallest counterexample for data loss often looks like a mere stale read.
         { Promise: Promise.Linearizable } =>
             promises.CounterexampleOf(Promise.NoLostWrites) ?? promises.CounterexampleOf(Promise.Linearizable),
         { Promise: { } broken } => promises.CounterexampleOf(broken),
@@ -22,8 +22,8 @@ internal static class FindingEvidence
     };
 
     /// <summary>
-    /// The checker calls a write lost only if nothing can have overwritten it since. But a stale read also shows a loss
-    /// if all nodes went down between the write and the read, and nobody saw the write again.
+    /// Reclassifies a stale read as a lost write if all nodes went down between the write and the read, and the value
+    /// was never seen again. The checker alone reports a loss only if nothing could have overwritten the value.
     /// </summary>
     public static Violation AsLossIfGone(
         Violation violation, IEnumerable<HistoryOperation> history, IEnumerable<FaultRow> faults, int nodes)
@@ -56,7 +56,7 @@ internal static class FindingEvidence
         return violation with { Kind = kind, Explanation = text + " Every node went down in between." };
     }
 
-    /// <summary>For each replica, the newest write whose value it holds.</summary>
+    /// <summary>Returns the newest write that each replica holds.</summary>
     public static List<LastWrite> LastWrites(ReplicaComparison? replicas, IEnumerable<HistoryOperation> history)
     {
         if (replicas?.LastWrites is not { } names)

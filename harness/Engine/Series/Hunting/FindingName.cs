@@ -7,11 +7,11 @@ using Testbed.Results;
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>
-/// What tells findings apart, such as <c>lost-writes/power-off</c>. It leaves out nodes, keys and times, so that the
-/// same failure has the same name in the next hunt. Pure.
+/// The name that identifies a finding, such as <c>lost-writes/power-off</c>. It omits nodes, keys and times, so that
+/// the same failure has the same name in every hunt.
 /// </summary>
-/// <param name="Symptom">What the store did. The words of a panic follow a colon.</param>
-/// <param name="Harm">The kind of fault that took data away in the run; null: none did.</param>
+/// <param name="Symptom">The type of failure. For a panic, a colon and words from its message are appended.</param>
+/// <param name="Harm">The kind of fault that destroyed data in the run, or null if there was none.</param>
 internal sealed record FindingName(string Symptom, FaultKind? Harm)
 {
     private static readonly Dictionary<CauseKind, string> Symptoms = new()
@@ -26,7 +26,7 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
     };
 
     /// <param name="suspect">One of the run's <see cref="Suspects"/>.</param>
-    /// <param name="known">If the failure has several names, one that these cover is preferred.</param>
+    /// <param name="known">The known findings. If the failure has several names, a known one is preferred.</param>
     public static FindingName Of(Cause suspect, Summary run, params IReadOnlyList<FindingName> known)
     {
         var names = NamesOf(SymptomsOf(suspect, run), run);
@@ -51,7 +51,7 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
         return CrashWords.AlarmPhrase(lines) is null ? [specific, symptom] : [specific];
     }
 
-    /// <summary>Throws <see cref="FormatException"/>.</summary>
+    /// <summary>Parses a finding's name. Throws <see cref="FormatException"/> if it is invalid.</summary>
     public static FindingName Parse(string text)
     {
         var parts = text.Trim().ToLowerInvariant().Split('/', 2);
@@ -65,7 +65,10 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
         return new FindingName(parts[0], harm);
     }
 
-    /// <summary>A failure that needs no loss of data also shows in runs that happen to have one.</summary>
+    /// <summary>
+    /// Returns true if this name matches the other. A name without a fault kind matches any kind, because that failure
+    /// can also occur in a run that happens to destroy data.
+    /// </summary>
     public bool Covers(FindingName other) => Symptom == other.Symptom && (Harm is null || Harm == other.Harm);
 
     public override string ToString() => Harm is null ? Symptom : $"{Symptom}/{Harm}";

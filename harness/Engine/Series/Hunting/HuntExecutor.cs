@@ -7,13 +7,13 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>Carries out <c>harness hunt</c>.</summary>
+/// <summary>Implements <c>harness hunt</c>.</summary>
 internal sealed class HuntExecutor : IDisposable
 {
-    /// <summary>So many different alarms in logs are reported, and their runs kept.</summary>
+    /// <summary>The maximum number of distinct log alarms that are reported and whose runs are kept.</summary>
     private const int MaxAlarms = 5;
 
-    /// <summary>About the longest time that a timer takes.</summary>
+    /// <summary>Roughly the longest delay that a .NET timer supports.</summary>
     private static readonly TimeSpan MaxDeadline = TimeSpan.FromDays(49);
 
     private readonly SeriesHost _host;
@@ -32,7 +32,7 @@ internal sealed class HuntExecutor : IDisposable
     private string? _trialFailure;
     private bool _isAwaitingRun;
 
-    /// <param name="end">Is cancelled by the user, and at the hunt's deadline.</param>
+    /// <param name="end">Cancelled when the user interrupts the hunt or its deadline passes.</param>
     private HuntExecutor(HuntOptions options, SeriesHost host, CancellationToken end)
     {
         _options = options;
@@ -45,11 +45,11 @@ internal sealed class HuntExecutor : IDisposable
             DirectorySuffix = Invariant($"-{Environment.ProcessId}"),
         };
 
-        // If the harness is killed, this summary stays.
+        // Write a provisional summary after each finding, in case the harness is killed.
         _findings = new HuntFindings(_series, options.Run.Spec, () => Write(Result() with { IsInterrupted = true }));
     }
 
-    /// <summary>Hunts; returns the exit code.</summary>
+    /// <summary>Runs a hunt and returns its exit code.</summary>
     public static async Task<int> ExecuteAsync(HuntOptions options, SeriesHost host)
     {
         var time = HuntOptions.DeadlineOf(options.Run.Spec);
@@ -62,7 +62,7 @@ internal sealed class HuntExecutor : IDisposable
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // What was found until then is reported.
+            // Report the results so far.
         }
 
         return executor.Report();
@@ -84,7 +84,7 @@ internal sealed class HuntExecutor : IDisposable
         {
             await TryAsync(Next()).ConfigureAwait(false);
 
-            // A store that cannot even do the first run, which has no faults, would waste the whole budget.
+            // Stop if even the first, fault-free run did not work. Such a store would waste the whole budget.
             isUnusable = _counted.Count == 0 && _findings.All.Count == 0;
         }
         while (!_findings.AreEnough && !isUnusable && (!_series.IsOver || _begun.Count > 0));
@@ -95,7 +95,10 @@ internal sealed class HuntExecutor : IDisposable
         }
     }
 
-    /// <summary>A failure of the trial goes into the headline, since no later run need meet it again.</summary>
+    /// <summary>
+    /// Runs a trial to find out which requests and faults the store supports. A failed trial is reported in the
+    /// headline, because later runs may not hit the same failure.
+    /// </summary>
     private async Task LearnLimitsAsync()
     {
         const string Label = "trial of requests and faults";
@@ -118,7 +121,7 @@ internal sealed class HuntExecutor : IDisposable
         _order = new HuntOrder(_options.Scope, _options.Run.Seed);
     }
 
-    /// <summary>Work that ignores the hunt's end is left behind. Its nodes end with the harness.</summary>
+    /// <summary>Awaits a task, but abandons it if it ignores cancellation. Its nodes exit with the harness.</summary>
     private async Task<T> UnlessHungAsync<T>(Task<T> work)
     {
         if (!await _host.Time.EndsWithinAsync(Timeout.InfiniteTimeSpan, work, _series.Cancel).ConfigureAwait(false))
@@ -130,7 +133,9 @@ internal sealed class HuntExecutor : IDisposable
         return await work.ConfigureAwait(false);
     }
 
-    /// <summary>With several jobs, runs begin ahead of their turn. They are judged in that order.</summary>
+    /// <summary>
+    /// Returns the next run. With several jobs, runs start in advance, and are evaluated in starting order.
+    /// </summary>
     private BegunTrial Next()
     {
         var jobs = _options.Scope.Jobs;
@@ -159,7 +164,7 @@ internal sealed class HuntExecutor : IDisposable
             },
             IsConclusive = run => HasPassed(run) || Suspects.In(run).Any(),
 
-            // Another schedule is as good as this one again. Only the first run must succeed.
+            // Retry only fault-free runs, such as the first. For the others, a new schedule is as useful as a retry.
             MaxAttempts = trial.Faults.Count > 0 ? 1 : SeriesStep.DefaultAttempts,
             EndsWithBudget = true,
         };
@@ -188,7 +193,10 @@ internal sealed class HuntExecutor : IDisposable
         }
     }
 
-    /// <summary>An older build may not know a level or a setting. What has started before is not to blame.</summary>
+    /// <summary>
+    /// After a failed start, excludes the cluster or the settings that have never worked. An older version of the store
+    /// may not support a durability level or a setting.
+    /// </summary>
     private void LeaveOutWhatIsNew(Trial trial, string why)
     {
         if (_counted.Count > 0 && !_counted.Exists(run => run.Cluster == trial.Cluster.Name))
@@ -206,8 +214,8 @@ internal sealed class HuntExecutor : IDisposable
     }
 
     /// <summary>
-    /// A fault that failed does not discard what the run showed under its others. But a run in which an operation
-    /// never succeeded has not tested it, even if an outage was allowed.
+    /// Returns true if a run counts as passed. One failed fault does not invalidate the results under the other faults.
+    /// A run in which some type of operation never succeeded does not count, even if an outage was allowed.
     /// </summary>
     private static bool HasPassed(Summary run)
     {
@@ -233,7 +241,7 @@ internal sealed class HuntExecutor : IDisposable
         }
     }
 
-    /// <summary>Makes a run, notes when the lines of its logs appear, and learns from it.</summary>
+    /// <summary>Executes a run, timestamps its log lines, and updates the knowledge about the store.</summary>
     private async Task<FinishedRun> MakeWatchedAsync(RunOptions run, IRunView? view, CancellationToken cancel)
     {
         await using var watch = new HuntView(view);
@@ -294,6 +302,6 @@ internal sealed class HuntExecutor : IDisposable
         };
     }
 
-    /// <param name="Run">Null: it begins when its turn comes.</param>
+    /// <param name="Run">The run's task, or null if it has not started yet.</param>
     private sealed record BegunTrial(Trial Trial, Task<FinishedRun>? Run);
 }

@@ -6,17 +6,15 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>A finished run with what a finding needs besides its files.</summary>
+/// <summary>A finished run, with the options and log timestamps needed to report a finding.</summary>
 internal sealed record HuntedRun(RunOptions Options, FinishedRun Result, HuntView View)
 {
     /// <summary>The suspects that are lost writes. Empty unless <c>--known</c> covers a lost write here.</summary>
     public IReadOnlyList<Cause> KnownLosses { get; init; } = [];
 }
 
-/// <summary>
-/// The failures that a hunt has seen, each once. A failure is on the disk before anything else is done about it.
-/// </summary>
-/// <param name="changed">Is called whenever a finding has been written.</param>
+/// <summary>Collects the distinct failures of a hunt. Each is saved to disk before it is repeated or shrunk.</summary>
+/// <param name="changed">Called after a finding has been written.</param>
 internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action changed)
 {
     private readonly ConcurrentDictionary<string, HuntedRun> _runsByPath = [];
@@ -30,14 +28,16 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
 
     public IEnumerable<FindingName> KnownButNotSeen => Known.Except(_entries.Select(entry => entry.Name));
 
-    /// <summary>The search ends here.</summary>
+    /// <summary>True if the search should stop because of a new finding.</summary>
     public bool AreEnough => !KeepsGoing && _entries.Exists(entry => entry.State == FindingState.New);
 
     private bool KeepsGoing => spec.Get(HuntOptions.KeepGoing);
 
     private IReadOnlyList<FindingName> Known => spec.Get(HuntOptions.Known);
 
-    /// <summary>To be told of every run with a suspect, repeats included. From any thread.</summary>
+    /// <summary>
+    /// Registers a run with a suspected failure. Call it for every such run, including repeats. Thread-safe.
+    /// </summary>
     public void Remember(HuntedRun run)
     {
         // The history is read now, because the series may later move or remove the run's files.
@@ -47,8 +47,12 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
         _runsByPath[run.Result.DirectoryPath] = run with { KnownLosses = losses };
     }
 
-    /// <summary>Takes in a run of the search that failed. False: it may have been the machine.</summary>
-    /// <param name="otherRuns">Repeats wait for these, so that they have the machine to themselves.</param>
+    /// <summary>
+    /// Records and examines the failures of a search run. Returns false if none was confirmed, so the test machine may
+    /// have caused them.
+    /// </summary>
+    /// <param name="otherRuns">The runs in progress. Repeats wait for them, so that they have the machine to
+    /// themselves.</param>
     public async Task<bool> AddAsync(FinishedRun run, Task otherRuns)
     {
         series.Keep(run);
@@ -94,7 +98,7 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
 
         bool IsSameFailure(Cause cause, Summary repeat)
         {
-            // Damaged files can fail each start with another exception. A shared alias is enough to confirm that.
+            // Damaged files can cause a different exception at each start, so a shared alias counts as a match.
             var wanted = Suspects.IsCertain(suspect) ? [name.Symptom] : FindingName.SymptomsOf(suspect, run.Summary);
             var hasSymptom = FindingName.SymptomsOf(cause, repeat).Intersect(wanted).Any();
             return hasSymptom && !IsKnown(NameOf(cause, repeat));
@@ -117,7 +121,7 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
         {
             await examination.ShrinkAsync(tries, until).ConfigureAwait(false);
 
-            // The fault that took data away may have proved needless.
+            // Update the name, because shrinking may have removed the fault that destroyed data.
             var name = FindingName.Of(examination.Cause, examination.Shown.Summary);
             entry.Name = name.Covers(entry.Name) ? name : entry.Name;
             series.View.Phase("report");
@@ -127,7 +131,10 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
         examination.Release();
     }
 
-    /// <summary>A lost write also breaks stronger promises. If it is known, their failure takes its name.</summary>
+    /// <summary>
+    /// Names a failure. A lost write also breaks stronger promises, so those failures take its name if it is a known
+    /// finding.
+    /// </summary>
     private FindingName NameOf(Cause suspect, Summary summary)
     {
         var name = FindingName.Of(suspect, summary, Known);
@@ -141,7 +148,7 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
     private Entry? Covering(FindingName name) =>
         _entries.Find(entry => entry.State != FindingState.Unconfirmed && entry.Name.Covers(name));
 
-    /// <summary>The former version stays until the new one is whole.</summary>
+    /// <summary>Writes a finding's directory. The previous version is kept until the new one is complete.</summary>
     private void Write(Entry entry, ChartPainter? painter = null)
     {
         var examination = entry.Examination;
@@ -172,7 +179,7 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
 
         public required FindingName Name { get; set; }
 
-        /// <summary>The runs of the search that showed it; repeats do not count.</summary>
+        /// <summary>The number of search runs that showed this failure, excluding repeats.</summary>
         public int Runs { get; set; } = 1;
 
         public Finding? Written { get; set; }

@@ -5,11 +5,14 @@ using Testbed.Operations;
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>A workload with its number of records and its mix of operations.</summary>
-/// <param name="Records">Null: as many as the workload has.</param>
-/// <param name="Mix">Properties that replace the workload's own, separated by blanks.</param>
+/// <param name="Records">The number of records, or null for the workload's default.</param>
+/// <param name="Mix">Space-separated properties that override the workload's defaults.</param>
 internal sealed record HuntLoad(string Workload, long? Records = null, string Mix = "")
 {
-    /// <summary>On a few keys operations meet. On many, damage is not overwritten before it is read.</summary>
+    /// <summary>
+    /// The loads designed to find bugs. Few keys cause contention. With many keys, damage is more likely to be read
+    /// before it is overwritten.
+    /// </summary>
     public static IReadOnlyList<HuntLoad> ForBugs { get; } =
     [
         new("cas"),
@@ -21,7 +24,7 @@ internal sealed record HuntLoad(string Workload, long? Records = null, string Mi
         new("append"),
     ];
 
-    /// <summary>The mix, with updates in place of the kinds of writes that a store lacks.</summary>
+    /// <summary>Returns the properties of the mix, with unsupported kinds of writes replaced by updates.</summary>
     public Dictionary<string, string> PropertiesWithout(IEnumerable<OperationType> lacked)
     {
         var properties = Parse(Mix);

@@ -10,7 +10,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>What a hunt was asked for, and the runs that this allows. What the user says holds for every run.</summary>
+/// <summary>The options of a hunt, and the runs that they allow. Options set by the user apply to every run.</summary>
 internal sealed class HuntOptions
 {
     private const double Rate = 200;
@@ -60,14 +60,16 @@ internal sealed class HuntOptions
     private readonly List<OperationType> _lacked = [];
     private readonly HashSet<KeyValuePair<string, string>> _badSettings = [];
 
-    /// <summary>Throws <see cref="UsageException"/> where the store can have no run at all.</summary>
+    /// <summary>
+    /// Resolves the options. Throws <see cref="UsageException"/> if no run is possible for this store.
+    /// </summary>
     public HuntOptions(RunSpec spec, RunContext context, StoreLimits? limits = null)
     {
         _limits = limits ?? new StoreLimits();
         _spec = spec.Over(Defaults);
         _context = context with { QuietNanos = QuietNanos };
 
-        // The promises that the user names may fit only some workloads.
+        // Find a valid workload, because the promises that the user chose may apply only to some.
         var any = WorkloadChoice.Names.Select(name => _spec.Over(RunSpec.Empty.With(Flags.Workload, name)))
             .FirstOrDefault(each => Abilities.WhyNot(() => RunResolver.Resolve(each, context)) is null, _spec);
         Run = RunResolver.Resolve(any, context);
@@ -96,19 +98,21 @@ internal sealed class HuntOptions
         }
     }
 
-    /// <summary>Latency is not judged, so the load may come late.</summary>
+    /// <summary>
+    /// The defaults for a hunt's runs. They allow a large schedule lag, because latency is not judged.
+    /// </summary>
     public static RunSpec Defaults { get; } = RunSpec.Empty.With(Flags.Warmup, 0L, null)
         .With(Flags.MaxLag, 10_000_000_000, null).AsDefaults();
 
-    /// <summary>A run without any choice of the hunt.</summary>
+    /// <summary>The base options of a run, before the hunt varies anything.</summary>
     public RunOptions Run { get; }
 
-    /// <summary>The same on the cluster that gets most runs.</summary>
+    /// <summary>The options of the initial trial: the base options applied to the main cluster.</summary>
     public RunOptions TrialRun { get; }
 
     public HuntScope Scope { get; }
 
-    /// <summary>What the store cannot be given, and why.</summary>
+    /// <summary>The faults, workloads and settings that the hunt skips, each with the reason.</summary>
     public IReadOnlyList<(string Name, string Why)> Refused => _refused;
 
     private static ValueForm<IReadOnlyList<FaultKind>> Kinds =>
@@ -117,10 +121,10 @@ internal sealed class HuntOptions
     public static TimeSpan TimeOf(RunSpec spec, Flag<long> flag) =>
         TimeSpan.FromTicks(spec.Get(flag) / TimeSpan.NanosecondsPerTick);
 
-    /// <summary>When a hunt ends at the latest, from its beginning.</summary>
+    /// <summary>Returns the maximum total duration of a hunt.</summary>
     public static TimeSpan DeadlineOf(RunSpec spec) => TimeOf(spec, Budget) + TimeOf(spec, ShrinkTime);
 
-    /// <summary>The same hunt without what did not work in the trial.</summary>
+    /// <summary>Returns a copy of these options that excludes everything that failed in the trial.</summary>
     public HuntOptions Within(StoreLimits limits) => new(_spec, _context, limits);
 
     /// <summary>Leaves this value of a setting out of all further runs.</summary>
@@ -134,15 +138,18 @@ internal sealed class HuntOptions
 
     public void NoteRefusal(string name, string why) => _refused.Add((name, why));
 
-    /// <summary>Throws <see cref="UsageException"/> as <c>harness run</c> would.</summary>
-    /// <param name="attempt">From 0. A run that proved nothing is made again at half the rate, after a longer warm-up.</param>
+    /// <summary>
+    /// Builds the options of one run. Throws <see cref="UsageException"/> as <c>harness run</c> would.
+    /// </summary>
+    /// <param name="attempt">The zero-based attempt. An inconclusive run is retried at half the rate, with a longer
+    /// warm-up.</param>
     public RunOptions RunOf(Trial trial, int attempt = 0)
     {
         var workload = trial.Load.Workload;
         var known = KnownWorkloads.Find(workload);
         var lacked = _lacked.Intersect(known?.Types ?? []).ToList();
 
-        // Where the user says anything of the mix, the hunt's own would contradict it.
+        // If the user set any workload properties, skip the hunt's own mix, which could conflict with them.
         var properties = _spec.Has(Flags.Properties)
             ? lacked.ToDictionary(HuntLoad.PropertyOf, _ => "0")
             : trial.Load.PropertiesWithout(lacked);
@@ -160,7 +167,7 @@ internal sealed class HuntOptions
             .With(Flags.Fault, trial.Faults.Count > 0 ? trial.Faults : null)
             .With(Flags.AllowOutage, trial.AllowsOutage ? true : null);
 
-        // As a default, the rate gives way to that of a workload with scans or transactions.
+        // Set the rate only as a default, so that a workload with scans or transactions can override it.
         var rate = trial.RatePerSecond ?? (attempt == 0 ? double.PositiveInfinity : 2 * Rate);
         var defaults = Defaults.With(Flags.Rate, rate / (1 << attempt), null)
             .With(Flags.Warmup, attempt * WarmupNanos, null).AsDefaults();
@@ -184,7 +191,7 @@ internal sealed class HuntOptions
             NoteRefusal("faults that aim at the leader", noLeader);
         }
 
-        // Workloads can do with updates in place of these two.
+        // Workloads can replace compare-and-sets and deletes with updates.
         void LeaveOutIfLacked(OperationType type, bool isDescribed)
         {
             if ((isDescribed ? _limits.Operations.GetValueOrDefault(type) : $"{Run.Strategy} has none") is { } why)
@@ -198,7 +205,10 @@ internal sealed class HuntOptions
     private RunSpec SpecOf(int nodes, Durability level) => RunSpec.Empty
         .With(Flags.Nodes, nodes > 0 ? new NodeChoice(nodes, []) : null).With(Flags.Level, nodes > 0 ? level : null);
 
-    /// <summary>The strongest level can have most faults, so it comes first and in all sizes.</summary>
+    /// <summary>
+    /// Lists the clusters to test. The strongest durability level allows the most faults, so it comes first and is
+    /// tested at every size.
+    /// </summary>
     private List<HuntCluster> Clusters(RunSpec any)
     {
         var system = Run.System;
@@ -219,7 +229,7 @@ internal sealed class HuntOptions
         ];
     }
 
-    /// <param name="ofRun">Why a run of the cluster would refuse each kind of fault.</param>
+    /// <param name="ofRun">For each fault kind, the reason why a run on this cluster would reject it.</param>
     private string? WhyNot(FaultKind kind, Dictionary<FaultKind, string?> ofRun)
     {
         if (kind.IsAction)
@@ -249,7 +259,7 @@ internal sealed class HuntOptions
             return [Run.Nodes];
         }
 
-        // Most bugs need no more than three nodes, where each vote counts. A code needs that many.
+        // Most bugs show with three nodes, where every vote matters. Erasure coding needs at least three.
         var system = Run.System;
         var min = system.Facts.Redundancy == Redundancy.ErasureCoding ? SmallCluster : system.MinNodes;
         int[] sizes = [SmallCluster, Run.Nodes, 1, 5, 2];
@@ -292,7 +302,7 @@ internal sealed class HuntOptions
                 .Select(fit => new HuntWorkload(fit.Key, [.. fit])),
         ];
 
-        // A store that evicts nothing has hardly any misses to fill.
+        // Skip the cache workload for a store that never evicts, because it would have almost no misses.
         bool IsUseful(string name) =>
             Run.Promises.AllowsMisses || KnownWorkloads.Find(name) is not { FillsMisses: true };
     }

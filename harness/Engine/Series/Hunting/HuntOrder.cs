@@ -3,13 +3,15 @@ using Testbed.Faults;
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>
-/// The runs of a hunt, without end. The first learns the store's rate, and the second how long it takes to fail over
-/// and to restart; a slow store needs a third for that. All others are full of faults. Pure: the same scope, seed and
-/// knowledge give the same runs.
+/// Generates the endless sequence of a hunt's runs. The first run measures the store's throughput. The second measures
+/// its failover and restart times, and a slow store needs a third for that. All later runs inject many faults. The
+/// sequence is deterministic for a given scope, seed and knowledge of the store.
 /// </summary>
 internal sealed class HuntOrder
 {
-    /// <summary>So many runs come one at a time, since all others depend on what they show.</summary>
+    /// <summary>
+    /// The number of initial runs that execute one at a time, because all later runs depend on their results.
+    /// </summary>
     public const int LearningRuns = 2;
 
     private const long Milli = 1_000_000;
@@ -17,7 +19,7 @@ internal sealed class HuntOrder
     private const long UsualElectionNanos = 4 * Second;
     private const long SlowElectionNanos = 15 * Second;
 
-    // Each kind of special run has its places among so many runs.
+    // The special kinds of runs have fixed positions in a cycle of this length.
     private const int Cycle = 8;
     private const int RunsPerOtherLoad = 11;
 
@@ -45,7 +47,8 @@ internal sealed class HuntOrder
             .ExceptBy(scope.Loads.Select(load => load.Workload), load => load.Workload).ToList();
         _otherLoads = others.Count == 0 ? null : new(others, _random);
 
-        // Races need operations that overlap. At a low rate, though, nodes have nothing new to tell each other.
+        // Races need a high rate so that operations overlap. The low rate covers nodes that have nothing new to
+        // replicate.
         _rateShares = new([0.4, 0.3, 0.2, 0.15, 0.04], _random);
         _damages = new(["bits 20", "truncate 50%", ""], _random);
         _dense = new DenseSchedules(scope, _random);
@@ -82,22 +85,26 @@ internal sealed class HuntOrder
             _ => null,
         };
 
-        // Where --only leaves no other kinds, the special runs are all there is.
+        // If --only excludes all fault kinds of the dense runs, fall back to the special runs.
         return special ?? Dense(NextCluster(), known) ?? Dense(first, known)
             ?? WithDamage(first, known) ?? WithLostData(first, known) ?? WithoutFaults(NextCluster(), known);
     }
 
-    /// <summary>The first cluster takes the turns of this one from now on.</summary>
+    /// <summary>Excludes a cluster. Its future runs use the first cluster instead.</summary>
     public void LeaveOut(HuntCluster cluster) => _leftOut.Add(cluster.Name);
 
-    /// <summary>The first cluster gets as many turns as the strongest level has sizes.</summary>
+    /// <summary>
+    /// Builds the deck of clusters. The first cluster appears once per size tested at the strongest level.
+    /// </summary>
     private static List<HuntCluster> ClusterCards(IReadOnlyList<HuntCluster> clusters)
     {
         var sizes = clusters.Count(cluster => cluster.Level == clusters[0].Level);
         return [.. clusters.Skip(1), .. Enumerable.Repeat(clusters[0], sizes)];
     }
 
-    /// <summary>Takes the leader away for long enough for an election, and restarts a node.</summary>
+    /// <summary>
+    /// Creates a run that measures failover and restart times. It forces an election and then restarts a node.
+    /// </summary>
     private Trial Timing(HuntCluster cluster, StoreKnowledge known, long maxElectionNanos)
     {
         var hasElections = cluster.Limits is { HasLeader: true, Tolerance: > 0 };
@@ -114,7 +121,9 @@ internal sealed class HuntOrder
         return Loaded(cluster, known, schedule, "the times to fail over and to restart") with { IsTimingRun = true };
     }
 
-    /// <summary>Null: the cluster can have none of the faults that keep its data.</summary>
+    /// <summary>
+    /// Creates a run with a dense mix of faults. Returns null if the cluster supports no data-preserving fault.
+    /// </summary>
     private Trial? Dense(HuntCluster cluster, StoreKnowledge known)
     {
         var pace = Pace.Of(known, cluster.Limits.Nodes);
@@ -123,7 +132,10 @@ internal sealed class HuntOrder
             ? Variable(Loaded(cluster, known, schedule)) : null;
     }
 
-    /// <summary>Null: the store elects no leader, or an outage would lose its data.</summary>
+    /// <summary>
+    /// Creates a run in which the leaders' logs diverge. Returns null if the store has no elections or would lose data
+    /// in an outage.
+    /// </summary>
     private Trial? WithDivergingLogs(HuntCluster cluster, StoreKnowledge known)
     {
         if (cluster is not { SurvivesOutage: true, Limits: { HasLeader: true, Tolerance: > 0 } })
@@ -143,7 +155,9 @@ internal sealed class HuntOrder
         return Variable(trial with { Mode = PreferredMode(trial.Load) });
     }
 
-    /// <summary>Builds on the last run that reached a rare log line, which may be a variation itself.</summary>
+    /// <summary>
+    /// Creates a variation of the last run that produced a rare log line. That run may itself be a variation.
+    /// </summary>
     private Trial? Variation(StoreKnowledge known)
     {
         var line = known.LastSeeds.Where(each => _variableBySeed.ContainsKey(each.Value)).Select(each => each.Key)
@@ -163,14 +177,20 @@ internal sealed class HuntOrder
         return varied.Faults.Count == 0 ? null : Variable(varied);
     }
 
-    /// <summary>Remembers a run whose faults keep the data, so that any further fault is fair.</summary>
+    /// <summary>
+    /// Registers a run as a base for variations. Its faults preserve data, so the store must also survive additional
+    /// ones.
+    /// </summary>
     private Trial Variable(Trial trial)
     {
         _variableBySeed[trial.Seed] = trial;
         return trial;
     }
 
-    /// <summary>A deposed leader shows itself only to clients that stay with it, and read what others write.</summary>
+    /// <summary>
+    /// Creates a run that provokes stale reads from a deposed leader. It prefers pinned clients and few keys, because a
+    /// client must stay with that leader and read keys that others write.
+    /// </summary>
     private Trial? WithLateAnswers(HuntCluster cluster, StoreKnowledge known)
     {
         var pace = Pace.Of(known, cluster.Limits.Nodes);
@@ -187,8 +207,8 @@ internal sealed class HuntOrder
     }
 
     /// <summary>
-    /// Damage to one follower, and nothing else. A log that is cut short looks like one that never got further, so
-    /// only a leader that lives can mend it.
+    /// Creates a run whose only fault damages one follower's data. A truncated log is indistinguishable from a short
+    /// one, so only a live leader can repair it.
     /// </summary>
     private Trial? WithDamage(HuntCluster cluster, StoreKnowledge known)
     {
@@ -198,11 +218,13 @@ internal sealed class HuntOrder
             ?? schedule.AnyKind(FaultKinds.Corrupt, FaultKinds.DiskError);
         schedule.Add(kind, "follower", Second, Second, kind == FaultKinds.Corrupt ? form : "");
 
-        // A closed loop, to learn the rate anew: the first run may have met a busy machine.
+        // Use a closed loop to measure throughput again, because the machine may have been busy during the first run.
         return schedule.Faults.Count == 0 ? null : Loaded(cluster, known, schedule) with { RatePerSecond = null };
     }
 
-    /// <summary>Nodes come back empty or run out of room, always within the store's tolerance.</summary>
+    /// <summary>
+    /// Creates a run in which nodes restart empty or run out of memory or disk, within the store's tolerance.
+    /// </summary>
     private Trial? WithLostData(HuntCluster cluster, StoreKnowledge known)
     {
         var schedule = NewSchedule(cluster, known, 10 * Second, allowsOutage: false);
@@ -213,8 +235,8 @@ internal sealed class HuntOrder
             return null;
         }
 
-        // Other stores take an empty node back only while nothing else goes on. And a volume that can be filled
-        // rules out the faults that need the data in a directory of this machine.
+        // These faults must run alone. Some stores can readmit an empty node only when no other fault is active. And
+        // disk-full uses a special volume, which rules out faults that need the data in a local directory.
         if ((kind.Empties && !cluster.CanRejoin) || kind == FaultKinds.DiskFull)
         {
             schedule.Add(kind, schedule.Any("leader", "follower"), Second, Second);
@@ -234,7 +256,7 @@ internal sealed class HuntOrder
     {
         var futile = known.Futile.Select(each => each.Kind).ToHashSet();
 
-        // Without an outage, a fault of the only node would be refused.
+        // Any fault on a single-node cluster would be rejected unless outages are allowed.
         allowsOutage |= cluster.Limits.Nodes == 1;
         var kinds = cluster.Kinds.Concat(_scope.Actions).Where(kind => !futile.Contains(kind.Name)).ToList();
         return new Schedule(cluster.Limits with { DurationNanos = nanos, AllowOutage = allowsOutage }, kinds, _random);
@@ -242,7 +264,8 @@ internal sealed class HuntOrder
 
     private HuntCluster NextCluster()
     {
-        // Usual clusters come first. Then one node alone, whose runs are short and which has no copy to hide a loss.
+        // Start with the main cluster. Then try a single node, whose runs are short and where no replica can mask data
+        // loss.
         var first = _scope.Clusters[0];
         var alone = _scope.Clusters.FirstOrDefault(each => each.Limits.Nodes == 1 && each.Level == first.Level);
         var cluster = (_runs - LearningRuns) switch
@@ -270,12 +293,12 @@ internal sealed class HuntOrder
 
     private Trial Loaded(HuntCluster cluster, StoreKnowledge known, Schedule schedule, string? theme = null)
     {
-        // Beyond these bounds a run has too few operations to show anything, or spends its time on their check.
+        // Below these bounds, a run has too few operations to find bugs. Above them, checking takes too long.
         const double MinRate = 50, MinGoodput = 1_000, MaxGoodput = 10_000;
         var rate = _rateShares.Deal() * Math.Clamp(known.Goodput ?? MinGoodput, MinGoodput, MaxGoodput);
         rate = Math.Min(rate, known.Goodput * 0.7 ?? rate);
 
-        // Workloads that are made to measure get a small share.
+        // Benchmark workloads get only a small share of the runs.
         var loads = _runs % RunsPerOtherLoad == 0 ? _otherLoads ?? _loads : _loads;
         return TrialOf(cluster, loads.Deal()) with
         {
@@ -296,7 +319,7 @@ internal sealed class HuntOrder
         return new Trial(cluster, load, mode, NextSeed());
     }
 
-    /// <summary>Only clients that stay with their node still ask a deposed leader, or a follower that lags.</summary>
+    /// <summary>Prefers pinned clients, because only they keep using a deposed leader or a lagging follower.</summary>
     private ClientMode PreferredMode(HuntLoad load) =>
         ModesOf(load).MaxBy(mode => mode switch { ClientMode.Pinned => 2, ClientMode.Independent => 1, _ => 0 });
 

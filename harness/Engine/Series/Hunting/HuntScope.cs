@@ -9,16 +9,16 @@ internal enum ClientMode
     /// <summary>One client of the store, which follows the leader.</summary>
     Shared,
 
-    /// <summary>Sessions that stay with their node.</summary>
+    /// <summary>Sessions that are each pinned to one node.</summary>
     Pinned,
 
-    /// <summary>Several clients, of which some still ask a deposed leader.</summary>
+    /// <summary>Several independent clients, some of which may still use a deposed leader.</summary>
     Independent,
 }
 
-/// <summary>What a hunt may choose from.</summary>
-/// <param name="Clusters">The first gets most runs.</param>
-/// <param name="Workloads">In the order of their promise to find something.</param>
+/// <summary>The search space of a hunt.</summary>
+/// <param name="Clusters">The cluster configurations. The first gets the most runs.</param>
+/// <param name="Workloads">The workloads, starting with those most likely to find a bug.</param>
 internal sealed record HuntScope(IReadOnlyList<HuntCluster> Clusters, IReadOnlyList<HuntWorkload> Workloads)
 {
     /// <summary>The values of the settings to vary, by name.</summary>
@@ -27,20 +27,22 @@ internal sealed record HuntScope(IReadOnlyList<HuntCluster> Clusters, IReadOnlyL
 
     public IReadOnlyList<FaultKind> Actions { get; init; } = [];
 
-    /// <summary>What faults can wait for.</summary>
+    /// <summary>The kinds of events that can trigger a fault.</summary>
     public IReadOnlyList<EventKind> Events { get; init; } = [];
 
-    /// <summary>Runs at a time, which share the machine.</summary>
+    /// <summary>The number of concurrent runs on this machine.</summary>
     public int Jobs { get; init; } = 1;
 
-    /// <summary>Those that are made to find bugs. If the user allows none of them, the first workload.</summary>
+    /// <summary>
+    /// The allowed bug-finding loads. Falls back to the first workload if the user allows none of them.
+    /// </summary>
     public IReadOnlyList<HuntLoad> Loads =>
     [
         .. HuntLoad.ForBugs.Where(load => Workloads.Any(each => each.Name == load.Workload))
             .DefaultIfEmpty(new HuntLoad(Workloads[0].Name)),
     ];
 
-    /// <summary>The scope by the names that a report uses.</summary>
+    /// <summary>The search space as lists of names, for the report.</summary>
     public HuntChoices Choices => new(
         [.. Clusters.Select(cluster => cluster.Name)],
         [.. Workloads.Select(workload => workload.Name)],
@@ -56,9 +58,9 @@ internal sealed record HuntScope(IReadOnlyList<HuntCluster> Clusters, IReadOnlyL
 
 internal sealed record HuntWorkload(string Name, IReadOnlyList<ClientMode> Modes);
 
-/// <summary>A size and a level of the store, and which faults it promises to survive there. Pure.</summary>
-/// <param name="Limits">Those of any run, which know what can be injected.</param>
-/// <param name="CanRejoin">An empty node finds its way back even amid other faults.</param>
+/// <summary>A cluster size and durability level, and the faults that the store promises to survive with them.</summary>
+/// <param name="Limits">The limits that determine which faults can be injected in this cluster.</param>
+/// <param name="CanRejoin">True if an empty node can rejoin even while other faults are active.</param>
 internal sealed record HuntCluster(Durability Level, FaultLimits Limits, bool CanRejoin)
 {
     public IReadOnlyList<FaultKind> Kinds => field ??= [.. FaultKinds.All.Where(kind => WhyNot(kind) is null)];
@@ -67,10 +69,15 @@ internal sealed record HuntCluster(Durability Level, FaultLimits Limits, bool Ca
 
     public bool HasFiles => Level > Durability.Memory;
 
-    /// <summary>A level with a log promises to keep what was acknowledged, however many nodes fail at once.</summary>
+    /// <summary>
+    /// True if the durability level promises to keep acknowledged writes even when all nodes fail at once.
+    /// </summary>
     public bool SurvivesOutage => HasFiles;
 
-    /// <summary>Why a fault cannot be injected, or a loss under it would be no bug; null: it can be given.</summary>
+    /// <summary>
+    /// Explains why a fault is skipped: it cannot be injected, or the store need not survive it. Returns null if the
+    /// fault can be used.
+    /// </summary>
     public string? WhyNot(FaultKind kind)
     {
         if (Limits.WhyNot(kind) is { } why)
@@ -107,7 +114,7 @@ internal sealed record Trial(HuntCluster Cluster, HuntLoad Load, ClientMode Mode
 
     public long DurationNanos { get; init; }
 
-    /// <summary>Null: a closed loop.</summary>
+    /// <summary>The offered rate, or null for a closed loop.</summary>
     public double? RatePerSecond { get; init; }
 
     public bool AllowsOutage { get; init; }
@@ -117,7 +124,7 @@ internal sealed record Trial(HuntCluster Cluster, HuntLoad Load, ClientMode Mode
 
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>What it is for; null: the kinds of its faults say that.</summary>
+    /// <summary>A short description of the run's purpose. If null, its fault kinds are shown instead.</summary>
     public string? Theme { get; init; }
 
     public string Clients => NameOf(Mode);

@@ -5,10 +5,10 @@ using Testbed.Results;
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>
-/// Notes when the lines of a run's logs appear. That puts them on the clock of the faults, whatever timestamps a store
-/// writes.
+/// Records when each line of a run's logs appears. This puts log lines and faults on the same timeline, regardless of
+/// the store's own timestamps.
 /// </summary>
-/// <param name="screen">Null for a run beside others, which shows nothing.</param>
+/// <param name="screen">The view that displays progress, or null for a parallel run, which displays nothing.</param>
 internal sealed class HuntView(IRunView? screen) : IRunView
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
@@ -16,7 +16,7 @@ internal sealed class HuntView(IRunView? screen) : IRunView
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly ManualResetEventSlim _stop = new();
 
-    // Times are seconds on the clock above. Only the thread uses the logs, until it is stopped.
+    // Times are in seconds on _clock. Only the polling thread accesses _logs until it has stopped.
     private readonly Dictionary<string, (long Bytes, List<double> Times)> _logs = [];
     private double _measuredFrom = double.PositiveInfinity;
     private double _lastStatus;
@@ -24,7 +24,7 @@ internal sealed class HuntView(IRunView? screen) : IRunView
 
     public void RunBegins(RunDirectory directory, ulong seed)
     {
-        // On a busy machine, the pool that generates the load would look seconds too late.
+        // Use a dedicated thread. On a busy machine, the load can delay the thread pool by seconds.
         _following = new Thread(() => Follow(directory.LogDirectory)) { IsBackground = true, Name = "testbed logs" };
         _following.Start();
         screen?.RunBegins(directory, seed);
@@ -39,14 +39,17 @@ internal sealed class HuntView(IRunView? screen) : IRunView
         screen?.Status(status);
     }
 
-    /// <summary>To be called when the run has ended, before its lines are asked for.</summary>
+    /// <summary>Stops following the logs. Call it after the run has ended and before querying any lines.</summary>
     public void Stop()
     {
         _stop.Set();
         _following?.Join();
     }
 
-    /// <summary>When a line was there; null: before the measured time; infinite: only after the run.</summary>
+    /// <summary>
+    /// Returns the time at which a line appeared, in seconds since the measurement began. Returns null for an earlier
+    /// line, and infinity for a line first seen after the run.
+    /// </summary>
     public double? SecondsOf(string file, int line)
     {
         if (!_logs.TryGetValue(file, out var log) || line >= log.Times.Count || log.Times[line] > _lastStatus)
@@ -57,7 +60,9 @@ internal sealed class HuntView(IRunView? screen) : IRunView
         return log.Times[line] < _measuredFrom ? null : log.Times[line] - _measuredFrom;
     }
 
-    /// <summary>What the nodes logged from the beginning of the measured time on, in a finished run's logs.</summary>
+    /// <summary>
+    /// Returns the log lines of a finished run between the start of the measurement and the given time.
+    /// </summary>
     public IEnumerable<string> LinesUnderLoad(string directory, double untilSeconds) =>
         from file in _logs.Keys
         from line in LogFile.Lines(Path.Combine(directory, file)).Index()

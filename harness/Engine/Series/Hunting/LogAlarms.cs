@@ -6,8 +6,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>
-/// Finds panics and failed assertions in the logs of nodes that lived on. A log's text proves no bug, so these are
-/// reported and decide nothing.
+/// Finds panics and failed assertions in the logs of nodes that kept running. Log text alone does not prove a bug, so
+/// these alarms are reported but do not affect the verdict.
 /// </summary>
 internal static partial class LogAlarms
 {
@@ -27,7 +27,8 @@ internal static partial class LogAlarms
 
     internal static bool IsAlarm(string line) => Alarm().IsMatch(line);
 
-    // As Go, Rust, C, Java, Python and .NET word them. The bare word "panic" also occurs in names of settings.
+    // Matches the messages of Go, Rust, C, Java, Python and .NET. The word "panic" alone is not enough, because it also
+    // occurs in setting names.
     [GeneratedRegex(
         """(?<![\w-])panic(: | serving|ked at| recovered)|recovered from panic|"level":"d?panic"|DATA RACE"""
         + @"|\bassert(ion)?\b.{0,200}\bfail(ed|ure)\b|\bfailed assert|AssertionError"

@@ -6,7 +6,9 @@ internal static class LogFile
 {
     public const int MaxLineLength = 1 << 20;
 
-    /// <summary>The lines of a node's log. The rest of a longer line is skipped: it may not fit into memory.</summary>
+    /// <summary>
+    /// Reads the lines of a node's log. Very long lines are truncated, because they may not fit in memory.
+    /// </summary>
     public static IEnumerable<string> Lines(string path)
     {
         using var reader = new StreamReader(path);

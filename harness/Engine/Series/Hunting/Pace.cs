@@ -1,16 +1,20 @@
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>The times by which a run's faults are paced: what the store has shown, within sane bounds.</summary>
+/// <summary>
+/// The timing of a run's faults, derived from the store's measured times and clamped to a sensible range.
+/// </summary>
 internal sealed record Pace(long FailoverNanos, long RestartNanos, long RunNanos)
 {
     private const long Milli = 1_000_000;
     private const long Second = 1_000 * Milli;
     private const long MinFailoverNanos = 300 * Milli;
 
-    /// <summary>A run has room for about so many failovers and restarts.</summary>
+    /// <summary>The approximate number of failovers and restarts that should fit in a run.</summary>
     private const int RecoveriesPerRun = 12;
 
-    /// <summary>However slow the store is, a run has room for a whole episode.</summary>
+    /// <summary>
+    /// The minimum length of a run in failover times, so that a whole episode fits even for a slow store.
+    /// </summary>
     private const int MinFailoversPerRun = 6;
 
     public static Pace Of(StoreKnowledge known, int nodes)

@@ -2,12 +2,12 @@ using Testbed.Faults;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>The faults of one run while they are drawn. It takes only those that the run can have. Pure.</summary>
-/// <param name="limits">With the run's duration, and whether it allows an outage.</param>
-/// <param name="kinds">What the store can be given to single nodes.</param>
+/// <summary>Builds the fault schedule of one run, and drops any fault that would make it invalid.</summary>
+/// <param name="limits">The run's fault limits, including its duration and whether it allows an outage.</param>
+/// <param name="kinds">The fault kinds that can be injected into this store's nodes.</param>
 internal sealed class Schedule(FaultLimits limits, IReadOnlyList<FaultKind> kinds, FaultRandom random)
 {
-    /// <summary>The first fault comes once the load has begun.</summary>
+    /// <summary>The delay before the first fault, which gives the load time to start.</summary>
     public const long CalmNanos = 300 * Milli;
 
     private const long Milli = 1_000_000;
@@ -20,9 +20,11 @@ internal sealed class Schedule(FaultLimits limits, IReadOnlyList<FaultKind> kind
 
     public IReadOnlyList<string> Faults => _faults;
 
-    /// <summary>Adds a fault, cut to the measured time. It leaves out one that does not fit the others.</summary>
-    /// <param name="kind">Null adds nothing.</param>
-    /// <param name="words">What follows the time, such as an event or arguments.</param>
+    /// <summary>
+    /// Adds a fault, shortened to end within the measurement. Skips it if it conflicts with the others.
+    /// </summary>
+    /// <param name="kind">The kind of fault. If null, nothing is added.</param>
+    /// <param name="words">The fault syntax after the time, such as a trigger or arguments.</param>
     public void Add(FaultKind? kind, string target, long atNanos, long lastsNanos, string words = "")
     {
         var room = limits.DurationNanos - atNanos;
@@ -36,7 +38,7 @@ internal sealed class Schedule(FaultLimits limits, IReadOnlyList<FaultKind> kind
         Add(string.Join(' ', parts.Where(part => part.Length > 0)));
     }
 
-    /// <summary>The same for a fault as another schedule has it.</summary>
+    /// <summary>Adds a fault given as text, unless it conflicts with the others.</summary>
     public void Add(string text)
     {
         try
@@ -46,11 +48,11 @@ internal sealed class Schedule(FaultLimits limits, IReadOnlyList<FaultKind> kind
         }
         catch (FaultPlanException)
         {
-            // Another fault has that node, or the cluster has none to spare.
+            // Skip it: another fault occupies that node, or the cluster cannot tolerate losing another node.
         }
     }
 
-    /// <summary>One of these that the store can be given; null: none is.</summary>
+    /// <summary>Picks one of the given kinds that the store supports, or returns null if it supports none.</summary>
     public FaultKind? AnyKind(params FaultKind[] wanted)
     {
         var possible = wanted.Where(kinds.Contains).ToList();
@@ -61,13 +63,13 @@ internal sealed class Schedule(FaultLimits limits, IReadOnlyList<FaultKind> kind
 
     public bool OneIn(int cases) => random.Below(cases) == 0;
 
-    /// <summary>A time between two multiples of a unit.</summary>
+    /// <summary>Returns a random duration between <c>min</c> and <c>max</c> times the unit.</summary>
     public long Between(double min, double max, long unitNanos) =>
         (long)((min + ((max - min) * random.Below(1_001) / 1_000)) * unitNanos);
 
     public static string Time(long nanos) => DurationText.Format(Math.Max(1, nanos / Milli) * Milli);
 
-    /// <summary>Where nobody leads, any node takes the place of a role.</summary>
+    /// <summary>Replaces a leader or follower target with an arbitrary node if the cluster has no such roles.</summary>
     private string Fitting(string target)
     {
         if (limits is { HasLeader: true, Nodes: > 1 } || !FaultText.TryTarget(target, out var role)

@@ -3,9 +3,11 @@ using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>Gathers what starts a store on another machine: its description, and the files named there.</summary>
-/// <param name="directory">Where they are put.</param>
-/// <param name="description">Null for a built-in store.</param>
+/// <summary>
+/// Collects the files needed to start a store on another machine: its description and the files it references.
+/// </summary>
+/// <param name="directory">The directory to copy the files to.</param>
+/// <param name="description">The store's description, or null for a built-in store.</param>
 internal sealed partial class StoreFiles(string directory, SystemFile? description)
 {
     public const string Name = "store";
@@ -14,13 +16,15 @@ internal sealed partial class StoreFiles(string directory, SystemFile? descripti
     private const int MaxFiles = 500;
     private const string Here = "{here}";
 
-    /// <summary>Names in the directory that whoever gets it has to supply, with why.</summary>
+    /// <summary>The files that were not copied and that the recipient must supply, each with the reason.</summary>
     public SortedSet<string> LeftOut { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>True for a path that says nothing of this machine, and is the same on others.</summary>
+    /// <summary>Returns true for a standard system path, which reveals nothing about this machine.</summary>
     public static bool IsCommon(string path) => Common().IsMatch(path);
 
-    /// <summary>Writes the description with paths that lead to the copies; returns its name.</summary>
+    /// <summary>
+    /// Copies the description and its files, and points its paths at the copies. Returns its file name.
+    /// </summary>
     public string AddDescription()
     {
         var (file, text, before) = (description!, description!.Text, "");
@@ -57,7 +61,8 @@ internal sealed partial class StoreFiles(string directory, SystemFile? descripti
     }
 
     /// <summary>Copies a file, or a directory beside the description; returns the name of the copy.</summary>
-    /// <param name="name">Null: it lies elsewhere, and keeps the last part of its path.</param>
+    /// <param name="name">The path relative to the description. Null for a file elsewhere, which is copied by its file
+    /// name.</param>
     public string Add(string path, string? name = null, bool isSecret = false)
     {
         var (isOwn, isDirectory) = (name is not null, Directory.Exists(path));
@@ -91,7 +96,7 @@ internal sealed partial class StoreFiles(string directory, SystemFile? descripti
     {
         var text = File.ReadAllText(path);
 
-        // Programs know the words of keys and of short passwords, too.
+        // Search only text files. A binary may contain a PEM marker or a short password without holding a secret.
         return SecretName().IsMatch(Path.GetFileName(path)) || (!text.Contains('\0', StringComparison.Ordinal)
             && (text.Contains("PRIVATE KEY-----", StringComparison.Ordinal) || description?.Secrets.AreIn(text) == true));
     }

@@ -7,10 +7,10 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>What the runs of a hunt have shown of its store so far. Pure.</summary>
+/// <summary>The facts about a store that a hunt has learned from its runs so far. Immutable.</summary>
 internal sealed partial record StoreKnowledge
 {
-    /// <summary>A kind is given up after so many runs without effect, unless it had one in any other.</summary>
+    /// <summary>A fault kind that has never taken effect is dropped after this many runs.</summary>
     private const int MaxRunsWithoutEffect = 2;
 
     private const int MaxKindsOfEvents = 1_000;
@@ -22,33 +22,35 @@ internal sealed partial record StoreKnowledge
 
     private ImmutableList<(string Kind, string Why)> RunsWithoutEffect { get; init; } = [];
 
-    /// <summary>The most operations a second that a closed loop has reached; null: not known yet.</summary>
+    /// <summary>The highest closed-loop goodput in operations per second, or null if not yet measured.</summary>
     public double? Goodput { get; private init; }
 
     public Failovers Failovers { get; private init; } = new();
 
-    /// <summary>The median time from a node's start until it served; null: none was started again.</summary>
+    /// <summary>
+    /// The median time from a node's restart until it served requests, or null if no node has restarted.
+    /// </summary>
     public long? RestartNanos => RestartTimes.IsEmpty ? null : RestartTimes.Sort()[RestartTimes.Count / 2];
 
-    /// <summary>The kinds of log lines and file events under load, with how often each came.</summary>
+    /// <summary>The number of times each kind of log line and file event occurred under load.</summary>
     public ImmutableDictionary<FaultTrigger, long> Events { get; private init; } = [];
 
-    /// <summary>For each kind of log line, the seed of the last run that reached it.</summary>
+    /// <summary>Maps each kind of log line to the seed of the last run that produced it.</summary>
     public ImmutableDictionary<FaultTrigger, ulong> LastSeeds { get; private init; } = [];
 
-    /// <summary>Faults and actions that are not given any more, with what came of them.</summary>
+    /// <summary>The faults and actions that were dropped because they had no effect, each with the reason.</summary>
     public IEnumerable<(string Kind, string Why)> Futile => RunsWithoutEffect
         .GroupBy(each => each.Kind)
         .Where(runs => runs.Count() >= MaxRunsWithoutEffect && !KindsWithEffect.Contains(runs.Key))
         .Select(runs => runs.Last());
 
-    /// <param name="lines">What the nodes logged in the measured time.</param>
+    /// <param name="lines">The lines that the nodes logged during the measurement.</param>
     public StoreKnowledge With(RunData run, IEnumerable<string> lines)
     {
         var applied = run.Faults.Where(fault => fault.AppliedNs is not null).ToList();
         var withEffect = KindsWithEffect.Union(applied.Select(fault => fault.Kind));
 
-        // A fault whose event never came says nothing of its kind.
+        // Ignore event-triggered faults, because a missing event does not show that the fault kind is ineffective.
         var byClock = run.PlannedFaults.Where(fault => fault.Trigger is null).Select(fault => fault.Id).ToHashSet();
         var hasRun = run.Summary.Complete;
         var failed = run.Faults.Where(fault => hasRun && byClock.Contains(fault.Id) && !withEffect.Contains(fault.Kind))
@@ -69,14 +71,19 @@ internal sealed partial record StoreKnowledge
         };
     }
 
-    /// <summary>What lines of one kind share: their longest run of plain words. Null: it is too short.</summary>
+    /// <summary>
+    /// Returns a line's longest sequence of plain words, which identifies its kind. Returns null if that is too short.
+    /// </summary>
     internal static string? PhraseOf(string line)
     {
         var longest = Words().Matches(line).Select(match => match.Value).MaxBy(words => words.Length);
         return longest?.Length >= MinPhraseLength ? longest : null;
     }
 
-    /// <summary>The upper quartile of the windows, since a short run begins cold and may have a fault.</summary>
+    /// <summary>
+    /// Returns the upper quartile of a closed loop's goodput per window, because a short run starts cold and may
+    /// include a fault.
+    /// </summary>
     private static double? GoodputOf(RunData run)
     {
         const int WindowsPerSecond = 10;
@@ -89,7 +96,9 @@ internal sealed partial record StoreKnowledge
             ? counts[counts.Count * 3 / 4] * WindowsPerSecond : null;
     }
 
-    /// <summary>False where no node was found for the fault, or another fault had taken its node away.</summary>
+    /// <summary>
+    /// Returns false if no node was found for the fault, or another fault had made its node unavailable.
+    /// </summary>
     private static bool HadItsChance(FaultRow fault, List<FaultRow> applied)
     {
         var hasNode = FaultText.TryTarget(fault.Node, out var target)
@@ -123,7 +132,7 @@ internal sealed partial record StoreKnowledge
         return all.ToImmutable();
     }
 
-    // Up to eight words that are no part of a path, an address or an identifier.
+    // Matches up to eight words that are not part of a path, an address or an identifier.
     [GeneratedRegex(@"(?<![\w/\\.@-])[A-Za-z]{1,20}(?: [A-Za-z]{1,20}){0,7}(?![\w/\\@-]|\.\w)")]
     private static partial Regex Words();
 }
