@@ -25,14 +25,14 @@ public static class FindingReport
                 .. Brief(finding),
                 .. finding.Example is { } example ? [new ChartBlock(new CounterexampleChart(example).Build("example"))]
                     : Array.Empty<Block>(),
-                new Section("What happened, on one clock",
-                    new Listing("seconds since the load began; of each log the rarest lines, at the time the harness saw them; "
-                        + "a value such as 1.35 is the 35th that writer 1 wrote",
+                new Section("Sequence of events",
+                    new Listing("seconds since the load began; each log's rarest lines are shown at the time the harness saw them; "
+                        + "a value such as 1.35 is the 35th value from writer 1",
                         string.Join('\n', Events(finding, findings.Clock)))),
                 new ChartBlock(TimelineChart.Build(findings)),
-                new Section("Show it again",
+                new Section("How to reproduce",
                     new Paragraphs([$"Run this in the finding's directory, with Testbed {m.Versions.GetValueOrDefault("testbed")}. "
-                        + $"If it shows, the run is {findings.Standing.Word} again."]),
+                        + $"If the failure recurs, the run is {findings.Standing.Word} again."]),
                     new LabelledList(
                         new Labelled("install", finding.Install is { } how ? [how] : []), new Labelled("needs", finding.Needs),
                         new Labelled("command", finding.Command) { IsCommand = true })),
@@ -63,15 +63,15 @@ public static class FindingReport
     internal static string HowOften(Recurrence recurrence)
     {
         return recurrence.OfFewest is { } fewest
-            ? $"{Words(fewest)} with the fewest faults, and {Words(recurrence.OfFirst)} with all"
+            ? $"{Words(fewest)} with the fewest faults, and {Words(recurrence.OfFirst)} with all faults"
             : Words(recurrence.OfFirst);
 
         static string Words(Repeats repeats) => repeats switch
         {
             { Runs: 0, WereGivenUp: false } => "not repeated",
-            { Runs: 0 } => "repeated only in runs that proved nothing",
-            _ => $"again in {repeats.Shown} of {Units.Count(repeats.Runs, "repeat")}"
-                + (repeats.WereGivenUp ? " (further ones proved nothing)" : ""),
+            { Runs: 0 } => "repeated only in inconclusive runs",
+            _ => $"reproduced in {repeats.Shown} of {Units.Count(repeats.Runs, "repeat")}"
+                + (repeats.WereGivenUp ? " (further repeats were inconclusive)" : ""),
         };
     }
 
@@ -101,8 +101,8 @@ public static class FindingReport
                 new Labelled("promise", [.. broken.Select(each => $"{PromiseText.Of(each)}, broken by: {each.Found}")]),
                 new Labelled("reaction", [.. reactions.Select(each => each.ToString())]),
                 new Labelled("replicas", [.. finding.LastWrites.Select(last => Describe(last, clock))]),
-                new Labelled("how often", $"first after {HuntReport.Time(recurrence.FoundAfter)} of hunting; "
-                    + $"{HowOften(recurrence)}; a run has {Units.Seconds(summary.MeasuredNs / 1e9)} of load"),
+                new Labelled("how often", $"first seen after {HuntReport.Time(recurrence.FoundAfter)} of hunting; "
+                    + $"{HowOften(recurrence)}; each run has {Units.Seconds(summary.MeasuredNs / 1e9)} of load"),
                 new Labelled("needs", NeededFaults(finding))),
             new Section("The smallest example", Evidence(finding)),
         ];
@@ -110,17 +110,17 @@ public static class FindingReport
 
     private static string Describe(LastWrite last, ReportClock clock) => last.Write is { } write
         ? FormattableString.Invariant(
-            $"the last write that {last.Node} has is {ValueIdentity.Format(write.Value)}, sent at {clock.Seconds(write.InvokeNanos):F3} s")
-        : $"{last.Node} has no write at all";
+            $"the latest write on {last.Node} is {ValueIdentity.Format(write.Value)}, sent at {clock.Seconds(write.InvokeNanos):F3} s")
+        : $"{last.Node} has none of the writes";
 
     private static string NeededFaults(Finding finding)
     {
         List<FaultRow> applied = [.. finding.Run.Faults.Where(fault => fault.AppliedNs is not null)];
         IEnumerable<string> kinds = applied.CountBy(fault => fault.Kind)
-            .Select(kind => $"{Units.Count(kind.Value, "fault")} {kind.Key}");
+            .Select(kind => $"{Units.Count(kind.Value, "fault")} ({kind.Key})");
         return string.Join(", ", kinds.DefaultIfEmpty("no fault"))
-            + (applied.Count < finding.Recurrence.FirstFaults ? $", of {finding.Recurrence.FirstFaults} at first" : "")
-            + (finding.Recurrence.IsSmallest || finding.Run.Summary.Faults.Count == 0 ? "" : "; fewer may do");
+            + (applied.Count < finding.Recurrence.FirstFaults ? $", reduced from {finding.Recurrence.FirstFaults}" : "")
+            + (finding.Recurrence.IsSmallest || finding.Run.Summary.Faults.Count == 0 ? "" : "; fewer may suffice");
     }
 
     /// <summary>
@@ -132,7 +132,7 @@ public static class FindingReport
         Summary summary = finding.Run.Summary;
         if (finding.Stop is { } stop)
         {
-            return [new Listing("the node's last lines", string.Join('\n', stop.LastLines))];
+            return [new Listing("the node's last log lines", string.Join('\n', stop.LastLines))];
         }
 
         if (finding.Cause is { Kind: CauseKind.CorruptRead } or { Promise: not (null or Promise.Converges) })
@@ -150,7 +150,7 @@ public static class FindingReport
         text.StartsWith(m.SystemFacts.Title, StringComparison.Ordinal) ? text : m.SystemFacts.Title + between + text;
 
     private static string Version(Manifest m) => RunWords.Version(m)
-        ?? (m.KnownNodeSource is { } source ? "built from " + source : "version unknown (start.version asks for it)");
+        ?? (m.KnownNodeSource is { } source ? "built from " + source : "version unknown (set start.version to detect it)");
 
     /// <summary>Builds a timeline of the faults, the counterexample's operations and the nodes' log lines.</summary>
     private static IEnumerable<string> Events(Finding finding, ReportClock clock)
@@ -177,11 +177,11 @@ public static class FindingReport
             from last in finding.LastWrites
             where last.Write is not null
             select (clock.Seconds(last.Write!.Value.InvokeNanos), "REPLICA",
-                $"write {ValueIdentity.Format(last.Write!.Value.Value)} is sent, the last that {last.Node} has in the end"));
+                $"write {ValueIdentity.Format(last.Write!.Value.Value)} is sent; {last.Node} ends up with no later write"));
         events.AddRange(
             from sample in HuntRow.NewLeaders(finding.Run.Nodes)
             where clock.Seconds(sample.TNs) < to
-            select (clock.Seconds(sample.TNs), "LEADER", $"{sample.Node} is seen to lead"));
+            select (clock.Seconds(sample.TNs), "LEADER", $"{sample.Node} reports that it is the leader"));
         events.AddRange(faults.Select(f => (clock.Seconds(f.AppliedNs!.Value), "FAULT", $"{f.Kind} {f.Node}: {f.Evidence}")));
         events.AddRange(faults.Where(f => f.HealedNs is not null)
             .Select(f => (clock.Seconds(f.HealedNs!.Value), "HEALED", $"{f.Kind} {f.Node}: {f.HealEvidence}")));

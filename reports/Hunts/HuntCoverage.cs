@@ -25,7 +25,7 @@ internal static class HuntCoverage
         }
 
         Tally("write", run => run.UnknownWrites, " with unknown outcome");
-        Tally("fault", run => run.OverlappingFaults, " during one of another kind");
+        Tally("fault", run => run.OverlappingFaults, " overlapping another kind of fault");
 
         List<(string Event, bool Came)> waits = [.. runs.SelectMany(run => run.Waits)];
         List<KeyValuePair<string, int>> hit =

@@ -23,7 +23,7 @@ public static class HuntReport
     private static Document Of(HuntResult hunt)
     {
         IReadOnlyList<HuntRow> counted = hunt.Counted;
-        string runs = $"{Units.Count(counted.Count, "run")} of "
+        string runs = $"{Units.Count(counted.Count, "run")} and "
             + $"{Units.Count(counted.Sum(run => run.Operations), "operation")} in {Time(hunt.Took)}";
         bool showsCoverage = !hunt.EndedAtFinding && counted.Count > 0;
         return new Document("", Answer(hunt))
@@ -47,16 +47,16 @@ public static class HuntReport
                     Counts("actions", counted.SelectMany(run => run.Actions.Distinct())),
                     Counts("settings", counted.SelectMany(run => run.Settings).Order(StringComparer.Ordinal)),
                     .. showsCoverage ? HuntCoverage.Of(hunt) : [],
-                    WithCause("anomalies", "had some that break no promise", CauseKind.AllowedAnomaly, counted),
-                    WithCause("stops", "had a node that stopped, as it may", CauseKind.AllowedStop, counted),
-                    WithCause("unjudged", "left a promise open", CauseKind.PartlyJudged, counted),
+                    WithCause("anomalies", "had anomalies that break no promise", CauseKind.AllowedAnomaly, counted),
+                    WithCause("stops", "had a node stop for an allowed reason", CauseKind.AllowedStop, counted),
+                    WithCause("unjudged", "could not check every promise", CauseKind.PartlyJudged, counted),
                     new Labelled("in logs", [.. Kept(hunt.Alarms)]),
-                    WithCause("bypassed", "counted without link faults", CauseKind.FaultNotAsPlanned, counted),
+                    WithCause("bypassed", "had link faults that did not count", CauseKind.FaultNotAsPlanned, counted),
                     new Labelled("in doubt", Listed(hunt, FindingState.Unconfirmed)),
-                    Runs("no proof", "proved nothing, and did not count", hunt.Uncounted),
-                    new Labelled("not given", [.. NotGiven(hunt.Refused)]),
-                    new Labelled("go on", hunt.EndedAtFinding
-                        ? [$"to hunt past it, add --keep-going or --known {hunt.In(FindingState.New)[0].Finding.Name}"] : []),
+                    Runs("uncounted", "had no conclusive result", hunt.Uncounted),
+                    new Labelled("skipped", [.. NotGiven(hunt.Refused)]),
+                    new Labelled("next", hunt.EndedAtFinding
+                        ? [$"to continue past this finding, add --keep-going or --known {hunt.In(FindingState.New)[0].Finding.Name}"] : []),
                 ]),
             ],
         };
@@ -83,7 +83,7 @@ public static class HuntReport
         {
             FindingState.Known => "",
             FindingState.Unconfirmed when recurrence.OfFirst.Shown > 0 =>
-                $", {FindingReport.HowOften(recurrence)}, but other programs disturbed the machine",
+                $", {FindingReport.HowOften(recurrence)}, but the machine was busy with other programs",
             _ => ", " + FindingReport.HowOften(recurrence),
         };
     }
@@ -95,15 +95,15 @@ public static class HuntReport
             + string.Join(", ", hunt.In(FindingState.New).Select(each => each.Finding.Name)),
         HuntOutcome.NotRepeated => $"{hunt.Store} failed in a run, and no time was left to repeat it; raise --shrink-time",
         HuntOutcome.RunCutOff => $"a run of {hunt.Store} had not ended at the hunt's deadline; raise --shrink-time",
-        HuntOutcome.NoRunCounted => $"no run of {hunt.Store} proved anything",
+        HuntOutcome.NoRunCounted => $"no run of {hunt.Store} was conclusive",
         HuntOutcome.NoFaultTested => $"{hunt.Store} was not tested under any fault; " + hunt switch
         {
             { Choices.Faults: [] } => "none worked in the trial",
-            { Uncounted: [] } => "give more time with --budget",
-            _ => "see the runs that proved nothing",
+            { Uncounted: [] } => "raise --budget",
+            _ => "see the inconclusive runs",
         },
-        HuntOutcome.OnlyMeasured => $"{hunt.Store} was only measured, not searched for bugs; give more time with --budget"
-            + (hunt.Uncounted.Count > 0 ? ", and see the runs that proved nothing" : ""),
+        HuntOutcome.OnlyMeasured => $"{hunt.Store} was only measured, not searched for bugs; raise --budget"
+            + (hunt.Uncounted.Count > 0 ? ", and see the inconclusive runs" : ""),
         _ => Passed(hunt),
     };
 
@@ -114,7 +114,7 @@ public static class HuntReport
         if (hunt.Uncounted.Count > hunt.Counted.Count)
         {
             int all = hunt.Counted.Count + hunt.Uncounted.Count;
-            clauses.Add($"little was tested, since {hunt.Uncounted.Count} of {all} runs proved nothing");
+            clauses.Add($"little was tested, since {hunt.Uncounted.Count} of {all} runs were inconclusive");
         }
 
         string runs = Units.Count(hunt.Counted.Count, "run");
@@ -128,7 +128,7 @@ public static class HuntReport
 
         if (unconfirmed > 0)
         {
-            clauses.Add($"no repeat confirmed {Units.Count(unconfirmed, "failure")} in other runs");
+            clauses.Add($"{Units.Count(unconfirmed, "failure")} in other runs could not be confirmed");
         }
 
         if (hunt.TrialFailure is { } failure)

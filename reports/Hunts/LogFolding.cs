@@ -41,7 +41,7 @@ public static partial class LogFolding
                 .Take(linesPerNode);
             foreach (Entry entry in chosen.OrderBy(entry => entry.Place))
             {
-                string more = entry.Folded == 0 ? "" : $"   (and {Units.Count(entry.Folded)} like it before)";
+                string more = entry.Folded == 0 ? "" : $"   (and {Units.Count(entry.Folded)} similar earlier lines)";
                 yield return entry.Line with { Text = Shorten(entry.Line.Text) + more };
             }
         }

@@ -72,7 +72,7 @@ internal sealed class HuntExecutor : IDisposable
 
     private async Task HuntAsync()
     {
-        _series.View.Note(Invariant($"hunt in {_options.Run.System.Facts.Title}, seed {_options.Run.Seed}"));
+        _series.View.Note(Invariant($"hunting for bugs in {_options.Run.System.Facts.Title}, seed {_options.Run.Seed}"));
         _series.StartBudget(_options.Run.Spec.Get(HuntOptions.Budget));
         if (!_options.Run.System.UsesBundledNode)
         {
@@ -111,7 +111,7 @@ internal sealed class HuntExecutor : IDisposable
         await UnlessHungAsync(trial.RunAsync()).ConfigureAwait(false);
         problems.RemoveAll(found => found.Severity < Severity.Warn);
         var steps = string.Join(", ", problems.Select(found => found.StepName));
-        _host.View.StepEnds(Label, problems.Count == 0 ? "all work" : "these do not work: " + steps);
+        _host.View.StepEnds(Label, problems.Count == 0 ? "all passed" : "these do not work: " + steps);
         if (problems.Find(found => found.Severity == Severity.Fail) is { } failure)
         {
             _trialFailure = $"the trial failed at {failure.StepName} ({failure.Text})";
@@ -126,7 +126,7 @@ internal sealed class HuntExecutor : IDisposable
     {
         if (!await _host.Time.EndsWithinAsync(Timeout.InfiniteTimeSpan, work, _series.Cancel).ConfigureAwait(false))
         {
-            _series.View.Note("a run did not end when it was told to, and is left out");
+            _series.View.Note("a run did not stop when cancelled, so it is ignored");
             throw new OperationCanceledException(_series.Cancel);
         }
 

@@ -20,17 +20,17 @@ internal sealed class HuntOptions
     private const int Connections = 8;
 
     public static readonly Flag<long> Budget = new(
-        "--budget", Forms.Duration(), "Time after which the search begins no new run.")
+        "--budget", Forms.Duration(), "Time after which the search starts no new runs.")
     { Default = 600_000_000_000 };
 
     public static readonly Flag<long> ShrinkTime = new(
         "--shrink-time", Forms.Duration(),
-        "Time beyond the budget to end the last run, and to repeat and shrink a finding. With --keep-going, also the "
-        + "time for each finding.")
+        "Extra time after the budget to finish the last run, and to repeat and shrink a finding. With --keep-going, "
+        + "also the time limit per finding.")
     { Default = 180_000_000_000 };
 
     public static readonly Flag<bool> KeepGoing = new(
-        "--keep-going", Forms.Switch, "Goes on after a finding, and lists each distinct one with its count.");
+        "--keep-going", Forms.Switch, "Continues after a finding, and lists each distinct one with its count.");
 
     public static readonly Flag<IReadOnlyList<FindingName>> Known = new(
         "--known", Forms.Of("NAME", FindingName.Parse, name => name.ToString()).Many(),
@@ -42,7 +42,7 @@ internal sealed class HuntOptions
     { Default = 5 };
 
     public static readonly Flag<int> Jobs = new(
-        "--jobs", Forms.Number(1, 64), "Runs at a time, each with a cluster of its own. Give about one for two CPUs.")
+        "--jobs", Forms.Number(1, 64), "Number of parallel runs, each with its own cluster. Use about one per two CPUs.")
     { Default = 1 };
 
     public static readonly Flag<IReadOnlyList<FaultKind>> Only = new(
@@ -74,9 +74,9 @@ internal sealed class HuntOptions
             .FirstOrDefault(each => Abilities.WhyNot(() => RunResolver.Resolve(each, context)) is null, _spec);
         Run = RunResolver.Resolve(any, context);
         UsageException.ThrowIf(Run.Kind == ClusterKind.Attach,
-            "a hunt starts a new cluster for each run; leave --cluster attach out", Flags.Cluster);
+            "a hunt starts a new cluster for each run; omit --cluster attach", Flags.Cluster);
         UsageException.ThrowIf(_spec.Get(Jobs) > 1 && Run.BasePort > 0,
-            "--base-port gives all clusters the same ports; leave it or --jobs out", Flags.BasePort, Jobs);
+            "--base-port would give parallel clusters the same ports; omit it or --jobs", Flags.BasePort, Jobs);
         NoteLimits();
         var clusters = Clusters(any);
         TrialRun = RunResolver.Resolve(any.Over(SpecOf(clusters[0].Limits.Nodes, clusters[0].Level)), context);
@@ -188,13 +188,13 @@ internal sealed class HuntOptions
 
         if (_limits.WhyNoLeader is { } noLeader)
         {
-            NoteRefusal("faults that aim at the leader", noLeader);
+            NoteRefusal("faults that target the leader", noLeader);
         }
 
         // Workloads can replace compare-and-sets and deletes with updates.
         void LeaveOutIfLacked(OperationType type, bool isDescribed)
         {
-            if ((isDescribed ? _limits.Operations.GetValueOrDefault(type) : $"{Run.Strategy} has none") is { } why)
+            if ((isDescribed ? _limits.Operations.GetValueOrDefault(type) : $"not supported by {Run.Strategy}") is { } why)
             {
                 _lacked.Add(type);
                 NoteRefusal(OperationNames.Of(type), why);
@@ -239,17 +239,17 @@ internal sealed class HuntOptions
 
         if (!_spec.Get(Only).Contains(kind))
         {
-            return "not among --only";
+            return "not listed in --only";
         }
 
         if (_spec.Get(Skip).Contains(kind))
         {
-            return "left out by --skip";
+            return "excluded by --skip";
         }
 
         var cannotTakeBack = kind.Empties && Run.System is ExternalSystem { File.Members: { Add: null, Join: null } };
         return ofRun[kind] ?? _limits.Faults.GetValueOrDefault(kind)
-            ?? (cannotTakeBack ? $"the description of {Run.Strategy} has no members that take an empty node back" : null);
+            ?? (cannotTakeBack ? $"the description of {Run.Strategy} has no members.add or members.join to readmit an empty node" : null);
     }
 
     private List<int> Sizes()

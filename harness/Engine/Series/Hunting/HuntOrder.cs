@@ -118,7 +118,7 @@ internal sealed class HuntOrder
 
         var ends = schedule.AnyKind(FaultKinds.Kill) ?? schedule.AnyKind(FaultKinds.PowerOff, FaultKinds.Stop);
         schedule.Add(ends, "follower", electionNanos + Second, 100 * Milli);
-        return Loaded(cluster, known, schedule, "the times to fail over and to restart") with { IsTimingRun = true };
+        return Loaded(cluster, known, schedule, "measuring failover and restart times") with { IsTimingRun = true };
     }
 
     /// <summary>

@@ -87,7 +87,7 @@ internal sealed record HuntCluster(Durability Level, FaultLimits Limits, bool Ca
 
         if (Limits.Nodes == 1 && kind.Links is { Clients: false })
         {
-            return "one node has no links to other nodes";
+            return "a single node has no links to other nodes";
         }
 
         if (Level < kind.SurvivedAt)
@@ -99,7 +99,7 @@ internal sealed record HuntCluster(Durability Level, FaultLimits Limits, bool Ca
             || (kind.EndsNode && !HasFiles);
         if (losesData && Limits.Tolerance == 0)
         {
-            return $"{Limits.ClusterName} has no copy to spare";
+            return $"{Limits.ClusterName} cannot tolerate losing a node's data";
         }
 
         var isOutage = kind.TakesAway && Limits is { Tolerance: 0, Nodes: > 1 };

@@ -73,7 +73,7 @@ internal sealed partial class StoreFiles(string directory, SystemFile? descripti
         }).Take(MaxFiles + 1).ToList() : [];
         var why = isDirectory ? (!isOwn || inside.Count > MaxFiles ? "a whole directory" : null)
             : new FileInfo(path).Length > MaxBytes ? "too large"
-            : isSecret || HoldsSecret(path) ? "it may hold a secret" : null;
+            : isSecret || HoldsSecret(path) ? "may contain a secret" : null;
         if (why is not null)
         {
             LeftOut.Add($"{Name}/{name} ({why})");
