@@ -1,6 +1,6 @@
 #!/bin/sh
-# Starts the harness; builds it first when a source file is newer than the program. Commands that measure get nodes that are
-# built with Native AOT, where this machine can do that. With TESTBED_NODE_PROGRAM set, also to nothing, those are left out.
+# Starts the harness, and builds it first if a source file has changed. For commands that measure, it also builds the
+# nodes with Native AOT if this machine can. Set TESTBED_NODE_PROGRAM, even to an empty value, to skip that.
 set -e
 root=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 program=$root/harness/bin/Release/net10.0/harness
@@ -30,8 +30,8 @@ wants_native() {
   [ "$(uname -s)" = Linux ] && { command -v clang || command -v gcc; } >/dev/null
 }
 
-# The compilers are .NET programs that live for seconds here: to profile, recompile and collect them as servers would take
-# more than half of the time. The analyzers are left to `dotnet build`.
+# The compilers are .NET programs that run for only seconds here. PGO, recompilation and server GC would take more than
+# half of that time. Analyzers run only in a normal `dotnet build`.
 quick_dotnet() {
   DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=1000 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=10000000 \
     dotnet "$@" -c Release -m:1 -p:RunAnalyzers=false
@@ -45,10 +45,11 @@ build_harness() {
   fi
 }
 
-# In directories of its own, so that it can run beside the other build. One that failed is not tried again with the same sources.
+# Uses separate directories, so that both builds can run in parallel. A failed build is not retried until the sources
+# change.
 build_native() {
   is_old "$native/tried" nodes || return 0
-  echo "building the nodes with Native AOT, about a minute (TESTBED_NODE_PROGRAM= does without) ..."
+  echo "building the nodes with Native AOT, about a minute (set TESTBED_NODE_PROGRAM= to skip) ..."
   mkdir -p "$native"
   rm -f "$native/tried" "$native/testbed-node"
   touch "$native/begun"
@@ -57,13 +58,13 @@ build_native() {
     --artifacts-path "$native/build" -o "$native/built" >"$native/log" 2>&1; then
     mv "$native/built/testbed-node" "$native/"
   else
-    echo "the nodes cannot be built with Native AOT, so .NET runs them; why stands in $native/log"
+    echo "the nodes cannot be built with Native AOT, so they run on .NET; see $native/log"
   fi
   mv "$native/begun" "$native/tried"
 }
 
 if wants_native "$@"; then
-  # Side by side. Ctrl-C ends both parts of a pipeline, but no job in the background.
+  # Build in parallel with a pipeline, because Ctrl-C stops both of its commands but would not stop a background job.
   build_native >&2 </dev/null | build_harness >&2
   [ ! -x "$native/testbed-node" ] || export TESTBED_NODE_PROGRAM="$native/testbed-node"
 else

@@ -18,9 +18,9 @@ case "$#:$1" in
 esac
 echo "building the harness and its nodes ..." >&2
 "$root/pack.sh" >/dev/null
-# There global.json says which SDK is taken, not one of the directory that the user is in.
+# Use the SDK selected by the repository's global.json, not by one in the user's current directory.
 cd "$root"
-# .NET replaces no later version by an earlier one.
+# Uninstall first, because dotnet does not downgrade a tool.
 dotnet tool uninstall "$@" Testbed.Harness >/dev/null 2>&1 || true
 said=$(dotnet tool install "$@" Testbed.Harness --source artifacts/packages 2>&1) || fail "$said"
 found=$(command -v harness || true)

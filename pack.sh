@@ -1,9 +1,9 @@
 #!/bin/sh
-# Makes what people install, in artifacts/packages: packages for `dotnet tool install`, the package of the library,
-# and with --archives archives that need no .NET.
+# Builds the release files in artifacts/packages: the packages for `dotnet tool install`, the library package and, with
+# --archives, self-contained archives that do not need .NET.
 #   ./pack.sh [--archives] [PLATFORM ...]
-# Platforms are linux-x64 and linux-arm64, with nodes built with Native AOT, and "any" for all others, with nodes built with
-# ReadyToRun for this one. Without one: this machine's.
+# PLATFORM is linux-x64 or linux-arm64 (Native AOT nodes), or "any" (portable nodes, plus a ReadyToRun build for this
+# machine). The default is this machine's platform.
 set -e
 root=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 packages=$root/artifacts/packages
@@ -15,14 +15,14 @@ fail() {
   exit 1
 }
 
-# Runs a build quietly; one that fails shows its first errors.
+# Runs a build quietly, and prints the first errors if it fails.
 quiet() {
   "$@" >"$log" 2>&1 && return 0
   grep -E '(error|warning) [A-Z]+[0-9]+' "$log" | sed 's/ \[.*//' | sort -u | head -n 5 >&2
-  fail "'$*' failed; all it said is in $log"
+  fail "'$*' failed; the full output is in $log"
 }
 
-# The platform of this machine; .NET compiles for musl only on musl, so Alpine is one of the others.
+# Prints this machine's platform. Alpine counts as "any", because .NET compiles for musl only on musl.
 here() {
   case "$(uname -s) $(uname -m) $(ldd --version 2>&1)" in
     *musl*) echo any ;;
@@ -32,7 +32,7 @@ here() {
   esac
 }
 
-# Prints the first of some commands that there is.
+# Prints the first of the given commands that is installed.
 first() {
   for command; do
     command -v "$command" && return 0
@@ -40,7 +40,7 @@ first() {
   return 1
 }
 
-# The node and link programs of a platform, with Native AOT.
+# Builds the node and the link proxy for a platform with Native AOT.
 compile() {
   cross=
   if [ "$1" != "$(here)" ]; then
@@ -51,7 +51,7 @@ compile() {
   fi
   for program in node:nodes/Node:testbed-node linkd:chaos/Links:testbed-linkd; do
     directory=${program%%:*}; name=${program##*:}; project=${program#*:}; project=${project%:*}
-    # shellcheck disable=SC2086 # no option holds a blank
+    # shellcheck disable=SC2086 # no option contains a space
     quiet dotnet publish "$root/$project" -c Release -r "$1" -p:PublishAot=true $cross -o "$work/$1/$directory"
     mkdir -p "$programs/$1/$directory"
     cp -f "$work/$1/$directory/$name" "$programs/$1/$directory/"
@@ -66,7 +66,7 @@ fi
 if [ $# -eq 0 ]; then
   set -- "$(here)"
   if [ "$1" != any ] && ! first clang gcc >/dev/null; then
-    echo "pack: without gcc or clang the nodes are not built with Native AOT, only built with ReadyToRun" >&2
+    echo "pack: gcc and clang are missing, so the nodes are built with ReadyToRun instead of Native AOT" >&2
     set -- any
   fi
 fi
@@ -80,9 +80,9 @@ done
 cd "$root"
 dotnet --version >/dev/null 2>&1 || {
   others=$(dotnet --list-sdks 2>/dev/null | cut -d' ' -f1 | paste -sd' ' -)
-  fail "the .NET 10 SDK is missing${others:+ (here: $others)}: https://dotnet.microsoft.com/download"
+  fail "the .NET 10 SDK is missing${others:+ (installed: $others)}: https://dotnet.microsoft.com/download"
 }
-# Packages of one version are the same to .NET, whatever is in them, so each build has a version of its own.
+# Give each build its own version, because NuGet treats packages with the same version as identical.
 HarnessBuild=$(date +%s)
 export HarnessBuild
 mkdir -p "$packages"
@@ -100,7 +100,7 @@ for platform; do
   quiet dotnet pack harness -c Release -r "$platform" -p:HarnessPrograms="$programs/$platform" \
     -p:PublishDir="$work/$platform/tool/" -o "$packages"
   if [ -n "$archives" ]; then
-    # One command to start and one directory, so that nothing is strewn about.
+    # The archive unpacks to just one directory and a link to the command.
     name=testbed-$platform
     quiet dotnet publish harness -c Release -r "$platform" --self-contained -p:HarnessPrograms="$programs/$platform" \
       -o "$work/archive/$name"

@@ -1,7 +1,7 @@
-# One node of Testbed, built with Native AOT: the program and what it links to, no shell, no package manager.
+# A Testbed node built with Native AOT. The image has the program and its libraries, but no shell or package manager.
 # From the root of the repository:
 #   docker build -f compose/Dockerfile -t testbed-node:local .
-# Without a registry at hand the harness makes the same image from a built node: harness cluster image.
+# Without access to a registry, `harness cluster image` creates the same image from an existing build of the node.
 
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 RUN apt-get update \
@@ -23,7 +23,7 @@ WORKDIR /data
 VOLUME /data
 EXPOSE 7000 9100
 STOPSIGNAL SIGTERM
-# The port of the compose files; another one needs a health check of its own.
+# This checks the port that the compose files use. Override the health check if you use another port.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=5 \
   CMD ["/testbed-node", "--health", "127.0.0.1:7000"]
 ENTRYPOINT ["/testbed-node"]

@@ -1,6 +1,6 @@
-# Five nodes that keep Reed-Solomon elements, 3 of them data elements, reachable from this machine only:
+# Five erasure-coded nodes (Reed-Solomon with 3 data elements), reachable from this machine only:
 #   docker compose -p testbed-ecc -f compose/ecc.yml up -d
-# gRPC on 127.0.0.1:7010 to 7014, metrics on 127.0.0.1:7110 to 7114; TESTBED_PORTS and TESTBED_METRICS_PORTS hold
+# gRPC on 127.0.0.1:7010 to 7014, metrics on 127.0.0.1:7110 to 7114; TESTBED_PORTS and TESTBED_METRICS_PORTS set
 # all digits of these ports but the last.
 
 x-node: &node
@@ -12,7 +12,7 @@ x-node: &node
   stop_grace_period: 5s
   labels:
     io.testbed.compose: ecc
-  # The image knows how to ask: testbed-node --health 127.0.0.1:7000
+  # The image defines the command: testbed-node --health 127.0.0.1:7000
   healthcheck:
     interval: 5s
     timeout: 15s

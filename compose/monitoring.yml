@@ -16,7 +16,7 @@ services:
       - ./prometheus:/etc/prometheus:ro
       - prometheus-data:/prometheus
 
-  # What the engine's host sees of each container: the view from outside, beside the nodes' own metrics.
+  # Measures each container from the Docker host, to complement the nodes' own metrics.
   cadvisor:
     image: ${TESTBED_CADVISOR_IMAGE:-ghcr.io/google/cadvisor:v0.60.5}
     networks: [testbed]

@@ -1,6 +1,6 @@
 # Five Raft nodes, reachable from this machine only:
 #   docker compose -p testbed-raft -f compose/raft.yml up -d
-# gRPC on 127.0.0.1:7000 to 7004, metrics on 127.0.0.1:7100 to 7104; TESTBED_PORTS and TESTBED_METRICS_PORTS hold
+# gRPC on 127.0.0.1:7000 to 7004, metrics on 127.0.0.1:7100 to 7104; TESTBED_PORTS and TESTBED_METRICS_PORTS set
 # all digits of these ports but the last.
 
 x-node: &node
@@ -12,7 +12,7 @@ x-node: &node
   stop_grace_period: 5s
   labels:
     io.testbed.compose: raft
-  # The image knows how to ask: testbed-node --health 127.0.0.1:7000
+  # The image defines the command: testbed-node --health 127.0.0.1:7000
   healthcheck:
     interval: 5s
     timeout: 15s

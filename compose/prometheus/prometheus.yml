@@ -1,4 +1,4 @@
-# Nodes are told apart by their names in the compose files, n0 to n4, whichever strategy they run.
+# Nodes are identified by their service names in the compose files, n0 to n4, for either strategy.
 global:
   scrape_interval: 1s
   scrape_timeout: 900ms
@@ -20,7 +20,7 @@ scrape_configs:
     static_configs:
       - targets: ["cadvisor:8080"]
     metric_relabel_configs:
-      # Containers of this machine that are no nodes are nobody's business here.
+      # Drop the metrics of containers that are not Testbed nodes.
       - source_labels: [container_label_com_docker_compose_service]
         regex: "n[0-9]+"
         action: keep

@@ -22,7 +22,7 @@ tests:
       - {eval_time: 15s, alertname: NoLeader}
       - eval_time: 40s
         alertname: NoLeader
-        exp_alerts: [{exp_annotations: {summary: "no Raft node leads: nothing can be read or written"}}]
+        exp_alerts: [{exp_annotations: {summary: "Raft has no leader: nothing can be read or written"}}]
 
   - name: an ECC cluster counts elements, three of which make a get
     interval: 1s
@@ -51,14 +51,14 @@ tests:
         alertname: NotCaughtUp
         exp_alerts:
           - exp_labels: {instance: n1}
-            exp_annotations: {summary: "n1 lacks data it should have: one more failure may be one too many"}
+            exp_annotations: {summary: "n1 is missing data: the cluster may not survive another failure"}
       - eval_time: 40s
         alertname: NodeDown
         exp_alerts:
           - exp_labels: {job: testbed, instance: n4}
-            exp_annotations: {summary: "n4 does not answer"}
+            exp_annotations: {summary: "n4 is not responding"}
 
-  - name: a slow disk and a broken element are told
+  - name: a slow disk and a corrupt element raise alerts
     interval: 1s
     input_series:
       - {series: 'testbed_log_write_micros_bucket{instance="n2", le="100000"}', values: "0+1x60"}
@@ -71,15 +71,15 @@ tests:
         alertname: LogWritesSlow
         exp_alerts:
           - exp_labels: {instance: n2}
-            exp_annotations: {summary: "n2: the slowest hundredth of log writes take more than 100 ms"}
+            exp_annotations: {summary: "n2: the p99 latency of log writes exceeds 100 ms"}
       - eval_time: 30s
         alertname: CorruptElements
         exp_alerts:
           - exp_labels: {instance: n3}
-            exp_annotations: {summary: "n3 met elements that fail their checksum"}
+            exp_annotations: {summary: "n3 found elements that fail their checksum"}
       - {eval_time: 10s, alertname: DataLost}
       - eval_time: 30s
         alertname: DataLost
         exp_alerts:
           - exp_labels: {instance: n1}
-            exp_annotations: {summary: "n1 says that the cluster is LOST: more nodes came back empty than it survives"}
+            exp_annotations: {summary: "n1 reports that the cluster is LOST: more nodes restarted empty than it tolerates"}
