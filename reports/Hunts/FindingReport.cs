@@ -117,7 +117,7 @@ public static class FindingReport
     {
         List<FaultRow> applied = [.. finding.Run.Faults.Where(fault => fault.AppliedNs is not null)];
         IEnumerable<string> kinds = applied.CountBy(fault => fault.Kind)
-            .Select(kind => $"{Units.Count(kind.Value, "fault")} ({kind.Key})");
+            .Select(kind => Units.Count(kind.Value, $"{kind.Key} fault"));
         return string.Join(", ", kinds.DefaultIfEmpty("no fault"))
             + (applied.Count < finding.Recurrence.FirstFaults ? $", reduced from {finding.Recurrence.FirstFaults}" : "")
             + (finding.Recurrence.IsSmallest || finding.Run.Summary.Faults.Count == 0 ? "" : "; fewer may suffice");
