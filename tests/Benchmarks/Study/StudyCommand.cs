@@ -21,7 +21,7 @@ internal static partial class StudyCommand
         var ratios = Read<RatioRow>("ratios.csv");
         Paint(SizesChart.Draw(ratios), RatesChart.Draw(Read<CurveRow>("rates.csv")));
         EditPages(new StudyTables(ratios).Update);
-        output.WriteLine("See: git diff README.md docs. StudyTests names the sentences that the data do not support.");
+        output.WriteLine("See: git diff docs. StudyTests names the sentences that the data do not support.");
     }
 
     private static void Import(string runsDirectory)

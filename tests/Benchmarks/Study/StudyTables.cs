@@ -72,7 +72,7 @@ internal sealed partial class StudyTables(IReadOnlyList<RatioRow> ratios)
     };
 
     /// <summary>The pages with tables, from the repository's root.</summary>
-    public static IReadOnlyList<string> Pages { get; } = ["docs/STUDY.md", "README.md"];
+    public static IReadOnlyList<string> Pages { get; } = ["docs/STUDY.md"];
 
     public static string FormatRatio(double ratio) =>
         ratio.ToString(ratio < 0.1 ? "G2" : "0.00", CultureInfo.InvariantCulture);

@@ -36,15 +36,15 @@ public sealed class StudyTests
     [InlineData("pays with slower updates", "Higher", UpdateP50, "healthy-a healthy-b kills-a kills-b")]
     [InlineData("a longer time to catch up", "Higher", CatchUp, "kills-a kills-b")]
     [InlineData("a lower peak throughput", "Lower", Metrics.Goodput, "peak-a peak-b")]
-    [InlineData("Its client uses more", "Higher", Metrics.GeneratorCpu, "healthy-a healthy-b")]
+    [InlineData("ECC's client uses more", "Higher", Metrics.GeneratorCpu, "healthy-a healthy-b")]
     [InlineData("its nodes make up for that", "Lower", Metrics.NodeCpu, "healthy-b")]
     [InlineData("the sums are equal", "Equal", Metrics.TotalCpu, "healthy-b")]
     [InlineData("even its nodes use more", "Higher", Metrics.NodeCpu, "peak-a peak-b")]
-    [InlineData("So is its p99", "Higher", UpdateP99, "healthy-a healthy-b")]
+    [InlineData("slower at both p50 and p99", "Higher", UpdateP99, "healthy-a healthy-b")]
     [InlineData("reads quicker under workload b", "Lower", ReadP50, "healthy-b")]
     [InlineData("reads quicker under workload b", "Lower", ReadP99, "healthy-b")]
-    [InlineData("under workload a they are inconclusive", "Inconclusive", ReadP50, "healthy-a")]
-    [InlineData("under workload a they are inconclusive", "Inconclusive", ReadP99, "healthy-a")]
+    [InlineData("under workload a the difference is inconclusive", "Inconclusive", ReadP50, "healthy-a")]
+    [InlineData("under workload a the difference is inconclusive", "Inconclusive", ReadP99, "healthy-a")]
     [InlineData("fewer bytes at every size", "Lower", Sent, "short-a size-a-16KiB size-a-64KiB size-a-256KiB")]
     [InlineData("updates are still slower", "Higher", UpdateP50, "size-a-16KiB")]
     [InlineData("saves CPU time from 64 KiB on", "Lower", Metrics.TotalCpu, "size-a-64KiB size-a-256KiB")]
@@ -104,8 +104,8 @@ public sealed class StudyTests
 
         Assert.All(sides, side => Assert.False(side.MaxBy(row => row.Offered)!.IsSustained));
         AssertClaim("ECC saturates first", HighestOf("ecc") < HighestOf("raft"));
-        AssertClaim("ECC's end well below it", HighestOf("ecc") < 0.8 * peak.Candidate);
-        AssertClaim("under workload a Raft's goes beyond it", workload != "a" || HighestOf("raft") > peak.Baseline);
+        AssertClaim("ECC's curves end well below that peak", HighestOf("ecc") < 0.8 * peak.Candidate);
+        AssertClaim("Raft exceeds its peak under workload a", workload != "a" || HighestOf("raft") > peak.Baseline);
     }
 
     [Fact]
