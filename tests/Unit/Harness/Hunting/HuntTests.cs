@@ -186,10 +186,12 @@ public sealed class HuntTests : IDisposable
     public async Task Known_lost_writes_cover_broken_linearizability_only_if_a_write_was_lost(
         string known, bool losesWrites, int exitCode)
     {
-        _spec = _spec.With(HuntOptions.Known, [FindingName.Parse(known)], null);
+        _spec = _spec.With(HuntOptions.Known, [FindingName.Parse(known)], null) with { Workload = "a" };
         _losesWrites = losesWrites;
 
-        Assert.Equal(exitCode, await HuntAsync(_ => CauseKind.PromiseBroken, minutes: 6));
+        var actual = await HuntAsync(_ => CauseKind.PromiseBroken, minutes: 6);
+
+        Assert.True(actual == exitCode, _out.ToString());
     }
 
     [Theory]
@@ -363,7 +365,9 @@ public sealed class HuntTests : IDisposable
         var store = new MemoryStore(host, time);
         if (_losesWrites)
         {
-            store.Data.Script = request => request.Kind == RequestKind.Get ? Outcome.NotFound : null;
+            // The loaded records must read back at first, or the run stops before it has a history.
+            var puts = 0;
+            store.Data.Script = request => request.Kind == RequestKind.Put && ++puts > 10 ? Outcome.Ok : null;
         }
 
         var tiny = new TestRun
