@@ -5,7 +5,7 @@ namespace Testbed.Results;
 /// <summary>The planned and actual times of a fault that started late or had the wrong length.</summary>
 /// <param name="PlannedAtNs">The planned start, in nanoseconds since the start of the run.</param>
 /// <param name="PlannedForNs">The planned length. Null if the harness does not control the length.</param>
-/// <param name="ActualForNs">The time from the injection until healing began.</param>
+/// <param name="ActualForNs">The time from the injection until the fault was lifted or the restart began.</param>
 public sealed record PlanDeviation(long PlannedAtNs, long? PlannedForNs, long? ActualForNs)
 {
     private const long StartToleranceNs = 500_000_000;

@@ -104,6 +104,8 @@ internal sealed class PhaseTracker(
     {
         lock (_lock)
         {
+            // A heal that began during the transient must be seen before a late tick enters the degraded phase.
+            BeginRecovery(Math.Min(nowNanos, _lastAppliedNanos + TransientNanos));
             if (Phase == PhaseNames.Fault && nowNanos >= _lastAppliedNanos + TransientNanos)
             {
                 Enter(PhaseNames.Degraded, _lastAppliedNanos + TransientNanos);

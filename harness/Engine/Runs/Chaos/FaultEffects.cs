@@ -55,7 +55,10 @@ internal static class FaultEffects
         var kind = record.Fault.Kind;
         var isSlowStop = kind == FaultKinds.Stop && record.ObservedNanos >= record.HealRequestedNanos;
         var plannedUntil = kind.EndsAtOnce || kind.IsAction || isSlowStop ? null : record.PlannedHealNanos;
-        return PlanDeviation.Find(record.RequestedNanos, plannedUntil, applied, record.HealRequestedNanos);
+
+        // A restart counts as the store's time, but lifting a rule or resuming a process counts as the harness's.
+        var lifted = kind.NeedsLinkProxy || kind == FaultKinds.Pause ? record.HealedNanos : null;
+        return PlanDeviation.Find(record.RequestedNanos, plannedUntil, applied, lifted ?? record.HealRequestedNanos);
     }
 
     public static string WhyNoEffect(FaultRecord record) =>
