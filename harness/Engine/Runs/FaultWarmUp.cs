@@ -1,11 +1,13 @@
+using Testbed.Faults;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Injectors;
 
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Compiles the code that runs at a kill before the measured time begins. Compiling the clients' code would block their
+/// Compiles the code that runs at a fault before the measured time. Compiling the clients' code would block their
 /// operations, and compiling the harness's code would take CPUs from the nodes just when they fail over.
 /// </summary>
 internal static class FaultWarmUp
@@ -16,9 +18,13 @@ internal static class FaultWarmUp
         typeof(NodeEnd),
     ];
 
-    public static void Run(LoadSource load)
+    public static void Run(LoadSource load, FaultPlan plan)
     {
         load.Client.PrecompileFailurePaths();
         Precompiler.Compile(KillPath);
+        if (plan.Faults.Any(fault => fault.Kind.NeedsLinkProxy))
+        {
+            Precompiler.Compile([typeof(LinkController), typeof(LinkSet), typeof(LinkFaults), typeof(ProxyCounters)]);
+        }
     }
 }

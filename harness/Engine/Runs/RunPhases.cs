@@ -209,7 +209,7 @@ internal sealed class RunPhases(
     {
         if (watch.Faults.AreIn(FaultPhase.Measured))
         {
-            FaultWarmUp.Run(load);
+            FaultWarmUp.Run(load, options.CompilePlan());
         }
 
         recording.Recorder.WriteEndedWindows();

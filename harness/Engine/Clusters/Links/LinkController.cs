@@ -125,7 +125,8 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                 quietFrom = now.Sum(links.All).Bytes == last.Bytes ? quietFrom : took;
                 last = now.Sum(links.All);
                 var isQuiet = took - quietFrom >= enoughQuiet || (isLate && timeout < Quiet);
-                return isQuiet && links.Show(pairs => now.Sum(pairs).Held > 0, isLate)
+                var isOneEnough = isLate || (timeout < Timeout && took > timeout / 2);
+                return isQuiet && links.Show(pairs => now.Sum(pairs).Held > 0, isOneEnough)
                     ? new LinksCut(links.Name, took - quietFrom, now.Sum(links.Towards), now.Sum(links.From)) : null;
             },
             within => last.Held > 0 ? $"bytes still passed on the links of {links.Name} {within} after they were cut"
