@@ -42,7 +42,7 @@ public sealed class ExternalStoreTests
 
         await using var lonely = Connect(ClientKind.Resp, nodes, ("wait", "1"));
         var put = await lonely.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
-        Assert.Equal((Outcome.Unknown, "too few replicas have it"), (put.Outcome, put.Reason));
+        Assert.Equal((Outcome.Unknown, "too few replicas confirmed the write"), (put.Outcome, put.Reason));
     }
 
     [Fact]

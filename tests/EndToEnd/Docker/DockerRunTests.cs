@@ -232,13 +232,13 @@ public sealed class DockerRunTests
     {
         "kill" => ("exit code 137", "serving after"),
         "restart" => ("exit code 0", "serving after"),
-        "replace" => ("its data removed", "serving after"),
+        "replace" => ("data removed", "serving after"),
         "pause" => ("paused (freezer)", "running"),
         "oom" => ("killed for memory (OOM)", "memory limit restored, serving after"),
         "throttle" => ("limited to 0.02 CPUs, throttled after", "limit lifted; throttled in"),
         "disk-full" => (
             "no space left on device", "volume freed; the node had stopped with exit code 74, serving after"),
-        "slow-link" => ("asked for: delay 30ms", "they had taken"),
+        "slow-link" => ("requested: delay 30ms", "the delay was"),
         "lossy-link" => ("were lost", "netem removed"),
         _ => ("held back", "bytes flow"),
     };

@@ -12,7 +12,7 @@ public sealed class CorruptTests
             await RunAsync("corrupt:n1@500ms truncate 50% files *.wal", "--strategy", "raft", "--nodes", "3");
 
         Assert.True(summary.Verdict == VerdictKind.Valid, output);
-        Assert.Matches(@"^cut 0000000001\.wal at offset \d{4,}", evidence);
+        Assert.Matches(@"^truncated 0000000001\.wal at offset \d{4,}", evidence);
         Assert.Equal(ReactionKind.Healed, Assert.Single(summary.Reactions!).Kind);
     }
 

@@ -48,7 +48,7 @@ public sealed class EtcdTests
         ]);
 
         Assert.True(results.Run.ReadSummary() is { ExitCode: 0, Syncs.Count: > 0 }, output + error);
-        Assert.Matches(@"\.wal: \d+ k?B written, its sync had not ended", results.Run.ReadFaults()[0].Evidence);
+        Assert.Matches(@"\.wal: \d+ k?B written, sync still in progress", results.Run.ReadFaults()[0].Evidence);
         Assert.False(Directory.Exists(results.Run.In("data")));
     }
 

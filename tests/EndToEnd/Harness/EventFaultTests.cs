@@ -23,7 +23,7 @@ public sealed class EventFaultTests
 
         // The snapshot that it was about to rename is not the one that it recovers, but the one before.
         Assert.Contains($"snapshot at index {begun[^2].Split(' ')[^1]},", log[restart], StringComparison.Ordinal);
-        Assert.Contains("the next fault came before it served", File.ReadAllText(run.FaultsPath), StringComparison.Ordinal);
+        Assert.Contains("the next fault hit before it was ready", File.ReadAllText(run.FaultsPath), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class EventFaultTests
         var (exitCode, output) = await RunAsync(results, "--fault", "kill:same@0s on removal nothing for 100ms");
 
         Assert.True(exitCode == 4, output);
-        Assert.Contains("its event never came", output, StringComparison.Ordinal);
+        Assert.Contains("its event did not occur", output, StringComparison.Ordinal);
     }
 
     private static async Task<(int ExitCode, string Output)> RunAsync(ResultsDirectory results, params string[] options)

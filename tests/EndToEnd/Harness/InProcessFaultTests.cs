@@ -80,9 +80,9 @@ public sealed class InProcessFaultTests
 
     private static string EvidenceOf(string kind) => kind switch
     {
-        "slow-disk" => @"^\d+ syncs a second are held up; each takes \d+\.\d ms; before: .* ms; asked for: delay 20ms$",
-        "clock" => @"^-3(600|599)\.\d+ s ahead \(asked for: -3600 s\), 0\.00 % faster \(asked for: 0 %\)$",
-        "starve" => @"^it ran \d+\.\d % of \d+\.\d s \(asked for: 30 %\)$",
+        "slow-disk" => @"^\d+ syncs per second are delayed; each takes \d+\.\d ms; before: .* ms; requested: delay 20ms$",
+        "clock" => @"^-3(600|599)\.\d+ s ahead \(requested: -3600 s\), 0\.00 % faster \(requested: 0 %\)$",
+        "starve" => @"^it ran \d+\.\d % of \d+\.\d s \(requested: 30 %\)$",
         "disk-error" => @"^exit code 74; syncs failed with EIO: \d+; its log ends with: ",
         _ => @"^\d+ B were never synced and are lost.*; syncs held: \d+; exit code 137",
     };

@@ -33,11 +33,11 @@ public sealed class LinkFaultTests
         AssertCut(rows[0]);
         Assert.Equal(["n1", "n2", sides], rows.Skip(1).Select(row => row.Node));
         Assert.Matches(
-            @"^bytes take \d+\.\d ms towards n1, \d+\.\d ms from n1; asked for: delay 40ms jitter 5ms$",
+            @"^delay of \d+\.\d ms towards n1, \d+\.\d ms from n1; requested: delay 40ms jitter 5ms$",
             rows[1].Evidence);
-        Assert.Contains("they had taken", rows[1].HealEvidence, StringComparison.Ordinal);
+        Assert.Contains("the delay was", rows[1].HealEvidence, StringComparison.Ordinal);
         Assert.Matches(@"^\d+ connections of n2 reset$", rows[2].Evidence);
-        Assert.Contains("new connections carry them", rows[2].HealEvidence, StringComparison.Ordinal);
+        Assert.Contains("new connections were opened", rows[2].HealEvidence, StringComparison.Ordinal);
         Assert.Matches(@"^nothing passed for \d+ ms; held back: ", rows[3].Evidence);
         Assert.All(rows, row => Assert.NotNull(row.HealedNs));
         var summary = run.ReadSummary()!;
@@ -69,7 +69,7 @@ public sealed class LinkFaultTests
         Assert.Contains("from n2", rows[1].Evidence, StringComparison.Ordinal);
         Assert.DoesNotContain("towards n2", rows[1].Evidence, StringComparison.Ordinal);
         Assert.Matches(
-            @"^bytes take \d+\.\d ms towards n3, \d+\.\d ms from n3; asked for: delay 20ms$",
+            @"^delay of \d+\.\d ms towards n3, \d+\.\d ms from n3; requested: delay 20ms$",
             rows[2].Evidence);
         Assert.All(rows, r => Assert.NotNull(r.HealedNs));
     }
@@ -109,7 +109,7 @@ public sealed class LinkFaultTests
         Assert.Matches(
             @"^nothing passed for \d+ ms; held back: .* connections? (towards|from) n\d", row.Evidence);
         Assert.Matches(
-            @"^bytes flow to and from n\d again \d+ ms after the links were mended; ", row.HealEvidence);
+            @"^bytes flow to and from n\d again \d+ ms after the links were healed; ", row.HealEvidence);
     }
 
     private static Process StartProxy(params string[] arguments)

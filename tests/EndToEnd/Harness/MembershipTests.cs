@@ -25,14 +25,14 @@ public sealed class MembershipTests
         Assert.Contains("replaced by n2.2", faults.Single(f => f.Kind == "replace").HealEvidence,
             StringComparison.Ordinal);
         Assert.Contains(
-            "n3 votes", faults.Single(f => f.Kind == "remove").HealEvidence, StringComparison.Ordinal);
+            "n3 became a voter", faults.Single(f => f.Kind == "remove").HealEvidence, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_coded_cluster_rebuilds_a_node_that_lost_its_data()
     {
         var fault = Assert.Single(await RunAsync("ecc", "os", "5s", "--fault", "replace:2@1s for 1s"));
-        Assert.Contains("its data removed", fault.Evidence, StringComparison.Ordinal);
+        Assert.Contains("data removed", fault.Evidence, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class MembershipTests
                 Nodes = [.. ClusterState.Load(state)!.Members.Select(m => m.Address)], Seed = 5,
             });
             Assert.Equal(Outcome.Ok, (await founders.GetAsync("greeting"u8.ToArray(), s_timeout)).Outcome);
-            Assert.Contains("n3 votes", await DoAsync(state, "cluster", "add"), StringComparison.Ordinal);
+            Assert.Contains("n3 became a voter", await DoAsync(state, "cluster", "add"), StringComparison.Ordinal);
             Assert.Contains("then n3 in term", await DoAsync(state, "cluster", "transfer", "3"),
                 StringComparison.Ordinal);
 
@@ -60,15 +60,15 @@ public sealed class MembershipTests
             Assert.Contains("replaced by n1.2", await DoAsync(state, "cluster", "replace", "1"),
                 StringComparison.Ordinal);
             Assert.Contains(
-                "n0 is no member", await DoAsync(state, "cluster", "remove", "0"), StringComparison.Ordinal);
+                "n0 was removed from the cluster", await DoAsync(state, "cluster", "remove", "0"), StringComparison.Ordinal);
             Assert.Equal("hello", (await DoAsync(state, "get", "greeting")).Trim());
             var addresses = ClusterState.Load(state)!.Members.Select(m => m.Address).ToList();
             await ReadsAsync(addresses);
 
             // The removed number is taken again, at its address; the next has to be a new one.
-            Assert.Contains("n0 votes", await DoAsync(state, "cluster", "add"), StringComparison.Ordinal);
+            Assert.Contains("n0 became a voter", await DoAsync(state, "cluster", "add"), StringComparison.Ordinal);
             Assert.Equal(addresses, ClusterState.Load(state)!.Members.Select(m => m.Address));
-            Assert.Contains("n4 votes", await DoAsync(state, "cluster", "add"), StringComparison.Ordinal);
+            Assert.Contains("n4 became a voter", await DoAsync(state, "cluster", "add"), StringComparison.Ordinal);
             addresses = [.. ClusterState.Load(state)!.Members.Select(m => m.Address)];
             await ReadsAsync(addresses);
 

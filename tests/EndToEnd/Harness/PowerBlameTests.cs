@@ -21,7 +21,7 @@ public sealed class PowerBlameTests : IDisposable
 
     [Theory]
     [InlineData("interrupted", "EINTR")]
-    [InlineData("needs-ring", "refused io_uring")]
+    [InlineData("needs-ring", "blocked io_uring")]
     public async Task An_exit_after_an_error_of_the_filter_is_no_crash(string habit, string error)
     {
         var summary = await RunAsync(habit, PowerOff);

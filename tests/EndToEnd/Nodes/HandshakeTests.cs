@@ -79,7 +79,7 @@ public sealed class HandshakeTests : IDisposable
         })
         {
             var (code, said, error) = await HarnessProcess.RunAsync([.. words.Split(' '), "--nodes", nodes]);
-            Assert.Equal((4, "", $"{AddressOf(first)}: {refusal}; use harness and nodes of one version"),
+            Assert.Equal((4, "", $"{AddressOf(first)}: {refusal}; use the same version for the harness and the nodes"),
                 (code, said, error.Trim()));
         }
     }

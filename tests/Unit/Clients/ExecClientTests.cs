@@ -168,7 +168,7 @@ public sealed class ExecClientTests
         await using var client = Connect(Ready + "read l; " + flood);
         var put = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Unknown, "the client program ended"), (put.Outcome, put.Reason));
-        Assert.Contains("which is no answer", client.Fault, StringComparison.Ordinal);
+        Assert.Contains("which is not a reply", client.Fault, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -308,8 +308,8 @@ public sealed class ExecClientTests
     [InlineData("""{"body":{"type":"txn_ok","in_reply_to":99}}""", "msg_id of a request")]
     [InlineData("""{"body":{"type":"txn_ok"}}""", "msg_id of a request")]
     [InlineData("""{"body":{"type":"error","in_reply_to":2,"code":"busy"}}""", "code of an error")]
-    [InlineData("""{"body":{"type":"read_ok","in_reply_to":2,"value":"base64:?"}}""", "go on in base64")]
-    [InlineData("""{"type":"txn_ok","in_reply_to":2}""", "in its body")]
+    [InlineData("""{"body":{"type":"read_ok","in_reply_to":2,"value":"base64:?"}}""", "followed by valid base64")]
+    [InlineData("""{"type":"txn_ok","in_reply_to":2}""", "inside its body")]
     [InlineData("""{"body":{""", "on one line")]
     [InlineData("""{"level":"info"}""", "log to standard error")]
     public async Task A_wrong_answer_is_blamed_for_the_rule_that_it_breaks(string line, string rule)

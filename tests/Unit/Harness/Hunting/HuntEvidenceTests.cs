@@ -16,7 +16,7 @@ public sealed class HuntEvidenceTests
         log.Add(new LogLine("n0", 11, "shutting down"));
 
         Assert.Equal(
-            ["cut the log after 198", "12:00:900 applied entry 900 from 7f384   (and 900 like it before)"],
+            ["cut the log after 198", "12:00:900 applied entry 900 from 7f384   (and 900 similar earlier lines)"],
             LogFolding.Fold(log, until: 9, linesPerNode: 15).Select(line => line.Text));
     }
 

@@ -161,7 +161,7 @@ public sealed class HuntTests : IDisposable
             run => HasFaults(run) ? CauseKind.KeysUnanswered : CauseKind.CorruptRead, minutes: 15);
 
         Assert.Equal(ExitCodes.Invalid, exitCode);
-        Assert.Matches("(?s)findings +corrupt-values in 1 run, again in 2 of 2.*no-answer in 4 runs", _out.ToString());
+        Assert.Matches("(?s)findings +corrupt-values in 1 run, reproduced in 2 of 2.*no-answer in 4 runs", _out.ToString());
         Assert.Equal(["finding", "finding-2"], Directory.GetDirectories(Hunt, "find*").Select(Path.GetFileName).Order());
     }
 
@@ -282,7 +282,7 @@ public sealed class HuntTests : IDisposable
         var exitCode = await HuntAsync(_ => _runs.Count(HasFaults) == 1 ? CauseKind.KeysUnanswered : null);
 
         Assert.Equal(ExitCodes.Ok, exitCode);
-        Assert.Matches("in doubt +no-answer in 1 run, again in 0 of 2 repeats", _out.ToString());
+        Assert.Matches("in doubt +no-answer in 1 run, reproduced in 0 of 2 repeats", _out.ToString());
         Assert.True(File.Exists(Path.Combine(Hunt, "unconfirmed", "README.md")));
     }
 
@@ -299,7 +299,7 @@ public sealed class HuntTests : IDisposable
             return _runs.Exists(HasFaults) ? CauseKind.LoadLate : null;
         });
 
-        Assert.Contains("fewer may do", _out.ToString(), StringComparison.Ordinal);
+        Assert.Contains("fewer may suffice", _out.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -332,7 +332,7 @@ public sealed class HuntTests : IDisposable
         await HuntAsync(run => HasSetting(run) ? CauseKind.ClusterDidNotStart : null, minutes: 20, nodes: 3);
 
         Assert.Single(_runs, HasSetting);
-        Assert.Matches("(?s)not given.*log-bytes=4096", _out.ToString());
+        Assert.Matches("(?s)skipped.*log-bytes=4096", _out.ToString());
 
         static bool HasSetting(RunOptions run) => run.NamedSettings.GetValueOrDefault("log-bytes") == "4096";
     }
@@ -344,7 +344,7 @@ public sealed class HuntTests : IDisposable
         await HuntAsync(run => run.Nodes == 5 ? CauseKind.ClusterDidNotStart : null, minutes: 30);
 
         Assert.Single(_runs, run => run.Nodes == 5);
-        Assert.Matches("(?s)not given.*5 nodes at fsync", _out.ToString());
+        Assert.Matches("(?s)skipped.*5 nodes at fsync", _out.ToString());
     }
 
     [Fact]

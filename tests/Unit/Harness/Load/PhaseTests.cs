@@ -300,7 +300,7 @@ public sealed class PhaseTests
         phase.Stop();
         bench.Engine.Abandon();
         Assert.True(bench.Engine.IsQuiet());
-        Assert.Equal(4, bench.Sink.Operations.Count(o => o.Reason == "the client never ended it"));
+        Assert.Equal(4, bench.Sink.Operations.Count(o => o.Reason == "the client never completed the operation"));
         Assert.Equal(4, bench.Count(Outcome.Unknown));
         foreach (var entry in bench.EntriesFrom(entriesBefore))
         {

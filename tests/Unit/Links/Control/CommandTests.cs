@@ -18,14 +18,14 @@ public sealed class CommandTests
     [InlineData("stop", Unknown)]
     [InlineData("", Unknown)]
     [InlineData("reset", Unknown)]
-    [InlineData("reset a>b a>c", "error a>c: no link carries such bytes\n")]
+    [InlineData("reset a>b a>c", "error a>c: no link connects this pair\n")]
     [InlineData("rules a>b", "error a>b" + Form)]
     [InlineData("rules a>b:slow", "error a>b:slow" + Form)]
     [InlineData("rules a>b:delay", "error a>b:delay" + Form)]
     [InlineData("rules a>b:delay=-1", "error a>b:delay=-1" + Form)]
     [InlineData("rules a>b:stall=1", "error a>b:stall=1" + Form)]
     [InlineData("rules a>b:rate=0", "error a>b:rate=0" + Form)]
-    [InlineData("rules a>c:stall", "error a>c:stall: no link carries such bytes\n")]
+    [InlineData("rules a>c:stall", "error a>c:stall: no link connects this pair\n")]
     [InlineData("rules a>b:stall a>b:reset", "error a>b is given twice\n")]
     public async Task A_wrong_command_is_one_line_and_changes_nothing(string line, string expected)
     {

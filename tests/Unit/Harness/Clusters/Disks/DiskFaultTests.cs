@@ -55,7 +55,7 @@ public sealed class DiskFaultTests
 
     [Theory]
     [InlineData("libc.syscall(206 if os.uname().machine == 'x86_64' else 0, 0, 0)", "pass", "n0 uses kernel AIO, ")]
-    [InlineData("f = open('../elsewhere', 'w')", "os.fsync(f)", "/elsewhere, which a power-off would spare")]
+    [InlineData("f = open('../elsewhere', 'w')", "os.fsync(f)", "/elsewhere, which a power-off would not affect")]
     [InlineData("f = open('../mapped', 'w+b'); f.truncate(9); m = mmap.mmap(f.fileno(), 0)", "m.flush()", "/mapped, which")]
     [Slow]
     public async Task A_power_off_is_refused_where_data_could_be_durable_unseen(string open, string write, string why)

@@ -24,6 +24,6 @@ public sealed class SyncAdviceTests
 
         var advice = tally.Reordering!;
         Assert.Equal(advisesFileSync, advice.Contains("sync of the file", StringComparison.Ordinal));
-        Assert.Equal(advisesDirectorySync, advice.Contains("sync of the directory", StringComparison.Ordinal));
+        Assert.Equal(advisesDirectorySync, advice.Contains("sync the directory", StringComparison.Ordinal));
     }
 }

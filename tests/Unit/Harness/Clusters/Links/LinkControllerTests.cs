@@ -65,7 +65,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         var mended = Assert.IsType<LinksHealed>(await _controller.HealAsync(fault, 1, Cancel));
         Assert.Equal(cut.Towards.Held + cut.From.Held, mended.Waited?.Held);
         Assert.Matches(
-            @"^bytes flow (to and from|to|from) n1 again \d+ ms after the links were mended; ", $"{mended}");
+            @"^bytes flow (to and from|to|from) n1 again \d+ ms after the links were healed; ", $"{mended}");
         Assert.True(IsFree());
     }
 
@@ -150,7 +150,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         }
 
         Assert.Matches(
-            @"^bytes flow to and from n1 again \d+ ms after the links were mended; they had taken \d+\.\d ms on average, \d+\.\d ms at most$",
+            @"^bytes flow to and from n1 again \d+ ms after the links were healed; the delay was \d+\.\d ms on average, \d+\.\d ms at most$",
             $"{await _controller.HealAsync(fault, 1, Cancel)}");
         Assert.All(Names, name => Assert.True(name == "n1" || IsQuick(name, "n1")));
     }
@@ -174,14 +174,14 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         var fault = Fault(1, FaultKinds.Reset, 1);
         var e = await Assert.ThrowsAsync<NodeControlException>(
             () => impatient.InjectAsync(fault, 1, Cancel));
-        Assert.Equal("there was no connection of n1 to be reset for 0.2 s", e.Message);
+        Assert.Equal("n1 had no connection to reset for 0.2 s", e.Message);
 
         await TalkAsync(0, 1);
         await TalkAsync(0, 2);
         Assert.Equal(new LinksReset("n1", 1), await _controller.InjectAsync(fault, 1, Cancel));
         await TalkAsync(1, 2);
         Assert.Matches(
-            @"^bytes flow to and from n1 again \d+ ms after the links were mended; new connections carry them$",
+            @"^bytes flow to and from n1 again \d+ ms after the links were healed; new connections were opened$",
             $"{await _controller.HealAsync(fault, 1, Cancel)}");
     }
 
@@ -293,7 +293,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
     private bool IsQuick(string source, string sink) =>
         !_proxy.Board.Current.Of(_proxy.Board.PairOf(source, sink)).IsSlow;
 
-    [GeneratedRegex(@"^bytes take (?<towards>\d+\.\d) ms towards n1, (?<from>\d+\.\d) ms from n1; asked for: delay 20ms$")]
+    [GeneratedRegex(@"^delay of (?<towards>\d+\.\d) ms towards n1, (?<from>\d+\.\d) ms from n1; requested: delay 20ms$")]
     private static partial Regex Slow();
 
     private bool IsFree() => !(from a in Names from b in Names where a != b && Stalls(a, b) select a).Any();

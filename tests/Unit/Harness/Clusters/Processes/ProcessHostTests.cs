@@ -69,13 +69,13 @@ public sealed class ProcessHostTests
             Id = 1, Kind = FaultKinds.Starve, Target = FaultTarget.Node(0), AtNanos = 0, Amounts = [0.5],
         };
         Assert.Matches(
-            @"^it ran \d+\.\d % of \d+\.\d s \(asked for: 50 %\)$", (await cluster.InjectAsync(fault, 0, Cancel)).ToString());
+            @"^it ran \d+\.\d % of \d+\.\d s \(requested: 50 %\)$", (await cluster.InjectAsync(fault, 0, Cancel)).ToString());
         Assert.Matches("^process state [RSD]; it ran ", (await cluster.HealAsync(fault, 0, Cancel)).ToString());
 
         // One that is gone is left alone.
         _ = await cluster.InjectAsync(fault, 0, Cancel);
         await cluster.KillAsync(0, Cancel);
-        Assert.Matches("^the process is gone; it ran ", (await cluster.HealAsync(fault, 0, Cancel)).ToString());
+        Assert.Matches("^the process has exited; it ran ", (await cluster.HealAsync(fault, 0, Cancel)).ToString());
     }
 
     [Fact]
@@ -102,9 +102,9 @@ public sealed class ProcessHostTests
             Id = 1, Kind = FaultKinds.Replace, Target = FaultTarget.Node(1), AtNanos = 0,
         };
         Assert.Contains(
-            "its data removed", (await cluster.InjectAsync(fault, 1, Cancel)).ToString(), StringComparison.Ordinal);
+            "data removed", (await cluster.InjectAsync(fault, 1, Cancel)).ToString(), StringComparison.Ordinal);
         await cluster.StartAsync(1, Cancel);
-        Assert.Equal("it serves already", await cluster.HealAsync(fault, 1, Cancel));
+        Assert.Equal("already running", await cluster.HealAsync(fault, 1, Cancel));
     }
 
     [Fact]
