@@ -78,8 +78,8 @@ internal sealed class ZipfianDistribution : Distribution
         _eta = Eta();
     }
 
-    // With one or two items, eta is never used. As in YCSB, the formula keeps the initial item count when items are
-    // added.
+    // As in YCSB, the formula keeps the initial item count when items are added. So a distribution that starts with one
+    // or two items keeps an eta of 0, and draws only its first two ranks and its last.
     private double Eta() =>
         _items <= 2
             ? 0

@@ -133,6 +133,7 @@ internal sealed class SimNetwork
                 stream.AcceptEpoch = 0;
             }
 
+            // This drops the held frames of every stream, which is harsher than TCP. The protocols tolerate it.
             stream.Of(SimStream.Forward).Parked.Clear();
             stream.Of(SimStream.Backward).Parked.Clear();
         }
