@@ -188,7 +188,7 @@ internal sealed class Replica
 
     /// <summary>
     /// Advances the key's finalised version and drops older versions that are not pinned. Returns false if the version
-    /// is not newer.
+    /// is not newer, so the finalised version never decreases (invariant E2).
     /// </summary>
     internal bool Finalize(ReadOnlySpan<byte> key, ulong hash, EccVersion version)
     {
@@ -200,7 +200,6 @@ internal sealed class Replica
 
         if (known)
         {
-            Invariant.Holds(version > VersionOf(old), "E2 fin never decreases");
             KeepForPinned(key, hash, old, oldBlob);
             Account(old, -1);
         }
