@@ -54,6 +54,14 @@ public sealed class RecoveryPhaseTests : IDisposable
         Assert.Equal(["steady 0", "fault 6", "recovery 9", "fault 13", "degraded 14"], _phases);
     }
 
+    [Fact]
+    public void A_late_tick_does_not_enter_the_degraded_phase_after_healing_has_begun()
+    {
+        _tracker.Updated(Applied(1, 13) with { HealRequestedNanos = 14 * Second });
+        _tracker.Tick(15 * Second);
+        Assert.Equal(["fault 13", "recovery 14"], _phases[^2..]);
+    }
+
     public void Dispose() => _scratch.Dispose();
 
     private FaultRecord Applied(int index, int second) => new()
