@@ -32,11 +32,11 @@ internal sealed class StoreCall(KvOperation operation)
 /// <summary>The classification of a request's error.</summary>
 /// <param name="Reason">A fixed, human-readable phrase.</param>
 /// <param name="NothingDone">True if the error proves that a write did not and will not take effect.</param>
-/// <param name="IsPassing">True if the error is transient, so a retry on this or another node may succeed.</param>
-internal sealed record StoreFault(string Reason, bool NothingDone = false, bool IsPassing = true)
+/// <param name="IsTransient">True if the error is transient, so a retry on this or another node may succeed.</param>
+internal sealed record StoreFault(string Reason, bool NothingDone = false, bool IsTransient = true)
 {
     /// <summary>True if the client should look for another node. False if the node worked correctly.</summary>
-    public bool DoubtsNode { get; init; } = IsPassing;
+    public bool DoubtsNode { get; init; } = IsTransient;
 
     /// <summary>A one-line message for the user if the client's settings caused the error. Otherwise null.</summary>
     public string? Mistake { get; init; }
@@ -165,7 +165,7 @@ internal abstract class RoutingClient : ExternalClient
             }
 
             call.IsWritten &= !fault.NothingDone;
-            var repeats = !call.IsWritten && fault.IsPassing;
+            var repeats = !call.IsWritten && fault.IsTransient;
             await Task.Delay(repeats ? Pause : TimeSpan.Zero, deadline.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!repeats || deadline.IsCancellationRequested)

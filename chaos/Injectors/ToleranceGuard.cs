@@ -8,11 +8,11 @@ namespace Testbed.Injectors;
 /// The times in a plan cannot rule that out.
 /// </summary>
 /// <param name="tolerance">The number of nodes that may be down or missing data at the same time.</param>
-/// <param name="isForgetful">True if every node loses its data when it restarts.</param>
+/// <param name="restartsEmpty">True if every node loses its data when it restarts.</param>
 /// <param name="hasCaughtUp">
 /// True when the node has caught up since the fault with this id was healed.
 /// </param>
-public sealed class ToleranceGuard(int tolerance, bool isForgetful, Func<int, bool> hasCaughtUp)
+public sealed class ToleranceGuard(int tolerance, bool restartsEmpty, Func<int, bool> hasCaughtUp)
 {
     private readonly Lock _lock = new();
 
@@ -39,7 +39,7 @@ public sealed class ToleranceGuard(int tolerance, bool isForgetful, Func<int, bo
                 return false;
             }
 
-            var empties = fault.Kind.Empties || fault.Corruption is not null || (isForgetful && fault.Kind.EndsNode);
+            var empties = fault.Kind.Empties || fault.Corruption is not null || (restartsEmpty && fault.Kind.EndsNode);
             _admitted.AddRange(
                 nodes.Select(node => new Admitted(fault.Id, node, empties, FaultState.Requested)));
             return true;

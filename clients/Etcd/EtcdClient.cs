@@ -16,7 +16,7 @@ internal sealed class EtcdClient : ExternalClient
     private const int PauseMillis = 25;
 
     private static readonly EtcdLogin LateLogin =
-        new(Fault: new EtcdFault("no login before the deadline", NothingDone: true, IsPassing: false));
+        new(Fault: new EtcdFault("no login before the deadline", NothingDone: true, IsTransient: false));
 
     private readonly ByteCounters _network = new();
     private readonly CancellationTokenSource _stop = new();
@@ -116,7 +116,7 @@ internal sealed class EtcdClient : ExternalClient
             member.Expire(login, fault);
             member.Failed(fault);
             var isUndone = fault.NothingDone || request.IsRead;
-            if (!isUndone || !fault.IsPassing
+            if (!isUndone || !fault.IsTransient
                 || !await MayRepeatAsync(attempt, deadline).ConfigureAwait(false))
             {
                 // The member enforces the deadline too, and its own timeout error may arrive first.

@@ -10,10 +10,10 @@ namespace Testbed.Clients.Etcd;
 /// </summary>
 /// <param name="Reason">A fixed, human-readable phrase.</param>
 /// <param name="NothingDone">True if the request can never take effect, so even a write may be resent.</param>
-/// <param name="IsPassing">True if the error is transient, so a retry on this or another member may succeed.</param>
+/// <param name="IsTransient">True if the error is transient, so a retry on this or another member may succeed.</param>
 /// <param name="Member">The member state that the error implies, or null if it implies none.</param>
 internal readonly record struct EtcdFault(
-    string Reason, bool NothingDone, bool IsPassing, EtcdMemberState? Member = null)
+    string Reason, bool NothingDone, bool IsTransient, EtcdMemberState? Member = null)
 {
     public const string Late = "no answer before the deadline";
 
@@ -44,7 +44,7 @@ internal readonly record struct EtcdFault(
         Elsewhere("raft proposal dropped"),
 
         // Rejected before the request is proposed: v3_server.go, processInternalRaftRequestOnce.
-        new("etcdserver: too many requests", NothingDone: true, IsPassing: true),
+        new("etcdserver: too many requests", NothingDone: true, IsTransient: true),
         Final("etcdserver: request is too large"),
 
         // The request itself is invalid: v3rpc/key.go, checkPutRequest and similar functions.
@@ -55,11 +55,11 @@ internal readonly record struct EtcdFault(
         // (etcd issue 11651).
         Final("etcdserver: user name is empty") with { IsDenied = true },
         Final("etcdserver: authentication failed, invalid user ID or password") with { IsDenied = true },
-        new("etcdserver: permission denied", NothingDone: false, IsPassing: false) { IsDenied = true },
-        new("etcdserver: revision of auth store is old", NothingDone: false, IsPassing: true) { NeedsLogin = true },
+        new("etcdserver: permission denied", NothingDone: false, IsTransient: false) { IsDenied = true },
+        new("etcdserver: revision of auth store is old", NothingDone: false, IsTransient: true) { NeedsLogin = true },
 
         // Also rejected before the request is proposed. A member drops tokens on expiry and on restart.
-        new("etcdserver: invalid auth token", NothingDone: true, IsPassing: true) { NeedsLogin = true },
+        new("etcdserver: invalid auth token", NothingDone: true, IsTransient: true) { NeedsLogin = true },
     }.ToFrozenDictionary(fault => fault.Reason, StringComparer.Ordinal);
 
     /// <summary>True if authentication or authorization failed.</summary>
@@ -83,14 +83,14 @@ internal readonly record struct EtcdFault(
     /// <summary>Classifies a call that ended without a gRPC status.</summary>
     public static EtcdFault Of(Delivery delivery) => delivery switch
     {
-        Delivery.Unreachable => new("no connection", NothingDone: true, IsPassing: true, EtcdMemberState.Away),
-        Delivery.Refused => new("no connection", NothingDone: true, IsPassing: true),
-        Delivery.Late => new(Late, NothingDone: false, IsPassing: false),
-        _ => new("the connection broke", NothingDone: false, IsPassing: true, EtcdMemberState.Doubtful),
+        Delivery.Unreachable => new("no connection", NothingDone: true, IsTransient: true, EtcdMemberState.Away),
+        Delivery.Refused => new("no connection", NothingDone: true, IsTransient: true),
+        Delivery.Late => new(Late, NothingDone: false, IsTransient: false),
+        _ => new("the connection broke", NothingDone: false, IsTransient: true, EtcdMemberState.Doubtful),
     };
 
     private static EtcdFault Elsewhere(string text) =>
-        new(text, NothingDone: true, IsPassing: true, EtcdMemberState.Doubtful);
+        new(text, NothingDone: true, IsTransient: true, EtcdMemberState.Doubtful);
 
-    private static EtcdFault Final(string text) => new(text, NothingDone: true, IsPassing: false);
+    private static EtcdFault Final(string text) => new(text, NothingDone: true, IsTransient: false);
 }

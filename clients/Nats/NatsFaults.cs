@@ -27,7 +27,7 @@ internal static class NatsFaults
     {
         WrongLastSequence or WrongLastSequenceInFlight =>
             new("the key was modified concurrently", NothingDone: true) { DoubtsNode = false },
-        TooLarge => new("value too large for the server", NothingDone: true, IsPassing: false),
+        TooLarge => new("value too large for the server", NothingDone: true, IsTransient: false),
         _ => new($"JetStream error {code}"),
     };
 

@@ -48,7 +48,7 @@ internal static class PostgresFaults
         _ when WhyAborted(error) is not null =>
             new("rolled back after a conflict", NothingDone: true) { DoubtsNode = false },
         ("ERROR", PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.ProgramLimitExceeded) =>
-            new("SQLSTATE " + error.SqlState, NothingDone: true, IsPassing: false),
-        _ => new("SQLSTATE " + error.SqlState, IsPassing: error.IsTransient),
+            new("SQLSTATE " + error.SqlState, NothingDone: true, IsTransient: false),
+        _ => new("SQLSTATE " + error.SqlState, IsTransient: error.IsTransient),
     };
 }

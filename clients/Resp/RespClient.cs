@@ -106,7 +106,7 @@ internal sealed class RespClient : ExternalClient
         var (pause, redirects, isAsked) = (FirstPauseMillis, 0, false);
         for (var node = _routes.Choose(operation); ;)
         {
-            var fault = new RespFault(_sentinels?.WhyNone ?? "no connection", NothingDone: true, IsPassing: true);
+            var fault = new RespFault(_sentinels?.WhyNone ?? "no connection", NothingDone: true, IsTransient: true);
             if (node?.Role is { } role)
             {
                 var writes = _replicas > 0 && !operation.IsRead ? node.Second(_replicas) : null;
@@ -136,7 +136,7 @@ internal sealed class RespClient : ExternalClient
 
             _routes.Doubt();
             var isUndone = fault.NothingDone || operation.IsRead;
-            if (!isUndone || !fault.IsPassing || IsClosed || PendingCall.After(pause) >= deadline)
+            if (!isUndone || !fault.IsTransient || IsClosed || PendingCall.After(pause) >= deadline)
             {
                 var reason = IsClosed ? "client closed" : fault.Reason;
                 End(operation, new(isUndone ? Outcome.Failed : Outcome.Unknown, reason) { IsDenied = fault.IsDenied });

@@ -5,8 +5,8 @@ namespace Testbed.Clients.Resp;
 /// <summary>Classifies a Redis error or a connection error.</summary>
 /// <param name="Reason">A fixed, human-readable phrase.</param>
 /// <param name="NothingDone">True if the command can never take effect, so even a write may be resent.</param>
-/// <param name="IsPassing">True if the error is transient, so a retry on this or another node may succeed.</param>
-internal readonly record struct RespFault(string Reason, bool NothingDone, bool IsPassing)
+/// <param name="IsTransient">True if the error is transient, so a retry on this or another node may succeed.</param>
+internal readonly record struct RespFault(string Reason, bool NothingDone, bool IsTransient)
 {
     private const int MaxWords = 24;
 

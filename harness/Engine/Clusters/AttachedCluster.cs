@@ -32,7 +32,7 @@ internal sealed class AttachedCluster : ICluster
     {
         Addresses = addresses;
         _said = new NodeStatus?[addresses.Count];
-        TellsStored = system is not { HasStorageMetrics: false };
+        HasStorageMetrics = system is not { HasStorageMetrics: false };
         _probe = probe ?? system?.CreateProbe(NodePlace.Of(addresses), certificates)
             ?? new GrpcNodeProbe(certificates);
         _ownProbe = probe is null ? _probe as IDisposable : null;
@@ -49,7 +49,7 @@ internal sealed class AttachedCluster : ICluster
 
     public int Count => Addresses.Count;
 
-    public bool TellsStored { get; }
+    public bool HasStorageMetrics { get; }
 
     public IReadOnlyList<NodeStatus?> LastStatuses => _said;
 
@@ -72,7 +72,7 @@ internal sealed class AttachedCluster : ICluster
     public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
     {
         var (status, _) = await AskAsync(Addresses[node], StatusTimeout, cancel).ConfigureAwait(false);
-        return status is null || TellsStored ? status
+        return status is null || HasStorageMetrics ? status
             : await status.WithReadinessAsync(
                 _probe, Addresses[node], StatusTimeout, TimeProvider.System, cancel)
                 .ConfigureAwait(false);

@@ -110,7 +110,7 @@ internal sealed class Cluster : ICluster
 
     public IReadOnlyList<string> DataPaths => [.. Site.Nodes.Select(node => node.DataDirectory)];
 
-    public bool TellsStored => Options.System.HasStorageMetrics;
+    public bool HasStorageMetrics => Options.System.HasStorageMetrics;
 
     public IReadOnlyList<NodeStatus?> LastStatuses => _said;
 

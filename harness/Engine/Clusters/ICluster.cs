@@ -58,7 +58,7 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     IReadOnlyList<string> DataPaths => [];
 
     /// <summary>True if the nodes report storage metrics, which external stores do not.</summary>
-    bool TellsStored => true;
+    bool HasStorageMetrics => true;
 
     /// <summary>
     /// Each node's status at the last sample, or null for a node that did not respond. Empty if statuses are not

@@ -46,12 +46,12 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
         ? "gone" : cluster[node].State.ToString().ToLowerInvariant();
 
     /// <summary>Queries each node's status and derives how much of its data the node holds.</summary>
-    public async Task<(ClusterPicture Picture, IReadOnlyList<NodeStatus?> Statuses)> LookAsync(
+    public async Task<(ClusterHealth Picture, IReadOnlyList<NodeStatus?> Statuses)> LookAsync(
         CancellationToken cancel)
     {
         var statuses = await Task.WhenAll(State.Members.Select((_, node) => cluster.StatusAsync(node, cancel)))
             .ConfigureAwait(false);
-        return (ClusterPicture.Of(
+        return (ClusterHealth.Of(
             System, State.DataElements, State.IsVolatile, statuses, Runs,
             node => State.Members[node].Removed), statuses);
     }

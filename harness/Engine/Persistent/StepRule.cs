@@ -38,10 +38,10 @@ internal enum Ruling
 internal static class StepRule
 {
     /// <summary>Returns the decision and a clause that explains it. The clause may be empty.</summary>
-    public static (Ruling Ruling, string Why) Judge(ClusterPicture picture, Step step, int node)
+    public static (Ruling Ruling, string Why) Judge(ClusterHealth picture, Step step, int node)
     {
         var share = picture.Nodes[node];
-        var holding = picture.Others(node, ClusterPicture.Holds);
+        var holding = picture.Others(node, ClusterHealth.Holds);
         var needed = NeededAfter(picture, step, share);
         var why = Why(picture, needed, holding, node);
         if (holding >= needed || share == NodeShare.Removed)
@@ -58,13 +58,13 @@ internal static class StepRule
 
             // Nothing is lost if the node holds no data, or if the cluster has already lost its data.
             if (share is NodeShare.Recovering or NodeShare.Empty
-                || holding + 1 + picture.Others(node, ClusterPicture.MayHoldSoon) < needed)
+                || holding + 1 + picture.Others(node, ClusterHealth.MayHoldSoon) < needed)
             {
                 return (Ruling.Allowed, "");
             }
         }
 
-        return (holding + picture.Others(node, ClusterPicture.MayHoldSoon) >= needed
+        return (holding + picture.Others(node, ClusterHealth.MayHoldSoon) >= needed
             ? Ruling.TooEarly : Ruling.Refused, why);
     }
 
@@ -72,27 +72,27 @@ internal static class StepRule
     /// Returns true if a running node can catch up: either enough other nodes hold their data, or the node has its own
     /// log and enough others are running.
     /// </summary>
-    public static bool CanBecomeWhole(ClusterPicture picture, int node)
+    public static bool CanBecomeWhole(ClusterHealth picture, int node)
     {
         // A node that is not responding right now may still hold its data.
-        static bool MayHold(NodeShare share) => ClusterPicture.Holds(share) || share == NodeShare.Silent;
+        static bool MayHold(NodeShare share) => ClusterHealth.Holds(share) || share == NodeShare.Silent;
         return picture.Others(node, MayHold) + (MayHold(picture.Nodes[node]) ? 1 : 0) >= picture.Needed;
     }
 
-    public static string Missing(ClusterPicture picture, int node) =>
-        Why(picture, picture.Needed, picture.Others(node, ClusterPicture.Holds), node);
+    public static string Missing(ClusterHealth picture, int node) =>
+        Why(picture, picture.Needed, picture.Others(node, ClusterHealth.Holds), node);
 
     /// <summary>
     /// Returns the number of nodes needed after the step. Removing a voter requires a majority of the remaining voters.
     /// The last voter rejects its own removal and reports why.
     /// </summary>
-    private static int NeededAfter(ClusterPicture picture, Step step, NodeShare share)
+    private static int NeededAfter(ClusterHealth picture, Step step, NodeShare share)
     {
         var left = picture.Members - 1;
         return step == Step.Remove && share != NodeShare.Removed ? left - ((left - 1) / 2) : picture.Needed;
     }
 
-    private static string Why(ClusterPicture picture, int needed, int holding, int node) => string.Create(
+    private static string Why(ClusterHealth picture, int needed, int holding, int node) => string.Create(
         CultureInfo.InvariantCulture,
         $"{holding} other node{(holding == 1 ? " has" : "s have")} caught up, {needed} are needed")
         + Exceptions(picture, node);
@@ -100,10 +100,10 @@ internal static class StepRule
     /// <summary>
     /// Lists the other nodes that are unavailable, for example <c> (n1 is down, n2 has not caught up)</c>.
     /// </summary>
-    private static string Exceptions(ClusterPicture picture, int node)
+    private static string Exceptions(ClusterHealth picture, int node)
     {
         var others = picture.Nodes.Index()
-            .Where(n => n.Index != node && !ClusterPicture.Holds(n.Item) && n.Item != NodeShare.Removed)
+            .Where(n => n.Index != node && !ClusterHealth.Holds(n.Item) && n.Item != NodeShare.Removed)
             .Select(n => string.Create(CultureInfo.InvariantCulture, $"n{n.Index} ") + n.Item switch
             {
                 NodeShare.Recovering => "has not caught up",

@@ -41,7 +41,7 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     /// </summary>
     public async Task<IReadOnlyList<NodeRow>> SampleAllAsync(CancellationToken cancel)
     {
-        var maxSamples = cluster.TellsStored ? 5 : 1;
+        var maxSamples = cluster.HasStorageMetrics ? 5 : 1;
         for (var i = 0; i < maxSamples; i++)
         {
             await SampleAsync(cancel).ConfigureAwait(false);

@@ -24,7 +24,7 @@ public sealed class RespFaultTests
         string reply, bool nothingDone, bool isPassing)
     {
         var fault = RespFault.Of(new RespReply('-', Encoding.UTF8.GetBytes(reply)));
-        Assert.Equal((nothingDone, isPassing), (fault.NothingDone, fault.IsPassing));
+        Assert.Equal((nothingDone, isPassing), (fault.NothingDone, fault.IsTransient));
     }
 
     [Fact]

@@ -165,7 +165,7 @@ public sealed class FaultExecutorTests
     {
         var nodes = new FakeNodes(5, _time);
         var isCaughtUp = false;
-        var guard = new ToleranceGuard(2, isForgetful: true, _ => isCaughtUp);
+        var guard = new ToleranceGuard(2, restartsEmpty: true, _ => isCaughtUp);
         var executor = Executor(nodes, guard, Fault(1, FaultKinds.Restart, FaultTarget.Node(0), 1, 1),
             Fault(2, FaultKinds.Kill, FaultTarget.Node(1), 2, 3),
             Fault(3, FaultKinds.Kill, FaultTarget.Node(2), 4, 5));
@@ -189,7 +189,7 @@ public sealed class FaultExecutorTests
             Fault(3, FaultKinds.Kill, FaultTarget.Node(2), 5, 6),
         ];
         var forgetful = Executor(
-            new FakeNodes(5, _time), new ToleranceGuard(2, isForgetful: true, _ => false), faults);
+            new FakeNodes(5, _time), new ToleranceGuard(2, restartsEmpty: true, _ => false), faults);
         await RunAsync(forgetful);
         Assert.Equal(
             [FaultState.Healed, FaultState.Healed, FaultState.NotApplied],
@@ -197,7 +197,7 @@ public sealed class FaultExecutorTests
         Assert.Contains("not caught up", forgetful.Records[2].Evidence, StringComparison.Ordinal);
 
         var durable = Executor(
-            new FakeNodes(5, _time), new ToleranceGuard(1, isForgetful: false, _ => false), faults);
+            new FakeNodes(5, _time), new ToleranceGuard(1, restartsEmpty: false, _ => false), faults);
         await RunAsync(durable);
         Assert.All(durable.Records, record => Assert.Equal(FaultState.Healed, record.State));
     }
@@ -215,7 +215,7 @@ public sealed class FaultExecutorTests
     public void A_node_that_came_back_empty_counts_until_it_caught_up_whatever_else_it_meets()
     {
         var caughtUp = 0;
-        var guard = new ToleranceGuard(1, isForgetful: true, fault => fault == caughtUp);
+        var guard = new ToleranceGuard(1, restartsEmpty: true, fault => fault == caughtUp);
         var kill = Fault(1, FaultKinds.Kill, FaultTarget.Node(0), 1, 2);
         Assert.True(guard.TryAdmit(kill, 0));
         guard.Updated(Record(kill, FaultState.Healed));

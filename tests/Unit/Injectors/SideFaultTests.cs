@@ -37,7 +37,7 @@ public sealed class SideFaultTests
     [Fact]
     public void The_smaller_side_of_a_cut_counts_for_what_the_cluster_can_do_without()
     {
-        var guard = new ToleranceGuard(2, isForgetful: false, _ => true);
+        var guard = new ToleranceGuard(2, restartsEmpty: false, _ => true);
         var cut = Cut(1, "n0,n1|n2,n3,n4", 1, 5);
         Assert.True(guard.TryAdmit(cut, 0, 1));
         Assert.False(guard.TryAdmit(Kill(2, 3, 2, 3), 3));

@@ -41,7 +41,7 @@ internal sealed class FaultBudget(SystemDescription system, ClusterLayout layout
         var isLed = !system.Facts.HasLeader
             || (leading is not null && !nodes[leader!.Value].IsAway && system.Serves(leading));
         _leaderless = isLed ? 0 : _leaderless + 1;
-        var picture = ClusterPicture.Of(
+        var picture = ClusterHealth.Of(
             system, layout.DataElements, isVolatile, statuses, node => nodes[node].State != "down",
             node => leading is not null && !system.Counts(leading, node));
         var (holding, serving) = (0, 0);

@@ -120,7 +120,7 @@ public sealed class StepRuleTests
                 ("voters", "n0.1 n1.1 n2.2 n3.1 n4.1")),
             Node(("part", "voter"), ("caught_up", "0")), Node(("part", "joining")), null, null, null,
         ];
-        var picture = ClusterPicture.Of(KnownSystems.Of(Raft), 0, isVolatile: true, raft, n => n == 3, n => n == 5);
+        var picture = ClusterHealth.Of(KnownSystems.Of(Raft), 0, isVolatile: true, raft, n => n == 3, n => n == 5);
         Assert.Equal((5, 3), (picture.Members, picture.Needed));
         Assert.Equal(
             [NodeShare.Whole, NodeShare.Votes, NodeShare.Recovering, NodeShare.Silent, NodeShare.Empty,
@@ -129,7 +129,7 @@ public sealed class StepRuleTests
         [
             Node(("standing", "ready"), ("caught_up", "1")), Node(("standing", "recovering")), null,
         ];
-        picture = ClusterPicture.Of(KnownSystems.Of(Ecc), 2, isVolatile: false, ecc, _ => false, _ => false);
+        picture = ClusterHealth.Of(KnownSystems.Of(Ecc), 2, isVolatile: false, ecc, _ => false, _ => false);
         Assert.Equal((3, 2), (picture.Members, picture.Needed));
         Assert.Equal([NodeShare.Whole, NodeShare.Recovering, NodeShare.Stored], picture.Nodes);
     }
@@ -146,15 +146,15 @@ public sealed class StepRuleTests
             ["node"] = "n1", ["incarnation"] = "2", ["part"] = "voter", ["caught_up"] = "0",
             ["voters"] = "n0.1 n1.2 n2.1", ["voters_outgoing"] = outgoing,
         };
-        var picture = ClusterPicture.Of(
+        var picture = ClusterHealth.Of(
             KnownSystems.Of(Raft), 0, isVolatile: true, [null, new(status), null], _ => true, _ => false);
         Assert.Equal((NodeShare)expected, picture.Nodes[1]);
     }
 
-    private static ClusterPicture Picture(string strategy, string level, string nodes)
+    private static ClusterHealth Picture(string strategy, string level, string nodes)
     {
         var members = nodes.Count(n => n != 'x');
-        return new ClusterPicture(
+        return new ClusterHealth(
             level == "memory", members, members - KnownSystems.Of(strategy).Survives(members, (members + 1) / 2),
             [
                 .. nodes.Select(n => n switch

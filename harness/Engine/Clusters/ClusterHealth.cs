@@ -33,14 +33,14 @@ internal enum NodeShare
 /// <param name="IsVolatile">True at durability level memory, where a node loses its data when it exits.</param>
 /// <param name="Members">The number of members, excluding removed nodes.</param>
 /// <param name="Needed">The number of members that must be caught up for the cluster to serve requests.</param>
-internal sealed record ClusterPicture(
+internal sealed record ClusterHealth(
     bool IsVolatile, int Members, int Needed, IReadOnlyList<NodeShare> Nodes)
 {
     /// <summary>Builds the snapshot from the state file's settings and the nodes' statuses.</summary>
     /// <param name="elements">The number of data elements (k) of the erasure code.</param>
     /// <param name="isVolatile">True if the durability level is memory.</param>
     /// <param name="statuses">The status of each node, or null for a node that does not respond.</param>
-    public static ClusterPicture Of(
+    public static ClusterHealth Of(
         SystemDescription system, int elements, bool isVolatile,
         IReadOnlyList<NodeStatus?> statuses, Func<int, bool> isAlive,
         Func<int, bool> isRemoved)
@@ -55,7 +55,7 @@ internal sealed record ClusterPicture(
         ];
         var members = MembersIn(system, statuses);
         members = members > 0 ? members : nodes.Count(n => n != NodeShare.Removed);
-        return new ClusterPicture(isVolatile, members, members - system.Survives(members, elements), nodes);
+        return new ClusterHealth(isVolatile, members, members - system.Survives(members, elements), nodes);
     }
 
     /// <summary>Returns true if the node votes and has all the data it acknowledged.</summary>
