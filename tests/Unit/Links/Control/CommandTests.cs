@@ -12,7 +12,7 @@ public sealed class CommandTests
         ": must be SOURCE>SINK:RULE, and a RULE is stall, reset, delay=MS, jitter=MS, rate=BYTES, "
         + "egress=BYTES or ingress=BYTES\n";
 
-    private const string Unknown = "error unknown command: use rules, counters, links, delays or reset\n";
+    private const string Unknown = "error unknown command: use rules, counters, links, delays, refresh or reset\n";
 
     [Theory]
     [InlineData("stop", Unknown)]

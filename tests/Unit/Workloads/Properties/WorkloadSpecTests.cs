@@ -163,7 +163,7 @@ public sealed class WorkloadSpecTests
     {
         var result = Parse(Minimal + "requestdistribution=exponential\nexponential.percentile=0.95\n");
         Assert.Equal(0.95, result.Spec!.ExponentialPercentile);
-        Assert.StartsWith("w:3: exponential.percentile counts hundredths", Assert.Single(result.Warnings),
+        Assert.StartsWith("w:3: exponential.percentile is a percentage", Assert.Single(result.Warnings),
             StringComparison.Ordinal);
     }
 
