@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
@@ -16,8 +17,12 @@ internal static class Precompiler
         ["ToString", "PrintMembers", "GetHashCode", "Equals", "Deconstruct"];
 
     /// <summary>Compiles the methods of these types, including their lambdas and async state machines.</summary>
-    public static void Compile(IEnumerable<Type> types) =>
+    public static void Compile(IEnumerable<Type> types)
+    {
+        // Sockets attach a stack trace to their errors. The first one loads the symbol reader, which takes some 50 ms.
+        _ = new StackTrace(fNeedFileInfo: true).ToString();
         Parallel.ForEach(types.SelectMany(WithNested).Distinct().ToList(), CompileMethods);
+    }
 
     /// <summary>Returns our own types that are reachable through the fields of these types.</summary>
     public static IEnumerable<Type> Reachable(IEnumerable<Type> roots)
@@ -53,6 +58,8 @@ internal static class Precompiler
         {
             if (!method.ContainsGenericParameters && IsWorthCompiling(method))
             {
+                // PrepareMethod ignores a virtual method until it has an entry point.
+                _ = method.MethodHandle.GetFunctionPointer();
                 RuntimeHelpers.PrepareMethod(method.MethodHandle, typeArguments);
             }
         }

@@ -15,7 +15,12 @@ internal static class FaultWarmUp
     private static readonly Type[] KillPath =
     [
         typeof(FaultExecutor), typeof(PhaseTracker), typeof(ClusterNode), typeof(NodeProcess), typeof(ProcessTree),
-        typeof(NodeEnd),
+        typeof(NodeEnd), typeof(Ports),
+    ];
+
+    private static readonly Type[] LinkPath =
+    [
+        typeof(LinkController), typeof(LinkSet), typeof(LinkFaults), typeof(ProxyCounters), typeof(BypassWatch),
     ];
 
     public static void Run(LoadSource load, FaultPlan plan)
@@ -24,7 +29,8 @@ internal static class FaultWarmUp
         Precompiler.Compile(KillPath);
         if (plan.Faults.Any(fault => fault.Kind.NeedsLinkProxy))
         {
-            Precompiler.Compile([typeof(LinkController), typeof(LinkSet), typeof(LinkFaults), typeof(ProxyCounters)]);
+            Precompiler.Compile(LinkPath);
+            _ = ProcessSockets.Of([[Environment.ProcessId]]);
         }
     }
 }

@@ -12,16 +12,16 @@ public sealed class PrecompilerTests
         Precompiler.Compile(Precompiler.Reachable([typeof(Owner)]));
 
         var before = JitInfo.GetCompiledMethodCount(currentThread: true);
-        new Handler().HandleFailure();
+        new Handler().Dispose();
 
         Assert.Equal(before, JitInfo.GetCompiledMethodCount(currentThread: true));
     }
 
     private sealed record Owner(List<Handler[]> Handlers);
 
-    private sealed class Handler
+    private sealed class Handler : IDisposable
     {
         [MethodImpl(MethodImplOptions.NoInlining)]
-        public void HandleFailure() => GC.KeepAlive(this);
+        public void Dispose() => GC.KeepAlive(this);
     }
 }
