@@ -19,7 +19,7 @@ internal static class KnownFaults
         Directory.CreateDirectory(CalibrationRuns.Output);
         await CalibrationRuns.ExecuteAsync(["cc", "-O2", "-o", Program, Source + ".c"], cancel);
         var table = new MetricTable(
-            2, "cluster", "fault", "true duration", "reported", "true outage", "stall", "downtime", "largest error");
+            2, "cluster", "fault", "true duration", "reported", "true stall", "reported", "true downtime", "reported", "worst error");
         foreach (var cluster in only?.Split(',') ?? ["process", "docker"])
         {
             foreach (var fault in Faults)
@@ -42,17 +42,20 @@ internal static class KnownFaults
         var cuts = Gaps(run, "cut").OrderByDescending(cut => cut.Until - cut.From).Take(Repeats).ToList();
 
         // The store also sees a gap between loading and the warm-up, when no client sends anything.
-        var outages = Gaps(run, "outage").Where(gap => cuts.Any(cut => gap.From < cut.Until && cut.From < gap.Until));
+        var gaps = Gaps(run, "outage").ToList();
+        var outages = cuts.ConvertAll(cut =>
+            gaps.Where(gap => gap.From < cut.Until && cut.From < gap.Until).Select(gap => gap.Until - gap.From));
         var trueDuration = PerFault(cuts.Sum(cut => cut.Until - cut.From));
-        var trueOutage = PerFault(outages.Sum(gap => gap.Until - gap.From));
+        var trueStall = PerFault(outages.Sum(lengths => lengths.Max()));
+        var trueDowntime = PerFault(outages.Sum(lengths => lengths.Sum()));
 
         var summary = run.ReadSummary()!;
         var duration = PerFault(summary.Faults.Sum(fault => fault.HealedNs!.Value - fault.AppliedNs!.Value));
         var stall = CalibrationRuns.Stalls(run).Average();
         var downtime = PerFault(summary.Downtime!.Single(each => each.Phase == PhaseNames.Measured).EitherNs);
 
-        double[] millis = [trueDuration, duration, trueOutage, stall, downtime];
-        double[] ratios = [duration / trueDuration, stall / trueOutage, downtime / trueOutage];
+        double[] millis = [trueDuration, duration, trueStall, stall, trueDowntime, downtime];
+        double[] ratios = [duration / trueDuration, stall / trueStall, downtime / trueDowntime];
         var error = ratios.Max(ratio => Math.Abs(ratio - 1));
         return [.. millis.Select(value => MetricTable.Number(value)), MetricTable.Number(100 * error, 1) + " %"];
     }
