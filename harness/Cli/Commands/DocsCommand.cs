@@ -126,7 +126,7 @@ internal static class DocsCommand
             yield return $"| {Code(kinds.Select(kind => kind.Name))} {kinds.Key}";
         }
 
-        yield return "\n## Operating systems\n\nIn a [Linux container](../start/platforms.md), the first column applies.\n";
+        yield return "\n## Operating systems\n\nIn a [Linux container](../start/platforms.md), the first column applies. The other columns show what is implemented; only Linux is tested.\n";
         yield return Row(["feature", .. HostOs.All.Select(os => os.Name), "where it is missing"]);
         yield return "|---|---" + string.Concat(HostOs.All.Select(_ => "|---")) + "|";
         foreach (var feature in OsFeature.All)
