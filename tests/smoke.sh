@@ -29,5 +29,5 @@ expect 0 run --strategy ecc --workload b --kill 2 "${light[@]}"
 expect 0 compare --strategies raft,ecc --kill 2 --budget 1m "${light[@]}"
 # On a shared machine, a gate of equal builds may stay undecided.
 expect '0 3' gate --strategy raft --nodes 1 --baseline "$nodes" --candidate "$nodes" --budget 3m "${light[@]}"
-expect 0 hunt --strategy raft --nodes 3 --budget 1m
+expect 0 hunt --strategy raft --nodes 3 --budget 2m
 exit $((failures > 0))

@@ -229,7 +229,11 @@ public sealed class FaultExecutor(
         record = record with { AppliedNanos = now, PlannedHealNanos = record.HealRequestedNanos };
         if (record.HealRequestedNanos is { } heal && delay > NegligibleDelay * (heal - record.RequestedNanos))
         {
-            return record with { HealRequestedNanos = Math.Min(heal + delay, EndNanos) };
+            // A fault that ran into its own repetition would delay that one even more, without end.
+            var repetition = plan.Faults
+                .Where(next => next.Kind == record.Fault.Kind && next.Target == record.Fault.Target)
+                .Select(next => originNanos + next.AtNanos).Where(at => at >= heal).DefaultIfEmpty(EndNanos).Min();
+            return record with { HealRequestedNanos = Math.Min(heal + delay, Math.Min(repetition, EndNanos)) };
         }
 
         return record;

@@ -53,18 +53,20 @@ public static class ThresholdCheck
 
     /// <summary>
     /// Finds a fault that may have decided a threshold: one that was too long if the threshold was missed, or too short
-    /// if it was met. Short faults are ignored if nine in ten of their kind had their full length, as in a soak test.
+    /// if it was met. Errors are ignored if they are small beside all faults of their kind, as in a soak test.
     /// </summary>
     private static FaultMetrics? DistortingFault(Summary run, bool isMet)
     {
-        if (!isMet)
+        const double NegligibleMeanError = 0.05;
+        foreach (var kind in run.Faults.Where(fault => fault.AppliedNs is not null).GroupBy(fault => fault.Kind))
         {
-            return run.Faults.FirstOrDefault(fault => fault.Deviation is { IsLonger: true });
+            var wrong = kind.Where(fault => fault.Deviation is { } plan && (isMet ? plan.IsShorter : plan.IsLonger));
+            if (wrong.Sum(fault => fault.Deviation!.RelativeError) > NegligibleMeanError * kind.Count())
+            {
+                return wrong.First();
+            }
         }
 
-        var shortened = run.Faults.Where(fault => fault.Deviation is { IsShorter: true }).GroupBy(fault => fault.Kind);
-        return shortened.FirstOrDefault(kind => 10 * kind.Count() > AppliedCount(kind.Key))?.First();
-
-        int AppliedCount(string kind) => run.Faults.Count(fault => fault.Kind == kind && fault.AppliedNs is not null);
+        return null;
     }
 }

@@ -303,13 +303,14 @@ public static class Availability
 
         /// <summary>
         /// Returns the fewest successes in so many windows that count as normal. At low rates, random arrivals alone
-        /// vary by more than the share allows, so three standard deviations of a Poisson count are always tolerated.
+        /// vary by more than the share allows, so three standard deviations of a Poisson count are tolerated, down
+        /// to half of the expected count.
         /// </summary>
         public double MinGood(int windows, double share)
         {
             var expected = GoodPerWindow * windows;
             var deviation = Math.Sqrt(expected * (1 + ((double)windows / Math.Max(1, _windows))));
-            return Math.Min(share * expected, expected - (3 * deviation));
+            return Math.Clamp(expected - (3 * deviation), expected / 2, share * expected);
         }
 
         /// <summary>

@@ -17,6 +17,9 @@ public sealed record PlanDeviation(long PlannedAtNs, long? PlannedForNs, long? A
     [JsonIgnore]
     public bool IsShorter => ActualForNs < PlannedForNs - LengthToleranceNs;
 
+    [JsonIgnore]
+    public double RelativeError => Math.Abs(((double?)ActualForNs / PlannedForNs) - 1 ?? 0);
+
     private long LengthToleranceNs => Math.Max(MinLengthToleranceNs, (PlannedForNs ?? 0) / 10);
 
     /// <summary>Returns null if the fault started and ended within the tolerances.</summary>

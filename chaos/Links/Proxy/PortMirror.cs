@@ -29,8 +29,12 @@ internal sealed class PortMirror(IPEndPoint target, ILookup<Listener, Link> list
             foreach (var links in listeners)
             {
                 // A refusal cannot cross a partition, so a stalled link accepts connections and holds them.
-                links.Key.SetOpen(_isListening || links.All(link => link.IsStalled));
+                links.Key.SetOpen(_isListening || AreStalled([.. links]));
             }
         }
     }
+
+    /// <summary>A shared listener counts as stalled if the links of all peers are.</summary>
+    private static bool AreStalled(Link[] links) => links.Any(link => link.IsStalled)
+        && links.All(link => link.IsStalled || link.Spec.From is ProxyServer.Others or ProxyServer.Client);
 }

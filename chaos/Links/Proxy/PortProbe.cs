@@ -24,6 +24,19 @@ internal static class PortProbe
     /// <summary>Returns null if the target neither accepted nor refused, for example with a full backlog.</summary>
     public static bool? IsListening(IPEndPoint target)
     {
+        try
+        {
+            return Probe(target);
+        }
+        catch (SocketException)
+        {
+            // The process has run out of file descriptors.
+            return null;
+        }
+    }
+
+    private static bool? Probe(IPEndPoint target)
+    {
         using var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         socket.LingerState = new LingerOption(true, 0);
         socket.SendTimeout = TimeoutMillis;

@@ -84,7 +84,7 @@ internal sealed class Cluster : ICluster
         Options.System.MorePorts.ToDictionary(
             port => port,
             IReadOnlyList<string> (port) => [.. Site.Places.Where(at => at.Ports.ContainsKey(port)).Select(place =>
-                FormattableString.Invariant($"{NodePlace.HostOf(place.Address)}:{place.Ports[port]}"))])
+                place.Proxies.GetValueOrDefault(port, place.Listeners[port]))])
         .Concat(NodePlace.ClientAliases(Site.Nodes is [var first, ..] ? first.Places : []))
         .Concat(Launch.LinkProxy ? [new(NodePlace.DirectName, [.. Site.Places.Select(place => place.Address)])] : [])
         .Append(new(NodePlace.ReachName, [.. Site.Places.Select(place => place.Reach)])).ToDictionary();

@@ -18,7 +18,7 @@ internal static class RunSummary
         var metrics = found.Metrics ?? throw new InvalidOperationException("the recorder was not finished");
         var check = found.Check ?? throw new InvalidOperationException("the history was not checked");
         var rows = found.FaultRows ?? [];
-        var faults = found.FaultRows is null ? [] : Faults(directory, disk, found, rows);
+        var faults = found.FaultRows is null ? [] : Faults(options, directory, disk, found, rows);
         var keyOutage = KeyOutage(disk, found, metrics, rows);
         var budget = Budget(directory, disk, found, metrics);
         disk.Try(() => CsvRows.Write(directory.CpuPath, found.CpuRows));
@@ -116,7 +116,7 @@ internal static class RunSummary
             : null;
 
     private static List<FaultMetrics> Faults(
-        RunDirectory directory, DiskGuard disk, RunFindings found, IReadOnlyList<FaultRow> rows)
+        RunOptions options, RunDirectory directory, DiskGuard disk, RunFindings found, IReadOnlyList<FaultRow> rows)
     {
         disk.Try(() => CsvRows.Write(directory.FaultsPath, rows));
         return [.. Availability.Compute(
@@ -128,7 +128,8 @@ internal static class RunSummary
                 // A process that survived the fault may have installed its snapshot earlier.
                 BySnapshot = FaultKinds.Find(f.Kind) is { EndsNode: true }
                     && found.CatchUps.GetValueOrDefault(f.Id).BySnapshot,
-                Deviation = FaultEffects.Deviation(found.Faults.FirstOrDefault(record => record.Fault.Id == f.Id)),
+                Deviation = FaultEffects.Deviation(
+                    found.Faults.FirstOrDefault(record => record.Fault.Id == f.Id), options.Kind),
             })];
     }
 

@@ -10,7 +10,7 @@ public sealed class ExternalStoreTests
     public async Task Sidecars_outlive_their_node_and_a_partition_of_containers_is_whole()
     {
         using var results = new ResultsDirectory();
-        var summary = await RunAsync(results, "redis", "5s", "partition:n1@0s for 1s", "kill:n2@3s for 1s");
+        var summary = await RunAsync(results, "redis", "5s", "partition:n1@0s for 1500ms", "kill:n2@3s for 1s");
 
         Assert.True(summary.Verdict is VerdictKind.Valid or VerdictKind.Found, summary.VerdictReason);
         Assert.All(results.Run.ReadFaults(), row => Assert.NotNull(row.HealedNs));

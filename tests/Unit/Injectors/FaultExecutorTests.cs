@@ -48,6 +48,17 @@ public sealed class FaultExecutorTests
     }
 
     [Fact]
+    public async Task A_delayed_fault_ends_when_its_repetition_is_due()
+    {
+        var executor = Executor(new FakeNodes(3, _time), 0, Fault(1, FaultKinds.Kill, FaultTarget.Node(0), 1, 5),
+            Fault(2, FaultKinds.Pause, FaultTarget.Node(0), 2, 6),
+            Fault(3, FaultKinds.Pause, FaultTarget.Node(0), 7, 11));
+        await RunAsync(executor);
+
+        Assert.Equal(7 * Second, executor.Records[1].HealRequestedNanos);
+    }
+
+    [Fact]
     public async Task A_role_is_looked_up_when_its_time_comes()
     {
         var nodes = new FakeNodes(5, _time) { HasLeader = true };

@@ -20,7 +20,7 @@ internal sealed record Bypass(int? From, int To, int Port, string? Name)
     {
         (null, _) => $"n{To} receives UDP on {Placeholder}, but the link proxy carries only TCP",
         (Client, _) => Invariant($"the client connects directly to port {Port} of n{To}, bypassing the link proxy; ")
-            + "make it use only the addresses in its init message, or have nodes advertise {reach_client}",
+            + $"make it use only the addresses in its init message, or have nodes advertise {{reach_{Name ?? "NAME"}}}",
         (_, null) => Invariant($"n{From} dials port {Port} of n{To} directly, which the description does not name; ")
             + "make it a placeholder such as {bus_port}, and have other nodes dial {reach_bus}",
         _ => $"n{From} dials {Placeholder} of n{To} directly; in the description, have other nodes dial "

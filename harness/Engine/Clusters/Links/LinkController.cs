@@ -82,7 +82,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         PairDelays? delays = LinkEffect.Of(fault).Stalls ? null
             : (await AskAsync("delays", cancel).ConfigureAwait(false)).Delays(links.All);
         PairCounters? waited = delays is null && fault.Kind != FaultKinds.Reset ? before.Sum(links.All) : null;
-        await LiftAsync(fault).ConfigureAwait(false);
+        var sinceLifted = await LiftAsync(fault).ConfigureAwait(false);
         links = links.Without([.. _inForce.Values.Where(rules => rules.Effect.Stalls).SelectMany(r => r.Links.All)]);
         return await UntilAsync(
             HealTimeout,
@@ -93,7 +93,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                     .SelectMany(pairs => pairs).ToList();
                 var isOneWay = took > Quiet && silent.Count < links.All.Count && now.Sum(silent).Held == 0;
                 return silent.Count == 0 || isOneWay
-                    ? new LinksHealed(links.Without(silent), took, waited, delays) : null;
+                    ? new LinksHealed(links.Without(silent), sinceLifted.Elapsed, waited, delays) : null;
             },
             within => $"no bytes flowed over the links of {links.Name} for {within} after they were healed",
             cancel).ConfigureAwait(false);
@@ -130,7 +130,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                     ? new LinksCut(links.Name, took - quietFrom, now.Sum(links.Towards), now.Sum(links.From)) : null;
             },
             within => last.Held > 0 ? $"bytes still passed on the links of {links.Name} {within} after they were cut"
-                : $"nothing was sent over the cut links of {links.Name} for {within}, so the cut had no effect",
+                : $"nothing was sent over the cut links of {links.Name} for {within}, so the cut had no effect; make it longer, or raise --rate",
             cancel);
     }
 
@@ -144,8 +144,10 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         // This interval spans both counter readings, so a slow response cannot inflate the rate.
         var counted = Stopwatch.StartNew();
         var before = await AskAsync("counters", cancel).ConfigureAwait(false);
+
+        // The first bytes of a new connection need three delays, two of them for the handshake.
         return await UntilAsync(
-            fault.EvidenceTimeout(Timeout + delay, minimum: (delay * 1.25) + Poll),
+            fault.EvidenceTimeout(Timeout + delay, minimum: (delay * 3.25) + Poll),
             async (took, isLate) =>
             {
                 var slow = await AskAsync("delays", cancel).ConfigureAwait(false);
@@ -207,8 +209,15 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     private async Task<ProxyCounters> AskAsync(string command, CancellationToken cancel) =>
         new(await control.AskAsync(command, cancel).ConfigureAwait(false));
 
-    private Task LiftAsync(PlannedFault fault) =>
-        Task.WhenAll(Bypasses?.EndAsync(fault) ?? Task.CompletedTask, SetAsync(fault, null));
+    /// <summary>Removes the fault's rules. Returns a stopwatch that was started at that moment.</summary>
+    private async Task<Stopwatch> LiftAsync(PlannedFault fault)
+    {
+        var lastScan = Bypasses?.EndAsync(fault) ?? Task.CompletedTask;
+        await SetAsync(fault, null).ConfigureAwait(false);
+        var sinceLifted = Stopwatch.StartNew();
+        await lastScan.ConfigureAwait(false);
+        return sinceLifted;
+    }
 
     private async Task SetAsync(PlannedFault fault, LinkRules? rules)
     {

@@ -43,7 +43,7 @@ internal static class FaultEffects
     }
 
     /// <summary>Compares a fault of the measured time with its plan. Returns null if the plan was kept.</summary>
-    public static PlanDeviation? Deviation(FaultRecord? record)
+    public static PlanDeviation? Deviation(FaultRecord? record, ClusterKind cluster)
     {
         // The store determines how soon it runs out of memory or disk space.
         if (record is not { AppliedNanos: { } applied, Fault: { Phase: FaultPhase.Measured, Kind.RunsOut: false } })
@@ -51,13 +51,17 @@ internal static class FaultEffects
             return null;
         }
 
-        // It also determines how long it takes to shut down or to perform an action.
+        // It also determines how long it takes to shut down or to perform an action. And a power failure cannot be
+        // shorter than the period in which it loses writes.
         var kind = record.Fault.Kind;
-        var isSlowStop = kind == FaultKinds.Stop && record.ObservedNanos >= record.HealRequestedNanos;
+        var isSlowStop = (kind == FaultKinds.Stop || kind == FaultKinds.PowerOff)
+            && record.ObservedNanos >= record.HealRequestedNanos;
         var plannedUntil = kind.EndsAtOnce || kind.IsAction || isSlowStop ? null : record.PlannedHealNanos;
 
         // A restart counts as the store's time, but lifting a rule or resuming a process counts as the harness's.
-        var lifted = kind.NeedsLinkProxy || kind == FaultKinds.Pause ? record.HealedNanos : null;
+        // On an attached cluster, every heal includes the wait for the store.
+        var isLiftedAtOnce = cluster != ClusterKind.Attach && (kind.NeedsLinkProxy || kind == FaultKinds.Pause);
+        var lifted = isLiftedAtOnce ? record.HealedNanos : null;
         return PlanDeviation.Find(record.RequestedNanos, plannedUntil, applied, lifted ?? record.HealRequestedNanos);
     }
 
