@@ -53,16 +53,50 @@ internal static class Precompiler
 
     private static void CompileMethods(Type type)
     {
-        var typeArguments = Array.ConvertAll(type.GenericTypeArguments, argument => argument.TypeHandle);
         foreach (var method in type.GetMethods(Declared).Concat<MethodBase>(type.GetConstructors(Declared)))
         {
             if (!method.ContainsGenericParameters && IsWorthCompiling(method))
             {
-                // PrepareMethod ignores a virtual method until it has an entry point.
-                _ = method.MethodHandle.GetFunctionPointer();
-                RuntimeHelpers.PrepareMethod(method.MethodHandle, typeArguments);
+                Prepare(method);
             }
         }
+
+        if (type.IsAssignableTo(typeof(IAsyncStateMachine)) && !type.ContainsGenericParameters)
+        {
+            CompileSuspension(type);
+        }
+    }
+
+    /// <summary>
+    /// Compiles the runtime's code that suspends and resumes an async method, which is specialized for each state
+    /// machine. These members are private, so they are skipped if a later runtime renames them.
+    /// </summary>
+    private static void CompileSuspension(Type stateMachine)
+    {
+        var builder = typeof(AsyncTaskMethodBuilder<>);
+        var box = builder.GetNestedType("AsyncStateMachineBox`1", Declared);
+        var result = stateMachine.GetField("<>t__builder")?.FieldType.GenericTypeArguments.FirstOrDefault()
+            ?? Type.GetType("System.Threading.Tasks.VoidTaskResult");
+        if (box is null || result is null)
+        {
+            return;
+        }
+
+        CompileMethods(box.MakeGenericType(result, stateMachine));
+        if (builder.MakeGenericType(result).GetMethod("GetStateMachineBox", Declared) is { } createBox)
+        {
+            Prepare(createBox.MakeGenericMethod(stateMachine));
+        }
+    }
+
+    private static void Prepare(MethodBase method)
+    {
+        var methodArguments = method.IsGenericMethod ? method.GetGenericArguments() : [];
+        var arguments = method.DeclaringType!.GenericTypeArguments.Concat(methodArguments);
+
+        // PrepareMethod ignores a virtual method until it has an entry point.
+        _ = method.MethodHandle.GetFunctionPointer();
+        RuntimeHelpers.PrepareMethod(method.MethodHandle, [.. arguments.Select(argument => argument.TypeHandle)]);
     }
 
     /// <summary>Skips generated accessors, which are inlined, and the generated methods of records.</summary>

@@ -15,7 +15,7 @@ internal static class FaultWarmUp
     private static readonly Type[] KillPath =
     [
         typeof(FaultExecutor), typeof(PhaseTracker), typeof(ClusterNode), typeof(NodeProcess), typeof(ProcessTree),
-        typeof(NodeEnd), typeof(Ports),
+        typeof(NodeEnd), typeof(Ports), typeof(IRunningNode),
     ];
 
     private static readonly Type[] LinkPath =
