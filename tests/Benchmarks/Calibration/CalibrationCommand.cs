@@ -11,7 +11,7 @@ internal static class CalibrationCommand
 
     /// <summary>Faults that switch on the link proxy and the seccomp filter, but are never injected.</summary>
     private static readonly string[] Instrumentation =
-        ["reset:n0@10m if possible in drain", "power-off:n1@11m for 1s if possible in drain"];
+        ["reset:n0@57s if possible in drain", "power-off:n1@58s for 1s if possible in drain"];
 
     /// <summary>Each leader stays down until its store has failed over, and then has time to catch up.</summary>
     private static readonly (string Name, string System, int DownSeconds, int PeriodSeconds)[] Stores =
