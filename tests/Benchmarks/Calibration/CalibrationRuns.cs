@@ -9,13 +9,16 @@ internal static class CalibrationRuns
 {
     public const string Output = "artifacts/calibration";
 
+    // The copy next to the benchmarks lacks a library that the NATS client needs.
+    private const string HarnessDirectory = "harness/bin/Release/net10.0";
+
     private const string Common = $"run --workload a --records 100 --max-lag 5s --no-report --quiet --results {Output}";
 
     public static async Task<RunDirectory> RunAsync(string options, string[] faults, CancellationToken cancel)
     {
         string[] command =
         [
-            .. NodeProgram.In(AppContext.BaseDirectory, "harness"), .. $"{Common} {options}".Split(' '),
+            .. NodeProgram.In(Path.GetFullPath(HarnessDirectory), "harness"), .. $"{Common} {options}".Split(' '),
             .. faults.SelectMany(fault => new[] { "--fault", fault }),
         ];
         await ExecuteAsync(command, cancel);
