@@ -33,9 +33,12 @@ internal static class ProgramRun
     /// </summary>
     /// <param name="unset">The environment variables to remove, in the syntax of <see cref="Apply"/>.</param>
     /// <param name="start">An optional replacement for <see cref="Process.Start(ProcessStartInfo)"/>.</param>
+    /// <param name="mayLeaveHelpers">True to return once the command has exited, even if a process that it started,
+    /// such as a compile server, still holds its output open.</param>
     public static async Task<ProgramResult> RunAsync(
         IReadOnlyList<string> command, string? directory, IReadOnlyDictionary<string, string>? environment,
-        CancellationToken cancel, IEnumerable<string>? unset = null, Func<ProcessStartInfo, Process?>? start = null)
+        CancellationToken cancel, IEnumerable<string>? unset = null, Func<ProcessStartInfo, Process?>? start = null,
+        bool mayLeaveHelpers = false)
     {
         var info = new ProcessStartInfo(command[0], command.Skip(1))
         {
@@ -59,8 +62,9 @@ internal static class ProgramRun
         try
         {
             process.StandardInput.Close();
-            var output = ReadAsync(process.StandardOutput, cancel);
-            var errors = ReadAsync(process.StandardError, cancel);
+            var stop = mayLeaveHelpers ? DrainedAsync(process, cancel) : null;
+            var output = ReadAsync(process.StandardOutput, stop, cancel);
+            var errors = ReadAsync(process.StandardError, stop, cancel);
             await foreach (var read in Task.WhenEach(output, errors).WithCancellation(cancel).ConfigureAwait(false))
             {
                 _ = await read.ConfigureAwait(false);
@@ -107,11 +111,20 @@ internal static class ProgramRun
         }
     }
 
-    private static async Task<string> ReadAsync(StreamReader reader, CancellationToken cancel)
+    /// <summary>Reads until the stream ends or <paramref name="stop"/> completes.</summary>
+    private static async Task<string> ReadAsync(StreamReader reader, Task? stop, CancellationToken cancel)
     {
         var (text, buffer) = (new StringBuilder(), new char[4096]);
-        while (await BlockingPipe.ReadAsync(reader, buffer, cancel).ConfigureAwait(false) is > 0 and var count)
+        while (stop is not { IsCompleted: true })
         {
+            var read = BlockingPipe.ReadAsync(reader, buffer, cancel);
+            await Task.WhenAny(read, stop ?? read).ConfigureAwait(false);
+            var count = read.IsCompleted ? await read.ConfigureAwait(false) : 0;
+            if (count == 0)
+            {
+                break;
+            }
+
             if (text.Append(buffer, 0, count).Length > MaxOutput)
             {
                 throw new InvalidDataException(Endless);
@@ -119,5 +132,12 @@ internal static class ProgramRun
         }
 
         return text.ToString();
+    }
+
+    /// <summary>Completes when a process has exited and there has been time to read its remaining output.</summary>
+    private static async Task DrainedAsync(Process process, CancellationToken cancel)
+    {
+        await process.WaitForExitAsync(cancel).ConfigureAwait(false);
+        await Task.Delay(TimeSpan.FromSeconds(1), cancel).ConfigureAwait(false);
     }
 }

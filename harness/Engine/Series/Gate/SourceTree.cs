@@ -114,6 +114,16 @@ internal sealed class SourceTree
         return difference.ExitCode == 0;
     }
 
+    /// <summary>Returns true if a file of the work tree differs between two commits.</summary>
+    public async Task<bool> DiffersAsync(string file, string one, string other, CancellationToken cancel)
+    {
+        var difference = await GitAsync(null, cancel, "diff", "--quiet", "--no-ext-diff", one, other, "--", file)
+            .ConfigureAwait(false);
+
+        // Git fails with another exit code if the file is outside the repository.
+        return difference.ExitCode == 1;
+    }
+
     /// <summary>Checks out a commit into a separate work tree.</summary>
     public async Task CheckOutAsync(string commit, string directory, CancellationToken cancel) =>
         await MustAsync(null, cancel, "worktree", "add", "--detach", "--force", directory, commit)

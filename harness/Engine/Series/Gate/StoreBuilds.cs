@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Testbed.Harness.Systems.External;
 using Testbed.Reports;
 
@@ -11,9 +12,26 @@ namespace Testbed.Harness.Series.Gate;
 /// <param name="directory">The base directory for relative paths.</param>
 /// <param name="gate">The gate's directory, where the build logs are written.</param>
 /// <param name="note">Receives progress messages.</param>
-internal sealed class StoreBuilds(ExternalSystem system, string directory, string gate, Action<string> note) : Builds
+internal sealed partial class StoreBuilds(ExternalSystem system, string directory, string gate, Action<string> note)
+    : Builds
 {
     private readonly List<(SourceTree Tree, string Path)> _checkouts = [];
+
+    /// <summary>Whether to build commits although a file that both sides share differs between them.</summary>
+    public bool Force { get; init; }
+
+    /// <summary>Returns the paths below <c>{here}</c> with which nodes start, other than their program.</summary>
+    public static IEnumerable<string> SharedPaths(ExternalSystem system)
+    {
+        var start = system.File.Start;
+        IEnumerable<string> texts =
+        [
+            .. start.Sections.SelectMany(section => section.Texts), start.Shell ?? "",
+            .. start.Sidecars.Values.SelectMany(words => words),
+            .. system.File.Levels.Values.SelectMany(words => words),
+        ];
+        return texts.SelectMany(text => HerePath().Matches(text)).Select(match => match.Value).Distinct();
+    }
 
     /// <summary>Resolves a side given as a path, which is either the program or a directory that contains it.</summary>
     public static string ProgramAt(ExternalSystem system, string text, string directory)
@@ -44,6 +62,11 @@ internal sealed class StoreBuilds(ExternalSystem system, string directory, strin
     protected override async Task<IReadOnlyList<GateBuild>> BuildAsync(
         SourceTree tree, IReadOnlyList<Source> sources, GateBuild? given, CancellationToken cancel)
     {
+        if (!Force && sources is [var baseline, var candidate])
+        {
+            await RequireSameSharedFilesAsync(tree, baseline, candidate, cancel).ConfigureAwait(false);
+        }
+
         List<GateBuild> built = [];
         foreach (var (name, commit) in sources)
         {
@@ -67,6 +90,22 @@ internal sealed class StoreBuilds(ExternalSystem system, string directory, strin
         return built;
     }
 
+    [GeneratedRegex("""\{here\}[^\s"':;,]*""")]
+    private static partial Regex HerePath();
+
+    private async Task RequireSameSharedFilesAsync(SourceTree tree, Source one, Source other, CancellationToken cancel)
+    {
+        foreach (var path in SharedPaths(system))
+        {
+            var file = Path.GetFullPath(path.Replace("{here}", system.File.Here, StringComparison.Ordinal));
+            var differs = File.Exists(file)
+                && await tree.DiffersAsync(file, one.Commit, other.Commit, cancel).ConfigureAwait(false);
+            UsageException.ThrowIf(differs,
+                $"{path} differs between {one.Name} and {other.Name}, but both sides would use the work tree's copy; "
+                + "let build.program load it from its own checkout, or ignore the change with --force");
+        }
+    }
+
     private async Task<string?> WhyNotBuiltAsync(string checkout, string log, CancellationToken cancel)
     {
         var (build, values) = (system.File.Build!, system.Values([]));
@@ -78,7 +117,8 @@ internal sealed class StoreBuilds(ExternalSystem system, string directory, strin
                 return $"cannot find an executable '{words[0]}'";
             }
 
-            var result = await ProgramRun.RunAsync([program, .. words.Skip(1)], checkout, null, cancel)
+            var result = await ProgramRun
+                .RunAsync([program, .. words.Skip(1)], checkout, null, cancel, mayLeaveHelpers: true)
                 .ConfigureAwait(false);
             var command = string.Join(' ', words.Select(system.Redact).Select(ShellWord.Quote));
             await File.AppendAllTextAsync(log, $"$ {command}\n{system.Redact(result.Output + result.Errors)}", cancel)
