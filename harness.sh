@@ -38,7 +38,7 @@ quick_dotnet() {
 }
 
 build_harness() {
-  if [ ! -x "$program" ] || is_old "$stamp" harness clients nodes workloads chaos results reports; then
+  if [ ! -x "$program" ] || is_old "$stamp" harness clients nodes workloads chaos judging results reports; then
     echo "building the harness ..."
     quick_dotnet build "$root/harness" -v q --nologo
     touch "$stamp"

@@ -1,3 +1,4 @@
+using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -134,13 +135,6 @@ public static class ComparisonReport
             Short = model.Outcomes.Count > 0 ? ShortComparison.Of(model, document) : null,
         };
     }
-
-    /// <summary>Returns true if the rule refers to a known metric or soak check.</summary>
-    public static bool HasMetric(FailRule rule) =>
-        Metrics.Names.Contains(rule.Metric) || SoakChecks.Find(rule) is not null;
-
-    /// <summary>The names of the primary metrics, as used in rules.</summary>
-    public static IReadOnlyList<string> MetricNames => Metrics.Deciding;
 
     /// <summary>Creates a result that explains why the runs are not comparable.</summary>
     internal static ComparisonResult RefuseFor(Comparability comparability) =>

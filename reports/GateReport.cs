@@ -1,12 +1,13 @@
 using System.Text;
 using System.Text.Json;
+using Testbed.Results;
 
 namespace Testbed.Reports;
 
 public static class GateReport
 {
     /// <summary>Returns the gate's conclusion as a single unwrapped line.</summary>
-    public static string Headline(GateFindings gate) => TableLayout.Printable(GateDocument.Sentence(gate));
+    public static string Headline(GateFindings gate) => TableLayout.Printable(GateHeadline.Sentence(gate));
 
     /// <summary>
     /// Writes <c>gate.json</c>, <c>gate.md</c>, <c>junit.xml</c> and, if there were runs, the comparison page. Returns
@@ -20,6 +21,7 @@ public static class GateReport
         {
             ComparisonReport.Write(model, directory, painter: null);
             GateDocument.Page(gate, ComparisonDocument.Of(model)).WritePage(directory, painter);
+            CsvRows.Write(Path.Combine(directory, "rounds.csv"), GateRounds.Rows(gate.Series));
         }
 
         Document.WriteFile(

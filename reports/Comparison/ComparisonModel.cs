@@ -1,3 +1,4 @@
+using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -29,7 +30,7 @@ internal sealed class ComparisonModel
             .. left.SelectMany(runs => runs).Select(run => (BaselineLabel, run)),
             .. right.SelectMany(runs => runs).Select(run => (CandidateLabel, run)),
         ];
-        Metrics = RoundMetrics.Extend(Reports.Metrics.For([.. Baseline, .. Candidate]), pairs);
+        Metrics = RoundMetrics.Extend(Reports.Metrics.For([.. Baseline, .. Candidate], rules.FailOn), pairs, rules);
         withMixtures = Compare(Metrics);
         Outcomes = [.. withMixtures.Where(outcome => !MetricOf(outcome).IsMixture)];
         Fails = [.. rules.FailOn.Select(Judge)];
@@ -78,13 +79,26 @@ internal sealed class ComparisonModel
 
     public IEnumerable<RunPair> Soaks => pairs[RoundKind.Soak];
 
-    /// <summary>Judges a soak check. The startup check uses all pairs, and the others use the soak rounds.</summary>
-    public SoakOutcome Judge(SoakCheck check, double margin)
+    /// <summary>The samples by which <see cref="SeriesJudge"/> steers a comparison.</summary>
+    public PairedSamples Samples => new(
+        [.. withMixtures.Select(outcome => outcome.Metric)], [.. Fails.Select(f => f.Check).OfType<PairedCheck>()]);
+
+    /// <summary>Collects a check's samples. An event has one finding for each kind of round.</summary>
+    public IEnumerable<CheckFinding> FindingsOf(Metric check, double margin)
     {
-        // If the user supplied the runs, they substitute for soak rounds.
-        IEnumerable<RunPair> soaks = Rules.HasBudget || Soaks.Any() ? Soaks
-            : pairs[RoundKind.Main].Where(pair => !pair.IsSliced);
-        return new SoakOutcome(check, margin, check.Topic == SoakTopic.Start ? pairs.SelectMany(kind => kind) : soaks);
+        return check.Check!.Scope switch
+        {
+            CheckScope.Event => pairs.Select(kind => In(kind.Key)),
+            CheckScope.AllRounds => [new(check, margin, RoundKind.Main, pairs.SelectMany(kind => kind))],
+            CheckScope.FollowerKill => [In(pairs.Contains(RoundKind.Kill) ? RoundKind.Kill : RoundKind.Main)],
+            CheckScope.LeaderKill => [In(RoundKind.LeaderKill)],
+            _ when Rules.HasBudget || Soaks.Any() => [In(RoundKind.Soak)],
+
+            // If the user supplied the runs, they substitute for soak rounds.
+            _ => [new(check, margin, RoundKind.Soak, pairs[RoundKind.Main].Where(pair => !pair.IsSliced))],
+        };
+
+        CheckFinding In(RoundKind kind) => new(check, margin, kind, pairs[kind]);
     }
 
     public Metric MetricOf(MetricOutcome outcome) => Metrics.First(m => m.Key == outcome.Metric.Key);
@@ -156,8 +170,7 @@ internal sealed class ComparisonModel
         _ => $"{Pairs} pairs: mean ratio with its 95 % interval. Changes below "
             + $"{Units.Percent(Rules.MinimumEffect)} are treated as negligible. "
             + (Rules.IsJudgedOnce ? "Tails are pooled over the rounds."
-                : "Verdicts remain valid however often you add pairs and check again.")
-            + (Outcomes.All(o => o.Change == o.RawChange) ? "" : " CPU time outliers are winsorised."),
+                : "Verdicts remain valid however often you add pairs and check again."),
     };
 
     public string NoiseNote => Pairs < 2
@@ -181,9 +194,10 @@ internal sealed class ComparisonModel
             ? Math.Max(b, c) : null;
         return new PairedMetric(metric.Key, metric.Label, metric.Direction, baseline, candidate, noise)
         {
-            IsCounted = metric.IsCounted, HasOutliers = metric.HasOutliers, IsPrimary = metric.IsPrimary,
+            IsCounted = metric.IsCounted, IsPrimary = metric.IsPrimary, IsTail = metric.IsTail,
             IsSliced = isSliced, IsSteady = metric.Precision == Reports.Metrics.SteadyPrecision,
-            AlphaWeight = metric.AlphaWeight,
+            AlphaWeight = metric.AlphaWeight, Round = metric.Round, Precision = metric.Precision,
+            FailOn = [.. Rules.FailOn.Where(rule => MetricOf(rule)?.Key == metric.Key)],
             Seeds = [.. own.Select(pair => pair.Baseline.Run.Manifest.Seed)],
             Pooled = Rules.IsJudgedOnce ? Pool(metric, own) : null,
             IsJudgedOnce = Rules.IsJudgedOnce && (metric.IsTail || metric.Round == RoundKind.Kill),
@@ -206,7 +220,7 @@ internal sealed class ComparisonModel
         LatencyDistribution[] candidate = Distributions(pair => pair.Candidate);
         bool areAllThere = baseline.Length == measured.Length && candidate.Length == measured.Length;
         return areAllThere && measured.Length >= PairedComparison.MinPairs
-            ? PooledTail.Of(baseline, candidate, latency.Point.PerMille)
+            ? TailPooling.Of(baseline, candidate, latency.Point.PerMille)
             : null;
 
         LatencyDistribution[] Distributions(Func<RunPair, Findings> side) =>
@@ -223,23 +237,18 @@ internal sealed class ComparisonModel
 
     private FailFinding Judge(FailRule rule)
     {
-        SoakCheck? check = SoakChecks.Find(rule);
-        MetricOutcome? outcome = OutcomeOf(rule);
-        FailFinding finding = check is not null
-            ? FailFinding.Of(rule, Judge(check, Math.Abs(rule.Change)))
-            : FailFinding.Of(rule, outcome, PairsNeeded);
-        bool isOfProcesses = check?.IsOfProcesses ?? Reports.Metrics.OfProcesses.Contains(outcome?.Metric.Key);
+        Metric? metric = MetricOf(rule) ?? Reports.Metrics.Find(rule.Metric);
+        FailFinding finding = metric?.Check is not null
+            ? FailFinding.Of(rule, FindingsOf(metric, Math.Abs(rule.Change)).Single())
+            : FailFinding.Of(rule, withMixtures.FirstOrDefault(o => o.Metric.FailOn.Contains(rule)), PairsNeeded);
+        bool isOfProcesses = metric is { IsOfProcesses: true };
         return finding.State == FailState.Kept && isOfProcesses && IncompleteResources is { } why
             ? new FailFinding(rule, FailState.Open, $"{rule} is not decided: {why}")
             : finding;
     }
 
-    private MetricOutcome? OutcomeOf(FailRule rule)
-    {
-        Metric? metric = Metrics.FirstOrDefault(m => m.Name == rule.Metric)
-            ?? Metrics.FirstOrDefault(m => FailRule.NameOf(m.Key) == rule.Metric);
-        return withMixtures.FirstOrDefault(o => o.Metric.Key == metric?.Key);
-    }
+    private Metric? MetricOf(FailRule rule) => Metrics.FirstOrDefault(metric => metric.Name == rule.Metric)
+        ?? Metrics.FirstOrDefault(metric => metric.Names.Contains(rule.Metric));
 
     private static string[] Titles(IReadOnlyList<RunData> runs) =>
         [.. runs.Select(r => r.Manifest.SystemFacts.Title).Distinct(StringComparer.Ordinal)];

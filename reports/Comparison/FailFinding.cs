@@ -1,16 +1,15 @@
+using Testbed.Judging;
+
 namespace Testbed.Reports;
 
 /// <summary>The outcome of a <c>--fail-on</c> rule.</summary>
 internal sealed record FailFinding(FailRule Rule, FailState State, string Sentence)
 {
-    /// <summary>True if the rule is undecided and more main rounds could decide it.</summary>
-    public bool WantsPairs { get; private init; }
-
     /// <summary>True if the mean satisfies the rule but the interval does not rule out a violation.</summary>
     public bool HoldsOnlyByMean { get; private init; }
 
-    /// <summary>The outcome of the soak check, or null if the rule does not refer to one.</summary>
-    public SoakOutcome? Soak { get; private init; }
+    /// <summary>The samples of the check, or null if the rule does not refer to one.</summary>
+    public PairedCheck? Check { get; private init; }
 
     /// <param name="outcome">The outcome of the rule's metric, or null if the runs lack that metric.</param>
     /// <param name="pairsNeeded">The number of pairs needed to decide all metrics that appear to have changed.</param>
@@ -23,11 +22,6 @@ internal sealed record FailFinding(FailRule Rule, FailState State, string Senten
 
         FailState state = rule.Judge(outcome);
         string change = CompareText.Change(outcome);
-        if (outcome.Ratio is not null && outcome.RawChange != outcome.Change)
-        {
-            change += $" ({Units.Times(Math.Exp(outcome.RawChange.Mean))} including outliers)";
-        }
-
         if (rule.HoldsOnlyByMean(outcome))
         {
             string sentence = $"{rule} holds only on average: {change}, but a change beyond the limit is not ruled out";
@@ -39,18 +33,14 @@ internal sealed record FailFinding(FailRule Rule, FailState State, string Senten
             change += $", which may be chance; {(outcome.PairsNeeded is null ? "more" : pairsNeeded)} pairs are needed";
         }
 
-        return Of(rule, state, change) with { WantsPairs = state == FailState.Open };
+        return Of(rule, state, change);
     }
 
-    public static FailFinding Of(FailRule rule, SoakOutcome outcome)
+    public static FailFinding Of(FailRule rule, CheckFinding outcome)
     {
-        string limit = outcome.Limit is null ? "" : $"; the effective limit is {outcome.Check.Format(outcome.Limit)}";
-        FailState state = outcome is { State: { } judged, IsTooNoisy: false } ? judged : FailState.Open;
-        return Of(rule, state, outcome.Sentence + limit) with
-        {
-            Soak = outcome,
-            WantsPairs = state == FailState.Open && outcome is { State: not null, Check.Topic: SoakTopic.Start },
-        };
+        string limit = outcome.Limit is null ? "" : $"; the effective limit is {outcome.Metric.Format(outcome.Limit)}";
+        FailState state = outcome.Samples is { State: { } judged, IsTooNoisy: false } ? judged : FailState.Open;
+        return Of(rule, state, outcome.Sentence + limit) with { Check = outcome.Samples };
     }
 
     private static FailFinding Of(FailRule rule, FailState state, string change) => new(rule, state, state switch

@@ -1,3 +1,5 @@
+using Testbed.Judging;
+
 namespace Testbed.Reports;
 
 /// <summary>Summarizes a comparison in two or three sentences, once it has enough pairs for a verdict.</summary>
@@ -43,7 +45,7 @@ internal static class PlainAnswer
         [
             .. model.FirstSight
                 .Where(o => o.Metric.Key is not (Metrics.TotalCpu or Metrics.NodeCpu or Metrics.StoredPayload))
-                .Where(o => model.MetricOf(o).Round == Results.RoundKind.Main),
+                .Where(o => model.MetricOf(o).Round == RoundKind.Main),
         ];
         List<string> clauses = [];
         Add("better in", o => o.Verdict == MetricVerdict.Better);

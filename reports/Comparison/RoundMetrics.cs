@@ -1,4 +1,5 @@
 using Testbed.Faults;
+using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -32,9 +33,29 @@ internal sealed record RunPair(Findings Baseline, Findings Candidate)
 internal static class RoundMetrics
 {
     /// <summary>Appends the saturation and kill metrics to the metrics of the main rounds.</summary>
-    public static IReadOnlyList<Metric> Extend(IReadOnlyList<Metric> main, ILookup<RoundKind, RunPair> pairs)
+    public static IReadOnlyList<Metric> Extend(
+        IReadOnlyList<Metric> main, ILookup<RoundKind, RunPair> pairs, ComparisonRules rules)
     {
-        List<Metric> all = [.. main, .. AtSaturation(pairs[RoundKind.Saturation]), .. WithKills(pairs[RoundKind.Kill])];
+        List<Metric> all =
+        [
+            .. main,
+            .. AtSaturation(pairs, RoundKind.Saturation, "saturated", "saturated"),
+
+            // Many threads make these rounds too noisy to wait for a narrow interval.
+            .. AtSaturation(pairs, RoundKind.Connections, MetricOptions.Connections, "many connections")
+                .Select(metric => metric with { Precision = null }),
+            .. WithKills(pairs[RoundKind.Kill]),
+        ];
+
+        // With --duration or thresholds, a gate's kills are in its main rounds.
+        if (rules.IsGate && pairs[RoundKind.Main].Any(pair => pair.Baseline.Faults.Count > 0))
+        {
+            all.AddRange(
+                from metric in main
+                where metric.IsPrimary && metric.Latency?.Point == LatencyPoint.P50 && !pairs.Contains(RoundKind.Kill)
+                select Degraded(metric) with { Precision = null });
+        }
+
         return [.. all.SelectMany(metric => ByVictim(metric, pairs[metric.Round]))];
     }
 
@@ -55,14 +76,12 @@ internal static class RoundMetrics
     private static Findings[] RunsOf(IEnumerable<RunPair> pairs) =>
         [.. pairs.SelectMany(pair => new[] { pair.Baseline, pair.Candidate })];
 
-    private static IEnumerable<Metric> AtSaturation(IEnumerable<RunPair> pairs) =>
-        from metric in Metrics.For(RunsOf(pairs))
+    private static IEnumerable<Metric> AtSaturation(
+        ILookup<RoundKind, RunPair> pairs, RoundKind kind, string prefix, string label) =>
+        from metric in Metrics.For(RunsOf(pairs[kind]))
         where metric.Key is Metrics.NodeCpu or Metrics.Goodput
         let brief = metric.Key == Metrics.NodeCpu ? metric with { Label = "node CPU" } : metric
-        select Variant(brief, "saturated", "saturated") with
-        {
-            Round = RoundKind.Saturation, AlphaWeight = metric.AlphaWeight / 2,
-        };
+        select Variant(brief, prefix, label) with { Round = kind, AlphaWeight = metric.AlphaWeight / 2 };
 
     private static IEnumerable<Metric> WithKills(IEnumerable<RunPair> pairs)
     {
@@ -166,5 +185,6 @@ internal static class RoundMetrics
     private static Metric Variant(Metric metric, string prefix, string label) => metric with
     {
         Key = $"{prefix}_{metric.Key}", Name = $"{prefix}-{metric.Name}", Label = $"{metric.Label}, {label}",
+        Parent = metric, Limit = null,
     };
 }

@@ -1,3 +1,4 @@
+using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -16,36 +17,15 @@ internal static class GateDocument
     /// </summary>
     private const double MaxDetectable = 9;
 
-    public static string Sentence(GateFindings gate) => gate.Verdict switch
+    public static Document Of(GateFindings gate) => new("Performance gate", GateHeadline.Sentence(gate))
     {
-        GateVerdict.Passed when gate.Reason is string why => $"no regression: {why}",
-        GateVerdict.Passed => "no regression" + RuledOut(gate) + SoakText.RuledOut(gate.Series),
-        GateVerdict.Regression when gate.Costs.FirstOrDefault(c => c.IsWorse) is { } worst =>
-            $"REGRESSION: {worst.Sentence}" + More(gate.Costs.Count(c => c.IsWorse) - 1),
-        GateVerdict.Regression => "REGRESSION: " + string.Join(", ", gate.Deciding
-            .Where(o => o.Verdict == MetricVerdict.Worse).Select(Changed).Concat(Checks(gate, FailState.Failed))),
-        GateVerdict.Missed => "LIMIT MISSED: " + string.Join("; ", gate.Series.Limits
-            .Where(l => l.IsMissed).Select(Kept)),
-        GateVerdict.Undecided => "UNDECIDED: " + (gate.Reason ?? Doubts(gate)),
-        _ => $"{gate.Verdict.ToString().ToUpperInvariant()}: {gate.Reason}",
-    };
-
-    public static Document Of(GateFindings gate) => new("Performance gate", Sentence(gate))
-    {
-        Remarks = [.. SoakText.Disagreement(gate.Series), .. NoiseText.Cautions(gate.Series.Runs)],
+        Remarks = [.. Explanations(gate.Series)],
         Blocks =
         [
-            new Paragraphs([.. Facts(gate)], ParagraphStyle.Bullets),
-            Table.Of(gate.Costs.Take(MaxCosts)).Text("operation", c => c.Title)
-                .Text("counter", c => c.Counter)
-                .Number("baseline", c => Units.Three(c.Baseline))
-                    .Number("candidate", c => Units.Three(c.Candidate))
-                .Text("verdict", c => c.IsWorse ? "worse" : c.Candidate < c.Baseline ? "better" : "allowed"),
-            gate.Series.Model is not { } model ? new Paragraphs([])
-                : ComparisonDocument.Ratios(model, gate.Deciding)
-                .Number("min detectable", DetectableText)
-                .Text("verdict", o => CompareText.Word(o.Verdict)),
-            SoakText.TableOf(gate.Series),
+            Coverage(gate),
+            new Section(
+                "Measurements", new Paragraphs([.. Facts(gate)], ParagraphStyle.Bullets), CostTable(gate),
+                MetricTable(gate.Series), CheckTable(gate.Series)) { FoldedIn = Media.Markdown },
             HowToSee(gate),
         ],
     };
@@ -65,7 +45,11 @@ internal static class GateDocument
         {
             Subtitle = $"{gate.Store}: {gate.Candidate.Name} against {gate.Baseline.Name} · {comparison.Subtitle}",
             Word = "GATE", Look = look,
-            Blocks = [.. chart, HowToSee(gate), SoakText.TableOf(gate.Series), .. comparison.Blocks],
+            Blocks =
+            [
+                Coverage(gate), new Paragraphs([.. NoiseText.Cautions(gate.Series.Runs)]), .. chart, HowToSee(gate),
+                MetricTable(gate.Series), CheckTable(gate.Series), .. comparison.Blocks,
+            ],
         };
     }
 
@@ -99,15 +83,15 @@ internal static class GateDocument
         }
 
         cases.AddRange(gate.Deciding.Select(o => new JUnitCase(
-            "runs", CaseName(o), 0, o.Verdict == MetricVerdict.Worse ? Changed(o) : null,
-            gate.Verdict == GateVerdict.Undecided && o.LooksWorse ? "not decided: " + Changed(o) : null)));
+            "runs", CaseName(o), 0, o.Verdict == MetricVerdict.Worse ? GateHeadline.Changed(o) : null,
+            gate.Verdict == GateVerdict.Undecided && o.LooksWorse ? "not decided: " + GateHeadline.Changed(o) : null)));
         cases.AddRange(gate.Series.Checks.Select(o => new JUnitCase(
-            "checks", o.Check.Name, 0, o.State == FailState.Failed ? o.Sentence : null,
-            o.State is null or FailState.Open || o.IsTooNoisy ? "not decided: " + o.Sentence : null)));
+            "checks", o.Metric.Name, 0, o.State == FailState.Failed ? o.Sentence : null,
+            o.State is null or FailState.Open || o.Samples.IsTooNoisy ? "not decided: " + o.Sentence : null)));
         cases.AddRange(gate.Series.Limits.Select(l => new JUnitCase(
-            "limits", l.Limit, 0, l.IsMissed ? Kept(l) : null, null)));
+            "limits", l.Limit, 0, l.IsMissed ? GateHeadline.Kept(l) : null, null)));
         cases.Add(new JUnitCase("gate", "verdict", gate.Seconds,
-            gate.Verdict == GateVerdict.Passed ? null : Sentence(gate), null));
+            gate.Verdict == GateVerdict.Passed ? null : GateHeadline.Sentence(gate), null));
         return cases;
     }
 
@@ -115,8 +99,62 @@ internal static class GateDocument
         new Labelled("next", "This command runs only the candidate; repeat it with the baseline as --node-program."),
         new Labelled("command", command) { IsCommand = true });
 
-    private static IEnumerable<string> Checks(GateFindings gate, FailState state) =>
-        gate.Series.Checks.Where(check => check.State == state).Select(check => check.Sentence);
+    private static Paragraphs Coverage(GateFindings gate) =>
+        new([.. GateCoverage.From(gate).Lines()], ParagraphStyle.Bullets);
+
+    private static IEnumerable<string> Explanations(GateSeries series)
+    {
+        CheckFinding[] failed = [.. series.Checks.Where(check => check.State == FailState.Failed)];
+        if (Array.Find(failed, check => check.IsEvent)?.Example.Candidate.Run.Summary is { } wrong)
+        {
+            yield return $"In run {wrong.RunId} of the candidate: {wrong.VerdictReason}";
+        }
+
+        if (failed.Any(check => check.Metric.Topic == GateChecks.Speed) && series.Model!.Example.IsSliced)
+        {
+            yield return "The short time-sliced rounds did not show this. The soak rounds ran in real time and take precedence.";
+        }
+    }
+
+    private static Table CostTable(GateFindings gate) => Table.Of(gate.Costs.Take(MaxCosts))
+        .Text("operation", c => c.Title)
+        .Text("counter", c => c.Counter)
+        .Number("baseline", c => Units.Three(c.Baseline))
+        .Number("candidate", c => Units.Three(c.Candidate))
+        .Text("verdict", c => c.IsWorse ? "worse" : c.Candidate < c.Baseline ? "better" : "allowed");
+
+    private static Table MetricTable(GateSeries series) => Table.Of(series.Deciding)
+        .Text("metric", o => o.Metric.Label)
+        .Number("baseline", o => series.Model!.MetricOf(o).Format(Mean(o, pair => pair.Baseline) ?? o.BaselineMedian))
+        .Number("candidate", o => series.Model!.MetricOf(o).Format(Mean(o, pair => pair.Candidate) ?? o.CandidateMedian))
+        .Number("ratio", o => Units.Times(o.Ratio))
+        .Number("interval", GateHeadline.IntervalText)
+        .Number("pairs", o => Units.Count(o.Pairs))
+        .Number("min detectable", DetectableText, Media.Page)
+        .Verdict("verdict", WordOf, ComparisonCharts.VerdictTone);
+
+    /// <summary>Returns a side's geometric mean, which matches the ratio, or null if there is no ratio.</summary>
+    private static double? Mean(MetricOutcome outcome, Func<PairedValue, double> side) => outcome.Ratio is null
+        ? null : Math.Exp(PairedComparison.Paired(outcome.Metric).Average(pair => Math.Log(side(pair))));
+
+    private static string WordOf(MetricOutcome outcome) =>
+        outcome is { RulesOutRegression: true, Verdict: not MetricVerdict.Better }
+            ? "within" : CompareText.Word(outcome.Verdict);
+
+    private static Table CheckTable(GateSeries series) => Table.Of(series.Checks.Where(each => each.State is not null))
+        .Text("check", each => each.Metric.Name)
+        .Number("baseline", each => each.Metric.Format(each.Baseline))
+        .Number("candidate", each => each.Metric.Format(each.Candidate))
+        .Number("limit", each => each.Metric.Format(each.Limit))
+        .Number("pairs beyond", each => $"{each.Samples.Beyond} of {each.Values.Count}")
+        .Verdict("verdict", each => each.Word, ToneOf);
+
+    private static Tone ToneOf(CheckFinding check) => check.Samples switch
+    {
+        { State: FailState.Failed } => Tone.Vermilion,
+        { State: FailState.Kept, IsTooNoisy: false } => Tone.Blue,
+        _ => Tone.Muted,
+    };
 
     /// <summary>
     /// Returns a metric's test name. CI servers track tests by name, so node CPU keeps its released name.
@@ -135,60 +173,6 @@ internal static class GateDocument
         double share => Units.WholePercent(share),
     };
 
-    /// <summary>
-    /// Describes the regressions that a pass ruled out, and the low-noise metrics that needed more time.
-    /// </summary>
-    private static string RuledOut(GateFindings gate)
-    {
-        string margin = Units.Percent(gate.Allowed);
-        ILookup<bool, MetricOutcome> isRuledOut = gate.Deciding.Where(o => o.Metric.IsSteady)
-            .ToLookup(o => SeriesRule.RulesOut(o, gate.Allowed));
-        if (!isRuledOut[false].Any())
-        {
-            string cpu = isRuledOut[true].Any(o => o.Metric.Key == Metrics.NodeCpu) ? "CPU time, " : "";
-            return $" of more than {margin} in {cpu}goodput or median latency in {Units.Count(gate.Series.Pairs, "round")}";
-        }
-
-        return $" of more than {margin} in {PlainAnswer.List([.. isRuledOut[true].Select(CompareText.NameOf)])}; the "
-            + $"time was too short to rule one out in {PlainAnswer.List([.. isRuledOut[false].Select(Changed)])}";
-    }
-
-    private static string Doubts(GateFindings gate)
-    {
-        if (gate.Deciding.FirstOrDefault(o => o.HasNoAnswer) is { } unanswered)
-        {
-            return Changed(unanswered);
-        }
-
-        if (Checks(gate, FailState.Open).Any())
-        {
-            return string.Join(", ", Checks(gate, FailState.Open)) + "; use a longer --budget to repeat the measurement";
-        }
-
-        string[] doubts =
-        [
-            .. gate.Deciding
-                .Where(o => o is { LooksWorse: true, Change.Evidence: > 1, Ratio: double r }
-                    && Math.Abs(r - 1) >= gate.Allowed)
-                .Select(Changed),
-        ];
-        return (doubts.Length == 0 ? $"a {Units.Percent(gate.Allowed)} regression is not ruled out for "
-                + string.Concat(gate.Deciding.Take(1).Select(Changed))
-            : string.Join(", ", doubts) + $" may be chance, since {gate.Deciding.Count} metrics are tested")
-            + "; try a longer --budget";
-    }
-
-    private static string Changed(MetricOutcome outcome) => outcome.HasNoAnswer ? CompareText.Change(outcome)
-        : $"{CompareText.NameOf(outcome)} {Units.Times(outcome.Ratio)}"
-        + (outcome.RatioInterval is Interval i ? $" ({Units.Times(i.Low)} to {Units.Times(i.High)})" : "");
-
-    private static string More(int others) => others switch
-    {
-        <= 0 => "",
-        1 => ", and one more counter",
-        _ => $", and {others} more counters",
-    };
-
     private static IEnumerable<string> Facts(GateFindings gate)
     {
         yield return $"store: {gate.Store}, {gate.Setting}";
@@ -205,10 +189,10 @@ internal static class GateDocument
             : $"counters: {gate.Costs.Count(c => c.IsWorse)} rose by more than is allowed";
         if (gate.Series.Pairs > 0)
         {
-            yield return $"runs: {gate.Series.RunCount} interleaved" + Again(gate.VoidRuns);
+            yield return $"runs: {2 * gate.Series.RoundCount} interleaved" + Again(gate.VoidRuns);
         }
 
-        foreach (string sentence in gate.Series.Method)
+        foreach (string sentence in gate.Series.Method.Concat(NoiseText.Cautions(gate.Series.Runs)))
         {
             yield return sentence;
         }
@@ -218,15 +202,9 @@ internal static class GateDocument
             yield return "per operation: " + string.Join(", ", NoiseText.Costs(gate.Series.Runs));
         }
 
-        if (gate.Verdict == GateVerdict.Passed
-            && gate.Deciding.Any(o => o.Verdict == MetricVerdict.Inconclusive))
-        {
-            yield return "inconclusive: not shown to be worse, but only changes outside the interval are ruled out";
-        }
-
         foreach (GateThreshold threshold in gate.Series.Limits)
         {
-            yield return $"limit: {Kept(threshold)}";
+            yield return $"limit: {GateHeadline.Kept(threshold)}";
         }
 
         if (GateLead.Of(gate).Count > 0)
@@ -244,9 +222,6 @@ internal static class GateDocument
         1 => "; 1 more did not count and was repeated",
         _ => $"; {runs} more did not count and were repeated",
     };
-
-    private static string Kept(GateThreshold threshold) =>
-        $"{threshold.Limit}, met by {threshold.Runs - threshold.Missed} of {threshold.Runs} runs of the candidate";
 
     private static string Build(GateBuild build) =>
         build.Name + (build.Kind.Length == 0 ? "" : $", {BuildWords.Of(build.Kind)}")

@@ -1,3 +1,5 @@
+using Testbed.Judging;
+
 namespace Testbed.Reports;
 
 internal sealed record GateFile
@@ -9,6 +11,8 @@ internal sealed record GateFile
 
     /// <summary>The verdict as a sentence.</summary>
     public required string Sentence { get; init; }
+
+    public required GateCoverage Coverage { get; init; }
 
     public required string Store { get; init; }
     public required GateBuild Baseline { get; init; }
@@ -32,7 +36,7 @@ internal sealed record GateFile
     /// <summary>The primary metrics, which determine the verdict.</summary>
     public required IReadOnlyList<GateMetric> Figures { get; init; }
 
-    /// <summary>The enabled soak checks.</summary>
+    /// <summary>The enabled checks.</summary>
     public required IReadOnlyList<GateCheck> Checks { get; init; }
 
     /// <summary>The <c>run</c> command that reproduces a regression.</summary>
@@ -50,7 +54,8 @@ internal sealed record GateFile
 
     public static GateFile Of(GateFindings gate) => new()
     {
-        Verdict = gate.Verdict.ToString().ToLowerInvariant(), Sentence = GateDocument.Sentence(gate),
+        Verdict = gate.Verdict.ToString().ToLowerInvariant(), Sentence = GateHeadline.Sentence(gate),
+        Coverage = GateCoverage.From(gate),
         Store = gate.Store, Baseline = gate.Baseline, Candidate = gate.Candidate, Counters = gate.Costs,
         NotCounted = gate.NotCounted, Pairs = gate.Series.Pairs, VoidRuns = gate.VoidRuns,
         DisturbedRuns = gate.Series.Runs.Count(run => run.IsDisturbed),
@@ -80,7 +85,7 @@ internal sealed record GateCheck(
     string Name, double? Baseline, double? Candidate, double? Limit, double Margin, int Pairs, int PairsBeyond,
     string Verdict)
 {
-    public static GateCheck Of(SoakOutcome outcome) => new(
-        outcome.Check.Name, outcome.Baseline, Units.Finite(outcome.Candidate), outcome.Limit, outcome.Margin,
-        outcome.Values.Count, outcome.Beyond, outcome.Word);
+    public static GateCheck Of(CheckFinding outcome) => new(
+        outcome.Metric.Name, outcome.Baseline, Units.Finite(outcome.Candidate), outcome.Limit,
+        outcome.Samples.Rule?.Margin ?? 0, outcome.Values.Count, outcome.Samples.Beyond, outcome.Word);
 }

@@ -1,27 +1,8 @@
 using System.Text.Json.Serialization;
+using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Reports;
-
-public enum GateVerdict
-{
-    /// <summary>No regression was found.</summary>
-    Passed = 0,
-
-    Regression = 1,
-
-    /// <summary>Time ran out while the candidate still looked worse or the runs were too noisy.</summary>
-    Undecided = 2,
-
-    /// <summary>The store returned incorrect results, so its metrics are not used.</summary>
-    Invalid = 3,
-
-    /// <summary>The runs did not produce a usable measurement.</summary>
-    Void = 4,
-
-    /// <summary>The candidate misses a threshold, whether or not it is worse than the baseline.</summary>
-    Missed = 5,
-}
 
 /// <summary>The baseline or candidate build.</summary>
 /// <param name="Program">The path of the node program. Empty if nothing was built because there is nothing to
@@ -37,18 +18,17 @@ public sealed record GateBuild(string Name, string Program, string Kind)
     public bool IsTemporary { get; init; }
 }
 
-public sealed record GateThreshold(string Limit, int Missed, int Runs)
-{
-    /// <summary>True if most runs missed the threshold. A single miss may be due to a busy machine.</summary>
-    public bool IsMissed => 2 * Missed > Runs;
-}
-
 public sealed record GateFindings
 {
     public required GateVerdict Verdict { get; init; }
 
     /// <summary>The reason for the verdict, or null if the counters or runs already explain it.</summary>
     public string? Reason { get; init; }
+
+    public GateDoubt? Doubt { get; init; }
+
+    /// <summary>The parts of the store that the setup kept the gate from measuring, each with the reason.</summary>
+    public IReadOnlyList<string> Unmeasured { get; init; } = [];
 
     public string Store { get; init; } = "";
 

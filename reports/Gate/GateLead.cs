@@ -1,5 +1,5 @@
+using Testbed.Judging;
 using Testbed.Operations;
-using Testbed.Results;
 
 namespace Testbed.Reports;
 
@@ -13,7 +13,7 @@ internal sealed record GateLead(
 {
     private static readonly LegendEntry LimitEntry = new("median limit", Tone.Vermilion, LegendShape.Dashed);
 
-    private bool IsOfRecovery { get; init; }
+    private bool NeedsKill { get; init; }
 
     /// <summary>The soak check's limit, or null if the metric is judged by its ratio.</summary>
     private double? Limit { get; init; }
@@ -36,7 +36,7 @@ internal sealed record GateLead(
         List<string> words = [.. AgainCommand.Arguments(Pair.Candidate.Run.Manifest)];
         Remove(words, "--no-report", values: 0);
         Remove(words, "--results", values: 1);
-        if (Pair.Candidate.Run.Manifest.Round == RoundKind.Soak && !IsOfRecovery)
+        if (Pair.Candidate.Run.Manifest.Round == RoundKind.Soak && !NeedsKill)
         {
             // The kill at the end would spoil the percentiles of the whole run.
             Remove(words, "--fault", values: 1);
@@ -59,11 +59,11 @@ internal sealed record GateLead(
         }
     }
 
-    private static GateLead Of(SoakOutcome outcome) => new(
-        outcome.Check.Label, outcome.Example!, [.. outcome.Values.Select(pair => pair.Baseline)],
-        [.. outcome.Values.Select(pair => pair.Candidate)], outcome.Check.Format, outcome.Check.Curve)
+    private static GateLead Of(CheckFinding outcome) => new(
+        outcome.Metric.Label, outcome.Example, [.. outcome.Values.Select(pair => pair.Baseline)],
+        [.. outcome.Values.Select(pair => pair.Candidate)], outcome.Metric.Format, outcome.Metric.Check!.Curve)
     {
-        IsOfRecovery = outcome.Check.Topic == SoakTopic.Recovery,
+        NeedsKill = outcome.IsEvent || outcome.Metric.Name == GateChecks.Recovery,
         Limit = Units.Finite(outcome.Limit),
     };
 
@@ -82,7 +82,7 @@ internal sealed record GateLead(
     /// </summary>
     private static Func<SoakRun, IEnumerable<TimedValue>>? CurveOf(Metric metric) => metric switch
     {
-        { Round: RoundKind.Kill } => null,
+        { IsDegraded: true } => null,
         { IsTail: true } => run => run.P99Micros,
         { Latency: { } latency } when OperationNames.IsRead(latency.Operation) => run => run.ReadP50Micros,
         { Latency: not null } => run => run.WriteP50Micros,

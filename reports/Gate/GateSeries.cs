@@ -1,12 +1,32 @@
+using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Accumulates a gate's run pairs and judges them.</summary>
-public sealed class GateSeries(ComparisonRules rules)
+/// <summary>One attempt at a round of a gate.</summary>
+/// <param name="IsDiscarded">True if the attempt was void or disturbed, and gives no sample.</param>
+public sealed record GateAttempt(RunData Baseline, RunData Candidate, double Seconds = 0, bool IsDiscarded = false)
 {
-    private readonly List<RunData> baseline = [];
-    private readonly List<RunData> candidate = [];
+    internal DiscardedPair AsDiscarded => new(Describe(Baseline.Summary), Describe(Candidate.Summary));
+
+    private static DiscardedRun Describe(Summary run) =>
+        new(run.Causes.Any(cause => cause.Kind == CauseKind.LoadLate), run.Bytes.CpuMicrosPerOperation);
+}
+
+/// <summary>Collects a gate's runs, and turns them into the input of <see cref="SeriesJudge"/>.</summary>
+/// <param name="margin">The default allowed regression, as a fraction of the baseline.</param>
+public sealed class GateSeries(double margin)
+{
+    /// <summary>
+    /// The two-sided significance level of all intervals together. They then fail at most 0.5 % of equal builds, which
+    /// leaves the other half of the gate's 1 % to the checks.
+    /// </summary>
+    private const double Level = 0.01;
+
+    private readonly List<GateAttempt> attempts = [];
+    private IReadOnlyList<PairedMetric> metrics = [];
+
+    public ComparisonRules Rules { get; } = new(Level, margin) { IsGate = true };
 
     /// <summary>The number of pairs from main rounds.</summary>
     public int Pairs => Model?.Pairs ?? 0;
@@ -14,78 +34,92 @@ public sealed class GateSeries(ComparisonRules rules)
     /// <summary>Sentences that describe how the rounds were run.</summary>
     public IReadOnlyList<string> Method { get; set; } = [];
 
-    /// <summary>Overrides for soak check margins, by name. An infinite margin disables the check.</summary>
+    /// <summary>The margins of <c>--allow</c>, by name. An infinite margin switches a metric off.</summary>
     public IReadOnlyDictionary<string, double> Margins { get; init; } = new Dictionary<string, double>();
 
-    /// <summary>True if another soak round is needed to confirm a possible regression.</summary>
-    public bool WantsSoak => Checks.Any(check => check.WantsSoak);
+    public IReadOnlyList<Threshold> Thresholds { get; init; } = [];
 
-    /// <summary>
-    /// The kinds of round that have ruled out a regression, so that the remaining time can go to the others.
-    /// </summary>
-    public IEnumerable<RoundKind> Settled => Checks.Any(check => check.State == FailState.Open) ? [] :
-        from outcome in Deciding
-        group outcome by Model!.MetricOf(outcome).Round into kind
-        where SeriesRule.Judge([.. kind], rules) == SeriesVerdict.NotWorse
-        select kind.Key;
-
-    /// <inheritdoc cref="Summary.IncompleteResources"/>
-    public string? IncompleteResources => Model?.IncompleteResources;
-
-    /// <summary>The outcomes of the enabled soak checks.</summary>
-    internal IReadOnlyList<SoakOutcome> Checks { get; private set; } = [];
-
-    internal int RunCount => baseline.Count + candidate.Count;
-
-    /// <summary>The runs of the main rounds.</summary>
-    internal IReadOnlyList<Summary> Runs =>
-        [.. baseline.Concat(candidate).Where(run => run.Manifest.Round == RoundKind.Main).Select(run => run.Summary)];
-
-    /// <summary>
-    /// The primary metrics. Node CPU comes first and total CPU last, because both builds use the same client, whose CPU
-    /// time only dilutes a change.
-    /// </summary>
-    internal IReadOnlyList<MetricOutcome> Deciding =>
-        [.. (Model?.Outcomes ?? []).Where(o => o.Metric.IsPrimary).OrderBy(o => o.Metric.Key == Metrics.TotalCpu)];
-
-    /// <summary>The comparison so far, or null before the first pair.</summary>
-    internal ComparisonModel? Model { get; private set; }
+    public PairedSamples Samples => new(metrics, [.. AllChecks.Select(check => check.Samples)])
+    {
+        Discarded = [.. attempts.Where(attempt => attempt.IsDiscarded).Select(attempt => attempt.AsDiscarded)],
+        Thresholds = Limits,
+        HasIncompleteResources = Model?.IncompleteResources is not null,
+    };
 
     /// <summary>The thresholds, each with the number of candidate runs that missed it.</summary>
     public IReadOnlyList<GateThreshold> Limits =>
     [
-        .. candidate.SelectMany(run => run.Summary.Limits).GroupBy(threshold => threshold.Limit)
-            .Select(one => new GateThreshold(one.Key, one.Count(threshold => threshold.IsMet == false), one.Count())),
+        .. from finding in Kept.SelectMany(attempt => attempt.Candidate.Summary.Limits)
+           group finding by finding.Limit into same
+           select new GateThreshold(same.Key, same.Count(finding => finding.IsMet == false), same.Count())
+           {
+               IsOfIncidents = Thresholds.Any(each => each.Text == same.Key && each.Metric.IsOfIncidents),
+           },
     ];
 
-    /// <summary>Adds an equal number of baseline and candidate runs.</summary>
-    public void Add(IEnumerable<string> baselineDirectories, IEnumerable<string> candidateDirectories)
+    /// <summary>The current ratios of the deciding metrics, in one line.</summary>
+    public string Standing => string.Join(", ", Deciding.Select(o => $"{o.Metric.Label} {Units.Times(o.Ratio)}"));
+
+    internal IReadOnlyList<GateAttempt> Attempts => attempts;
+
+    internal int RoundCount => Kept.Count();
+
+    /// <summary>The enabled checks. An event appears once for each kind of round.</summary>
+    internal IReadOnlyList<CheckFinding> AllChecks { get; private set; } = [];
+
+    /// <summary>The most severe finding of each enabled check.</summary>
+    internal IEnumerable<CheckFinding> Checks => AllChecks.GroupBy(
+        check => check.Metric.Name, (_, same) => same.MaxBy(c => (c.State, c.Samples.Beyond, c.Samples.IsTooNoisy))!);
+
+    /// <summary>The runs of the main rounds.</summary>
+    internal IReadOnlyList<Summary> Runs =>
+        Model is null ? [] : [.. Model.Baseline.Concat(Model.Candidate).Select(run => run.Run.Summary)];
+
+    internal IReadOnlyList<MetricOutcome> Deciding { get; private set; } = [];
+
+    /// <summary>The comparison so far, or null before the first pair.</summary>
+    internal ComparisonModel? Model { get; private set; }
+
+    private IEnumerable<GateAttempt> Kept => attempts.Where(attempt => !attempt.IsDiscarded);
+
+    public void Add(GateAttempt attempt)
     {
-        baseline.AddRange(baselineDirectories.Select(RunData.Load));
-        candidate.AddRange(candidateDirectories.Select(RunData.Load));
-        Model = new ComparisonModel(baseline, candidate, rules with { Method = Method });
-        Checks =
+        attempts.Add(attempt);
+        if (attempt.IsDiscarded)
+        {
+            return;
+        }
+
+        Model = new ComparisonModel(
+            [.. Kept.Select(each => each.Baseline)], [.. Kept.Select(each => each.Candidate)],
+            Rules with { Method = Method });
+
+        // Total CPU comes last, because both builds use the same client, whose CPU time only dilutes a change.
+        metrics =
         [
-            .. from check in SoakChecks.All
-               let margin = Margins.GetValueOrDefault(check.Name, Math.Max(check.Margin, rules.MinimumEffect))
-               where double.IsFinite(margin)
-               select Model.Judge(check, margin),
+            .. from outcome in Model.Outcomes
+               let own = MarginOf(Model.MetricOf(outcome))
+               where outcome.Metric.IsPrimary && double.IsFinite(own)
+               orderby outcome.Metric.Key == Metrics.TotalCpu
+               select outcome.Metric with { Margin = own, NoiseRatio = null },
+        ];
+        Deciding = GateAssessment.Compare(metrics, Rules);
+        AllChecks =
+        [
+            .. GateChecks.All.Where(check => double.IsFinite(MarginOf(check)))
+                .SelectMany(check => Model.FindingsOf(check, MarginOf(check))),
         ];
     }
 
-    /// <summary>Returns the verdict so far. Set <paramref name="isLast"/> if there is no time for more pairs.</summary>
-    public SeriesVerdict Judge(bool isLast)
+    private double MarginOf(Metric metric)
     {
-        SeriesVerdict ofRounds = SeriesRule.Judge(Deciding, rules, isLast);
-        if (ofRounds == SeriesVerdict.Worse || Checks.Any(check => check.State == FailState.Failed))
+        double usual = Math.Max(metric.Check?.Margin ?? 0, Rules.MinimumEffect);
+        double own = Margins.GetValueOrDefault((metric.Parent ?? metric).Name, usual);
+        if (metric.IsDegraded)
         {
-            return SeriesVerdict.Worse;
+            return Margins.GetValueOrDefault(MetricOptions.Degraded, own);
         }
 
-        return Checks.Any(check => check.State == FailState.Open) ? SeriesVerdict.Open : ofRounds;
+        return metric.Round == RoundKind.Connections ? Margins.GetValueOrDefault(MetricOptions.Connections, own) : own;
     }
-
-    /// <summary>The current ratios of the primary metrics, in one line.</summary>
-    public string Standing => Model is null ? "" : string.Join(", ", Model.Outcomes
-        .Where(o => o.Metric.IsPrimary).Select(o => $"{o.Metric.Label} {Units.Times(o.Ratio)}"));
 }

@@ -1,3 +1,5 @@
+using Testbed.Judging;
+
 namespace Testbed.Reports;
 
 /// <summary>A point at which a series shifts to a new level.</summary>

@@ -1,3 +1,5 @@
+using Testbed.Judging;
+
 namespace Testbed.Reports;
 
 /// <summary>Estimates the A/A noise floor: the variation between runs of the same configuration.</summary>

@@ -1,3 +1,4 @@
+using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Results;
 

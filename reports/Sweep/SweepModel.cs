@@ -1,3 +1,5 @@
+using Testbed.Judging;
+
 namespace Testbed.Reports;
 
 /// <summary>The results of one side in one cell of a sweep.</summary>

@@ -1,3 +1,5 @@
+using Testbed.Judging;
+
 namespace Testbed.Reports;
 
 /// <summary>An option that the sweep varies, and the labels of its values.</summary>
@@ -41,5 +43,5 @@ public sealed record SweepRun(int Cell, int Side, int Round, RunData Run, bool C
     internal Findings Findings { get; } = new(Run);
 
     /// <summary>True for a usable run of a main round. Other rounds appear only in pairwise comparisons.</summary>
-    internal bool IsMain => Counts && Run.Manifest.Round == Results.RoundKind.Main;
+    internal bool IsMain => Counts && Run.Manifest.Round == RoundKind.Main;
 }

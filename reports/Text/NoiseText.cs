@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Reports;

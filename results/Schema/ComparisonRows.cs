@@ -15,6 +15,20 @@ public sealed partial record ComparisonRow(
     [CsvColumn("baseline")] double? Baseline,
     [CsvColumn("candidate")] double? Candidate);
 
+/// <summary>A row of a gate's <c>rounds.csv</c>: one deciding metric or check in one attempt at a round.</summary>
+/// <param name="Seconds">The time that the attempt took.</param>
+/// <param name="Floor">The floor of a check. Empty for other metrics.</param>
+[CsvRecord]
+public sealed partial record GateRoundRow(
+    [CsvColumn("attempt")] int Attempt,
+    [CsvColumn("kind")] string Kind,
+    [CsvColumn("discarded")] bool IsDiscarded,
+    [CsvColumn("seconds")] double Seconds,
+    [CsvColumn("metric")] string Metric,
+    [CsvColumn("baseline")] double? Baseline,
+    [CsvColumn("candidate")] double? Candidate,
+    [CsvColumn("floor")] double? Floor);
+
 /// <summary>
 /// A row of <c>sweep.csv</c>: one metric of one run, with the statistics over all runs of the same cell and side.
 /// </summary>

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Testbed.Results;
 
 /// <summary>
@@ -16,7 +18,14 @@ public sealed record Footprint(long StartNs)
     /// The size of the data directories, sampled after the measured time and, in a soak round, also during it.
     /// </summary>
     public IReadOnlyList<DataSize> DataSizes { get => field ?? []; init; }
+
+    /// <summary>The nodes' open file descriptors and threads. Sampled only in soak rounds on Linux.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<HandleSample>? Handles { get; init; }
 }
+
+/// <param name="Descriptors">Null if the harness may not list the descriptors of some process.</param>
+public sealed record HandleSample(long AtNs, long? Descriptors, long Threads);
 
 /// <param name="AtNs">The time of the sample, relative to the start of the run.</param>
 public sealed record DataSize(long AtNs, long Bytes);

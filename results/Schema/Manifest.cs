@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Testbed.Judging;
 
 namespace Testbed.Results;
 

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
@@ -6,8 +7,8 @@ using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Gate;
 using Testbed.Harness.Series.Hunting;
 using Testbed.Harness.Series.Searching;
+using Testbed.Judging;
 using Testbed.Reports;
-using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Plans;
 
@@ -41,7 +42,7 @@ internal static class DryRun
         ]);
         return await JudgeAsync(main, context, cancel).ConfigureAwait(false);
 
-        static string Round(RunOptions run) => $"{run.Round.ToString().ToLowerInvariant()}: "
+        static string Round(RunOptions run) => $"{JsonNamingPolicy.SnakeCaseLower.ConvertName(run.Round.ToString())}: "
             + (run.Precondition > 0 ? $"up to {Units.Count(run.Precondition, "operation")} at full speed, then " : "")
             + $"{Units.Seconds(run.WarmupNanos / 1e9)} of warm-up and {Units.Seconds(run.DurationNanos / 1e9)} per side"
             + (run.Faults.IsEmpty ? "" : $", with {Units.Count(run.CompilePlan().Faults.Count, "kill")}");

@@ -110,6 +110,8 @@ internal sealed class Cluster : ICluster
 
     public IReadOnlyList<string> DataPaths => [.. Site.Nodes.Select(node => node.DataDirectory)];
 
+    public IReadOnlyList<ProcessStat> ProcessesOf(int node) => _nodes[node].Running?.Tree?.Known ?? [];
+
     public bool HasStorageMetrics => Options.System.HasStorageMetrics;
 
     public IReadOnlyList<NodeStatus?> LastStatuses => _said;

@@ -57,6 +57,9 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     /// <summary>The data directory of each node, as that node sees it.</summary>
     IReadOnlyList<string> DataPaths => [];
 
+    /// <summary>Returns a node's processes as of its last sample. Empty unless they run here, on Linux.</summary>
+    IReadOnlyList<ProcessStat> ProcessesOf(int node) => [];
+
     /// <summary>True if the nodes report storage metrics, which external stores do not.</summary>
     bool HasStorageMetrics => true;
 

@@ -5,6 +5,7 @@ using Testbed.Harness.Runs.Chaos;
 using Testbed.Harness.Runs.Upgrades;
 using Testbed.Harness.Slices;
 using Testbed.Injectors;
+using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Results;
 

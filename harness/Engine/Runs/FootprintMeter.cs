@@ -1,6 +1,8 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Disks;
 using Testbed.Harness.Load;
+using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
@@ -39,7 +41,7 @@ internal sealed class FootprintMeter(RunOptions options, ICluster cluster, NodeS
         }
     }
 
-    /// <summary>Measures the data directories after the load ends, and periodically during a soak round.</summary>
+    /// <summary>Measures the data directories after the load. A soak round samples them, and the handles.</summary>
     public async Task WatchDataAsync(Task load)
     {
         // In a sliced round, listing files would disturb the side that is still under load.
@@ -53,25 +55,60 @@ internal sealed class FootprintMeter(RunOptions options, ICluster cluster, NodeS
             var due = options.Round != RoundKind.Soak ? load
                 : clock.DelayUntilAsync(clock.NowNanos + (options.DurationNanos / SoakSamples), CancellationToken.None);
             await Task.WhenAny(load, due).ConfigureAwait(false);
-            if (DataBytes() is { } bytes)
+            if (DataBytes(cluster.DataPaths) is { } bytes)
             {
                 Found = Found with { DataSizes = [.. Found.DataSizes, new DataSize(clock.NowNanos, bytes)] };
+            }
+
+            if (options.Round == RoundKind.Soak && CountHandles() is { } handles)
+            {
+                Found = Found with { Handles = [.. Found.Handles ?? [], handles] };
             }
         }
         while (!load.IsCompleted);
     }
 
-    /// <summary>Returns the total size of the data files, or null if a directory cannot be read.</summary>
-    private long? DataBytes()
+    /// <summary>
+    /// Returns the total size of the files, or null if a directory cannot be read. On Linux, a file with several hard
+    /// links counts once.
+    /// </summary>
+    internal static long? DataBytes(IEnumerable<string> directories) => Readable(() =>
+    {
+        var files = directories.SelectMany(path => new DirectoryInfo(path).EnumerateFiles("*", s_allFiles));
+        if (!OperatingSystem.IsLinux())
+        {
+            return files.Sum(file => file.Exists ? file.Length : 0);
+        }
+
+        return files.Select(file => Linux.Stat(file.FullName)).OfType<FileStat>()
+            .DistinctBy(stat => (stat.Device, stat.Inode)).Sum(stat => stat.Length);
+    });
+
+    private static long? Readable(Func<long> read)
     {
         try
         {
-            return cluster.DataPaths.SelectMany(path => new DirectoryInfo(path).EnumerateFiles("*", s_allFiles))
-                .Sum(file => file.Exists ? file.Length : 0);
+            return read();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return null;
         }
+    }
+
+    /// <summary>Counts the nodes' descriptors and threads. Returns null if a node's processes are unknown.</summary>
+    private HandleSample? CountHandles()
+    {
+        var nodes = Enumerable.Range(0, cluster.Count).Select(cluster.ProcessesOf).ToList();
+        if (nodes.Exists(node => node.Count == 0))
+        {
+            return null;
+        }
+
+        var processes = nodes.SelectMany(node => node).ToList();
+        var directories = processes.Select(process => FormattableString.Invariant($"/proc/{process.Pid}/fd"));
+        var descriptors = Readable(() =>
+            directories.Where(Directory.Exists).Sum(path => Directory.EnumerateFileSystemEntries(path).LongCount()));
+        return new HandleSample(clock.NowNanos, descriptors, processes.Sum(process => process.Threads));
     }
 }

@@ -5,9 +5,9 @@ using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Slices;
 using Testbed.Harness.Systems;
+using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Reports;
-using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 

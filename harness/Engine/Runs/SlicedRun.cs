@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Slices;
+using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;

@@ -71,6 +71,8 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
         _budget = TimeSpan.FromTicks(nanos / TimeSpan.NanosecondsPerTick);
     }
 
+    public double SecondsLeft => (_budget - Elapsed)?.TotalSeconds ?? double.PositiveInfinity;
+
     public bool HasTimeFor(TimeSpan time) =>
         !Cancel.IsCancellationRequested && (_budget is null || Elapsed + time < _budget);
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Testbed.Benchmarks.Support;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Reports;
+using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Benchmarks.Commands;

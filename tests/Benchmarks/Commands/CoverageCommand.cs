@@ -1,4 +1,5 @@
 using Testbed.Benchmarks.Support;
+using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
 

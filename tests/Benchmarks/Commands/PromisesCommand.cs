@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 using Testbed.Benchmarks.Support;
 using Testbed.Checker;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Judging;
 using Testbed.Operations;
-using Testbed.Reports;
 
 namespace Testbed.Benchmarks.Commands;
 

@@ -2,8 +2,8 @@ using System.Diagnostics;
 using Testbed.Benchmarks.Support;
 using Testbed.Client;
 using Testbed.Harness.Clusters;
+using Testbed.Judging;
 using Testbed.Operations;
-using Testbed.Reports;
 
 namespace Testbed.Benchmarks.Commands;
 

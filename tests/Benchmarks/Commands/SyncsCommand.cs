@@ -1,6 +1,6 @@
 using Testbed.Benchmarks.Support;
 using Testbed.Faults;
-using Testbed.Reports;
+using Testbed.Judging;
 
 namespace Testbed.Benchmarks.Commands;
 

@@ -5,7 +5,7 @@ using Testbed.Benchmarks.Support;
 using Testbed.Harness;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Load;
-using Testbed.Reports;
+using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Benchmarks.Commands;

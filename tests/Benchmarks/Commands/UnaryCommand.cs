@@ -1,7 +1,7 @@
 using Testbed.Benchmarks.Support;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Systems;
-using Testbed.Reports;
+using Testbed.Judging;
 
 namespace Testbed.Benchmarks.Commands;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -78,7 +79,7 @@ internal sealed record StudyCell(string Name, ILookup<string, RunData> Sides)
             }
 
             // No result decides the number of pairs, so Student's t holds.
-            var change = outcome.RawChange with { IsJudgedOnce = true };
+            var change = outcome.Change with { IsJudgedOnce = true };
             var row = new RatioRow(
                 Name, outcome.Metric.Key, $"{candidate}/{baseline}", outcome.Pairs, Rounded(ofCandidate),
                 Rounded(ofBaseline), Rounded(Math.Exp(change.Mean)), Low: null, High: null);

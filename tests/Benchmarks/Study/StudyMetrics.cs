@@ -1,4 +1,5 @@
 using Testbed.Faults;
+using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
 

@@ -1,4 +1,4 @@
-using Testbed.Reports;
+using Testbed.Judging;
 
 namespace Testbed.Benchmarks.Support;
 

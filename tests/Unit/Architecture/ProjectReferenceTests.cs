@@ -30,12 +30,14 @@ public sealed class ProjectReferenceTests
         ["Injectors"] = ["Faults"],
         ["Links"] = [],
         ["Simulator"] = ["Raft", "Ecc", "Store", "Erasure", "Wire", "Log", "Faults", "Workloads", "Checker"],
-        ["Results"] = ["Checker"],
-        ["Reports"] = ["Results", "Faults", "Checker"],
+        ["Judging"] = [],
+        ["Results"] = ["Checker", "Judging"],
+        ["Reports"] = ["Results", "Faults", "Checker", "Judging"],
         ["Reports.Png"] = ["Reports"],
         ["Engine"] =
         [
             "Client", "Clients", "Workloads", "Faults", "Injectors", "Checker", "Results", "Reports", "Simulator",
+            "Judging",
         ],
         ["Docker"] = ["Engine", "Faults", "Injectors", "Results", "Reports"],
         ["Kubernetes"] = ["Engine", "Faults", "Injectors", "Results", "Reports"],
@@ -43,6 +45,7 @@ public sealed class ProjectReferenceTests
         [
             "Reports.Png",
             "Client", "Clients", "Workloads", "Faults", "Injectors", "Checker", "Results", "Reports", "Simulator",
+            "Judging",
             "Engine", "Docker", "Kubernetes",
         ],
     };
@@ -50,7 +53,7 @@ public sealed class ProjectReferenceTests
     private static readonly HashSet<string> CoreProjects = new(StringComparer.Ordinal)
     {
         Vocabulary, "Erasure", "Store", "Wire", "Log", "Raft", "Ecc", "Workloads", "Faults", "Checker",
-        "Simulator",
+        "Simulator", "Judging",
     };
 
     internal static string Root { get; } = FindRoot();

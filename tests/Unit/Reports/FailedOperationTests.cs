@@ -1,4 +1,5 @@
 using Testbed.Checker;
+using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
@@ -25,21 +26,23 @@ public sealed class FailedOperationTests
         Wording.Hold(SummaryLine.Of(Run(1, refused: 0.96)));
 
     [Theory]
-    [InlineData(new[] { 0.0 }, new[] { 0.96 }, FailState.Open, SeriesVerdict.Open)]
-    [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.02, 0.02, 0.02, 0.02 }, FailState.Failed, SeriesVerdict.Worse)]
-    [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.0, 0, 0, 0.02 }, FailState.Open, SeriesVerdict.Open)]
-    [InlineData(new[] { 0.1, 0.1, 0.1, 0.1 }, new[] { 0.1, 0.1, 0.1, 0.1 }, FailState.Open, SeriesVerdict.Open)]
-    [InlineData(new[] { 0.1, 0.1, 0.1, 0.1 }, new[] { 0.0, 0, 0, 0 }, FailState.Kept, SeriesVerdict.NotWorse)]
-    [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.005, 0, 0, 0 }, FailState.Kept, SeriesVerdict.NotWorse)]
+    [InlineData(new[] { 0.0 }, new[] { 0.96 }, FailState.Open, GateVerdict.Undecided)]
+    [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.02, 0.02, 0.02, 0.02 }, FailState.Failed, GateVerdict.Regression)]
+    [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.0, 0, 0, 0.02 }, FailState.Open, GateVerdict.Undecided)]
+    [InlineData(new[] { 0.1, 0.1, 0.1, 0.1 }, new[] { 0.1, 0.1, 0.1, 0.1 }, FailState.Open, GateVerdict.Undecided)]
+    [InlineData(new[] { 0.1, 0.1, 0.1, 0.1 }, new[] { 0.0, 0, 0, 0 }, FailState.Kept, GateVerdict.Passed)]
+    [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.005, 0, 0, 0 }, FailState.Kept, GateVerdict.Passed)]
+    [InlineData(new[] { 0.02, 0, 0, 0 }, new[] { 0.0, 0, 0, 0 }, FailState.Open, GateVerdict.Passed)]
+    [InlineData(new[] { 0.0, 0, 0, 0, 0, 0 }, new[] { 0.02, 0, 0, 0, 0, 0 }, FailState.Open, GateVerdict.Passed)]
     public void Failures_count_against_latency_in_rules_and_gates_as_they_do_in_limits(
-        double[] baseline, double[] candidate, FailState rule, SeriesVerdict gate)
+        double[] baseline, double[] candidate, FailState rule, GateVerdict gate)
     {
         ComparisonModel model = Compare(baseline, candidate, "write-p99>+1000%");
 
         Assert.Equal(rule, Assert.Single(model.Fails).State);
-        Assert.Equal(
-            gate, SeriesRule.Judge(
-                [.. model.Outcomes.Where(o => o.Metric.IsPrimary)], model.Rules, isLast: true));
+        PairedSamples samples = new([.. model.Samples.Metrics.Where(metric => metric.IsPrimary)], []);
+        RoundShare main = new(RoundKind.Main, Weight: 1) { Done = model.Pairs };
+        Assert.Equal(gate, SeriesJudge.Decide(new(model.Rules with { IsGate = true }, [main], [samples], 0)).Verdict);
         Assert.DoesNotContain(model.Outcomes, o => o.CandidateMedian is double.NaN);
     }
 

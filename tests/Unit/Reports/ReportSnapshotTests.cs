@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Testbed.Checker;
+using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
@@ -135,10 +136,14 @@ public sealed partial class ReportSnapshotTests : IDisposable
             Costs = CostComparison.Compare(
                 sheet, sheet with { Costs = [put with { Messages = 900 }] }, new Dictionary<string,
                 double>()),
-            Series = new GateSeries(new ComparisonRules(0.02, 0.1)), Allowed = 0.1, Seconds = 100,
+            Series = new GateSeries(0.1), Allowed = 0.1, Seconds = 100,
             BudgetSeconds = 600, Store = "ECC", Setting = "5 nodes",
         };
-        gate.Series.Add(Side("ecc", 1).Select(Save), Side("ecc", 2).Select(Save));
+        foreach ((string baseline, string candidate) in Side("ecc", 1).Select(Save).Zip(Side("ecc", 2).Select(Save)))
+        {
+            gate.Series.Add(new GateAttempt(RunData.Load(baseline), RunData.Load(candidate)));
+        }
+
         File.WriteAllText(_temporary.In("screen"), GateReport.Write(gate, _temporary.FullPath, 100));
         return Files("screen", "gate.md", "junit.xml");
     }

@@ -1,7 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Slices;
-using Testbed.Results;
+using Testbed.Judging;
 
 namespace Testbed.Harness.Runs.Planning;
 

@@ -1,5 +1,6 @@
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Rounds;
+using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -65,8 +66,15 @@ internal static class CompareExecutor
         var last = await rounds.MakeTrialAsync().ConfigureAwait(false);
         var worst = last.Select(run => run.Summary.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
         List<SweepRun> runs = [];
-        var soaks = new CompareSoaks(options.Plan!, rules, rounds, series);
-        RoundKind? Next() => soaks.IsDue ? RoundKind.Soak : rounds.Next;
+        var soaks = new CompareSoaks(options.Plan!, rounds);
+        var hasCheckRule = rules.FailOn.Any(rule => GateChecks.Names.Contains(rule.Metric));
+        if (hasCheckRule || rounds.IsSliced)
+        {
+            rounds.RequestSoak(isRequired: hasCheckRule);
+        }
+
+        RoundKind? Next() => series.Cancel.IsCancellationRequested ? null
+            : rounds.Decide(rules, ComparisonSamples.From(options.Plan!, runs, rules)).Next;
         for (var round = 0; last.All(run => Counts(run.Summary)) && Next() is { } kind; round++)
         {
             last = await rounds.MakeAsync(kind).ConfigureAwait(false);
@@ -80,10 +88,6 @@ internal static class CompareExecutor
             if (kind == RoundKind.Soak)
             {
                 soaks.Judge(runs);
-            }
-            else if (rounds.HasNeededRounds && ComparisonProgress.IsDecided(options.Plan!, runs, rules))
-            {
-                break;
             }
         }
 

@@ -1,6 +1,7 @@
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Systems;
+using Testbed.Judging;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Series.Comparing;
@@ -67,8 +68,8 @@ internal static class CompareFlags
     public static readonly Flag<IReadOnlyList<FailRule>> FailOn = new(
         "--fail-on", Forms.Of("RULE", Rule).Many(),
         "Change that gives exit code 1, or 3 if statistically inconclusive, such as \"read-p99>+20%\" or "
-        + $"\"goodput<-5%\"; metrics are {string.Join(", ", ComparisonReport.MetricNames)}, those of "
-        + $"compare.csv, and the checks {string.Join(", ", SoakChecks.Names)}; repeatable.")
+        + $"\"goodput<-5%\"; metrics are {string.Join(", ", MetricOptions.Deciding)}, those of "
+        + $"compare.csv and --limit, and the checks {string.Join(", ", GateChecks.OfRules)}; repeatable.")
     { AddsUp = true, Default = [] };
 
     public static readonly Flag<bool> Force =
@@ -93,14 +94,18 @@ internal static class CompareFlags
     {
         var rule = FailRule.Parse(text)
             ?? throw Forms.Wrong(text, "is not a metric with a change such as read-p99>+20% or goodput<-5%");
-        if (ComparisonReport.HasMetric(rule))
+        var direction = MetricOptions.DirectionOf(rule) ?? throw new FormatException(
+            $"there is no metric '{rule.Metric}'; the main ones are {string.Join(", ", MetricOptions.Deciding)}");
+
+        // An explicit sign shows that the user means to limit an improvement. Checks cannot do that.
+        var limitsImprovement = rule.IsRise != (direction == Direction.LowerIsBetter);
+        var isUnsigned = rule.IsRise && !text.Contains('+', StringComparison.Ordinal);
+        if (limitsImprovement && (isUnsigned || GateChecks.Names.Contains(rule.Metric)))
         {
-            return rule;
+            var meant = rule with { IsRise = !rule.IsRise, Change = -rule.Change };
+            throw Forms.Wrong(text, $"is an improvement; write {meant}");
         }
 
-        throw SoakChecks.Names.Contains(rule.Metric)
-            ? Forms.Wrong(text, $"is an improvement; write {rule.Metric}{(rule.IsRise ? "<-" : ">+")}20%")
-            : new FormatException($"there is no metric '{rule.Metric}'; the main ones are "
-                + string.Join(", ", ComparisonReport.MetricNames));
+        return rule;
     }
 }

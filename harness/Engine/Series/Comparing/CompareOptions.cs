@@ -5,6 +5,7 @@ using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Systems;
+using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Reports;
 using static Testbed.Harness.UsageException;
@@ -52,7 +53,7 @@ internal sealed record CompareOptions
         {
             HasFailRules = FailOn.Count > 0,
             Soak = SoakNanos == 0 ? null
-                : new SoakPlan(SoakNanos) { Recovers = FailOn.Any(rule => rule.Metric == SoakChecks.Recovery) },
+                : new SoakPlan(SoakNanos) { Recovers = FailOn.Any(rule => rule.Metric == GateChecks.Recovery) },
 
             // Non-native nodes get a longer warm-up, so that JIT compilation is not measured.
             WarmupNanos = Cells[0].All(IsNative) ? RoundPlan.ShortWarmupNanos : RoundPlan.LongWarmupNanos,
@@ -183,7 +184,7 @@ internal sealed record CompareOptions
         var hasFaults = Flags.Schedule.Any(
             flag => spec.IsExplicit(flag) || sides.Exists(side => side.Spec.IsExplicit(flag)));
         var wouldMissFaults = spec.Get(CompareFlags.FailOn)
-            .Any(rule => rule.Metric is SoakChecks.Stall or SoakChecks.Failed);
+            .Any(rule => rule.Metric is GateChecks.Stall or GateChecks.Failed);
         ThrowIf(hasFaults && wouldMissFaults,
             "--fail-on: stall and failed are judged without faults; with faults, use write_stall_us or not_ok_share",
             CompareFlags.FailOn);

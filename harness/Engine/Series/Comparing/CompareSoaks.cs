@@ -1,18 +1,14 @@
 using Testbed.Harness.Series.Rounds;
+using Testbed.Judging;
 using Testbed.Reports;
-using Testbed.Results;
 
 namespace Testbed.Harness.Series.Comparing;
 
-/// <summary>Decides when a comparison runs a soak round, and whether its time-sliced results can be trusted.</summary>
-internal sealed class CompareSoaks(SweepPlan plan, ComparisonRules rules, RoundSeries rounds, RunSeries series)
+/// <summary>Uses soak rounds to find out whether the time-sliced results of a comparison can be trusted.</summary>
+internal sealed class CompareSoaks(SweepPlan plan, RoundSeries rounds)
 {
     private IReadOnlyDictionary<string, string> _suspected = new Dictionary<string, string>();
     private string? _disagreement;
-    private bool _isRuleWaiting = rules.FailOn.Any(rule => SoakChecks.Names.Contains(rule.Metric));
-
-    public bool IsDue => rounds.CanSoak && !series.Cancel.IsCancellationRequested
-        && (IsIndispensable || ((AreSlicesUnchecked || _isRuleWaiting) && !series.IsOver));
 
     public IEnumerable<string> Cautions
     {
@@ -33,12 +29,6 @@ internal sealed class CompareSoaks(SweepPlan plan, ComparisonRules rules, RoundS
         }
     }
 
-    /// <summary>
-    /// True if a soak round must run regardless of the budget: to confirm a suspected disagreement, or because a rule
-    /// needs its first soak result.
-    /// </summary>
-    private bool IsIndispensable => _suspected.Count > 0 || (_isRuleWaiting && rounds.Soaks == 0);
-
     private bool AreSlicesUnchecked => rounds is { IsSliced: true, Soaks: 0 };
 
     /// <summary>
@@ -47,7 +37,6 @@ internal sealed class CompareSoaks(SweepPlan plan, ComparisonRules rules, RoundS
     /// </summary>
     public void Judge(List<SweepRun> runs)
     {
-        _isRuleWaiting = _isRuleWaiting && ComparisonProgress.WantsSoak(plan, runs, rules);
         if (!rounds.IsSliced)
         {
             return;
@@ -56,6 +45,11 @@ internal sealed class CompareSoaks(SweepPlan plan, ComparisonRules rules, RoundS
         var found = SliceCheck.Disagreements(plan.Sides, Last(RoundKind.Main), Last(RoundKind.Soak));
         _disagreement = found.FirstOrDefault(side => _suspected.ContainsKey(side.Key)).Value;
         _suspected = _suspected.Count == 0 ? found : new Dictionary<string, string>();
+        if (_suspected.Count > 0)
+        {
+            rounds.RequestSoak(isRequired: true);
+        }
+
         if (_disagreement is not null)
         {
             rounds.StopSlicing(_disagreement);

@@ -1,7 +1,9 @@
 using Testbed.Harness.Runs;
 using Testbed.Harness.Systems.External;
+using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Reports;
+using Testbed.Results;
 
 namespace Testbed.Harness.Series.Gate;
 
@@ -11,12 +13,6 @@ namespace Testbed.Harness.Series.Gate;
 /// </summary>
 internal static class GateExecutor
 {
-    /// <summary>
-    /// The two-sided significance level. Half of all false positives are improvements, so at most 1 % of gates that
-    /// compare a build with itself report a regression.
-    /// </summary>
-    private const double Level = 0.02;
-
     /// <summary>Runs the gate and returns the exit code.</summary>
     public static Task<int> ExecuteAsync(GateOptions options, IRunView view, CancellationToken cancel) =>
         ExecuteAsync(options, new SeriesHost(view, cancel));
@@ -27,7 +23,7 @@ internal static class GateExecutor
         var view = host.View;
         var directory = series.DirectoryPath;
         await using Builds builds = options.Run.System is ExternalSystem store
-            ? new StoreBuilds(store, Environment.CurrentDirectory, directory, view.Note)
+            ? new StoreBuilds(store, Environment.CurrentDirectory, directory, view.Note) { Force = options.Force }
             : new NodeBuilds(Environment.CurrentDirectory, Path.Combine(UserDirectories.Cache, "nodes"), view.Note);
         var findings = !options.AsksForRuns && await builds
             .FindSameAsync(options.Baseline, options.Candidate, host.Cancel).ConfigureAwait(false) is { } same
@@ -68,11 +64,27 @@ internal static class GateExecutor
         Setting = $"{options.Run.Nodes} node{(options.Run.Nodes == 1 ? "" : "s")}, durability {options.Run.Level.Word()}",
         Baseline = baseline,
         Candidate = candidate,
-        Series = new GateSeries(new ComparisonRules(Level, options.Allowed)) { Margins = options.AllowedCosts },
+        Series = new GateSeries(options.Allowed)
+        {
+            Margins = options.AllowedCosts, Thresholds = options.Run.Thresholds.All,
+        },
+        Unmeasured = [.. SharedParts(options.Run)],
         Allowed = options.Allowed,
         BudgetSeconds = options.BudgetNanos / 1e9,
         Seconds = 0,
     };
+
+    /// <summary>Lists the code and files that both sides share, whose changes a gate cannot see.</summary>
+    private static IEnumerable<string> SharedParts(RunOptions run)
+    {
+        if (run.System is not ExternalSystem store)
+        {
+            var encodes = run.System.Facts.Redundancy == Redundancy.ErasureCoding;
+            return [$"the speed of each build's own client{(encodes ? ", which encodes the values" : "")} (both use the harness's)"];
+        }
+
+        return StoreBuilds.SharedPaths(store).Select(path => $"changes to {path} (both sides share it)");
+    }
 
     private static async Task<GateFindings> CompareAsync(GateOptions options, Builds builds, RunSeries series)
     {

@@ -31,7 +31,7 @@ internal sealed record GateOptions
     /// <summary>The plan for soak rounds, or null if they are disabled.</summary>
     public SoakPlan? Soak { get; init; }
 
-    /// <summary>Whether to allow builds that were compiled differently, such as AOT and JIT.</summary>
+    /// <summary>Whether to allow builds that were compiled differently, or that share a changed file.</summary>
     public bool Force { get; init; }
 
     /// <summary>The template for each run. The gate sets the program, seed and directory.</summary>
@@ -105,7 +105,7 @@ internal sealed record GateOptions
         var soak = new SoakPlan(spec.Find(GateFlags.Soak) ?? Math.Max(SoakPlan.DefaultNanos, spec.Get(Flags.Duration)))
         {
             Ages = true,
-            Recovers = spec.Find(Flags.Kill) != 0 && double.IsFinite(allowed.GetValueOrDefault(SoakChecks.Recovery)),
+            Recovers = spec.Find(Flags.Kill) != 0 && double.IsFinite(allowed.GetValueOrDefault(GateChecks.Recovery)),
         };
         return new GateOptions
         {
@@ -125,11 +125,28 @@ internal sealed record GateOptions
     }
 
     public RoundPlan RoundsOf(RunOptions baseline, RunOptions candidate) =>
-        new([baseline, candidate], ["the baseline", "the candidate"]) { IsGate = true, Soak = Soak };
+        new([baseline, candidate], ["the baseline", "the candidate"])
+        {
+            IsGate = true, Soak = Soak, HasLeaderRounds = IsOn(GateChecks.LeaderStall), Connections = ManyConnections(),
+        };
 
     public static string NoBuild(SystemDescription store) =>
         $"the description of {store.Name} does not say how it is built; add "
         + "\"build\": { \"command\": [\"make\"], \"program\": \"bin/mystore\" }";
+
+    private bool IsOn(string name) => double.IsFinite(AllowedCosts.GetValueOrDefault(name));
+
+    private int ManyConnections()
+    {
+        // All requests reach an embedded store through one pipe.
+        if (!IsOn(MetricOptions.Connections) || Run.System.IsEmbedded)
+        {
+            return 1;
+        }
+
+        // Each connection of a client program is a process.
+        return Run.System is ExternalSystem { File.Client.Program.Length: > 0 } ? 4 : 16;
+    }
 
     private static void CheckSide(ExternalSystem store, string? side, Flag flag, RunContext context)
     {
@@ -154,7 +171,7 @@ internal static class GateFlags
         new("--candidate", Baseline.Typed, "Node program to test.") { DefaultText = "built from the work tree" };
 
     public static readonly Flag<bool> Force =
-        new("--force", Forms.Switch, "Compares builds of a built-in store even if they were compiled differently.");
+        new("--force", Forms.Switch, "Compares builds even if they were compiled differently, or share a changed file through {here}.");
 
     public static readonly Flag<long> Budget = new(
         "--budget", Forms.Duration(),
@@ -169,7 +186,7 @@ internal static class GateFlags
     public static readonly Flag<IReadOnlyList<(string Name, double Percent)>> Allow = new(
         "--allow", Forms.Of("NAME=N%", Rise, Text).Many(),
         "Tolerated change, such as runs=10% for the metrics of the short rounds (the default), memory=50% "
-        + $"or messages=5%. The checks (NAME={Off} disables one) are {string.Join(", ", SoakChecks.Names)}. "
+        + $"or messages=5%. The metrics and checks (NAME={Off} disables one) are {string.Join(", ", MetricOptions.OfGate)}. "
         + $"Counters of the built-in stores are {string.Join(", ", CostComparison.Names)}. Repeatable.")
     { AddsUp = true, Default = [] };
 
@@ -185,15 +202,15 @@ internal static class GateFlags
     private static (string Name, double Percent) Rise(string text)
     {
         var parts = text.Split('=', 2, StringSplitOptions.TrimEntries);
-        var name = FailRule.NameOf(parts[0]);
+        var name = MetricOptions.MainName(parts[0]);
         var share = parts[^1];
-        string[] names = [Runs, .. CostComparison.Names, .. SoakChecks.Names];
+        string[] names = [Runs, .. CostComparison.Names, .. MetricOptions.OfGate];
         if (!names.Contains(name))
         {
             throw Forms.Wrong(name, $"is not one of {string.Join(", ", names)}");
         }
 
-        if (SoakChecks.Names.Contains(name) && share.Equals(Off, StringComparison.OrdinalIgnoreCase))
+        if (MetricOptions.OfGate.Contains(name) && share.Equals(Off, StringComparison.OrdinalIgnoreCase))
         {
             return (name, double.PositiveInfinity);
         }

@@ -1,33 +1,52 @@
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Rounds;
+using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Gate;
 
-/// <summary>Runs a gate's rounds until the result is conclusive or the budget is spent.</summary>
+/// <summary>Runs the rounds that <see cref="SeriesJudge"/> asks for, until it gives a verdict.</summary>
 internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries series)
 {
     private static readonly string[] Sides = ["baseline", "candidate"];
 
     private readonly LagLimit _lag = new(options.Run);
+    private TimeSpan _attemptBegan;
 
     public async Task<GateFindings> MakeAsync()
     {
         var plan = options.RoundsOf(RunOf(0, 0), RunOf(1, 0));
-        var rounds = new RoundSeries(plan, RunOf, series) { MaxAttempts = LagLimit.Attempts, BeforeRetry = _lag.Add };
+        var rounds = new RoundSeries(plan, RunOf, series) { MaxAttempts = LagLimit.Attempts, BeforeRetry = Discard };
         if (await rounds.MakeTrialAsync().ConfigureAwait(false) is [_, ..] trial && Take(trial) is { } failed)
         {
             return failed;
         }
 
-        while (Next(rounds) is { } kind)
+        while (true)
         {
+            series.Cancel.ThrowIfCancellationRequested();
+            var decision = rounds.Decide(gate.Series.Rules, [gate.Series.Samples]);
+            if (decision.Next is not { } kind)
+            {
+                return gate with { Verdict = decision.Verdict!.Value, Doubt = decision.Doubt };
+            }
+
+            _attemptBegan = series.Elapsed;
             var runs = await rounds.MakeAsync(kind).ConfigureAwait(false);
             if (runs.Count == 0)
             {
-                break;
+                continue;
+            }
+
+            if (IsTooHardForBaseline(kind, runs))
+            {
+                rounds.Drop(kind);
+                var what = kind == RoundKind.LeaderKill ? "the leader's kill" : "many connections";
+                var why = $"{what} (the baseline's run was {RunSeries.Describe(runs[0].Summary)})";
+                gate = gate with { Unmeasured = [.. gate.Unmeasured, why] };
+                continue;
             }
 
             if (Take(runs) is { } ended)
@@ -36,55 +55,31 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
             }
 
             gate.Series.Method = rounds.Method;
-            gate.Series.Add([runs[0].DirectoryPath], [runs[1].DirectoryPath]);
+            Record(runs, isDiscarded: false);
             series.View.Detail(FormattableString.Invariant($"after {gate.Series.Pairs} pairs: {gate.Series.Standing}"));
-            if (gate.Series.Judge(isLast: false) == SeriesVerdict.Worse)
-            {
-                return Conclude(SeriesVerdict.Worse);
-            }
         }
-
-        series.Cancel.ThrowIfCancellationRequested();
-        return Conclude(gate.Series.Judge(isLast: true));
     }
 
     /// <summary>
-    /// Chooses the next kind of round. Short rounds find most regressions sooner, so the first soak round waits until
-    /// there are enough of them for a pass. A pass requires the soak round, so it runs even if the budget is spent.
+    /// Returns true if the baseline cannot do this kind of round, as a store without failover or with a connection
+    /// limit may not. The gate then continues without it, unless a promise was broken.
     /// </summary>
-    private RoundKind? Next(RoundSeries rounds)
+    private static bool IsTooHardForBaseline(RoundKind kind, IReadOnlyList<FinishedRun> runs) =>
+        kind is RoundKind.LeaderKill or RoundKind.Connections
+        && VerdictOf(runs[0].Summary) is not null
+        && runs.All(run => run.Summary.ExitCode != ExitCodes.Invalid);
+
+    private void Discard(IReadOnlyList<FinishedRun> runs)
     {
-        var isNeeded = rounds.CanSoak && rounds.Soaks < rounds.MinSoaks && gate.Series.Pairs >= SeriesRule.MinPairs;
-        var isRepeatDue = gate.Series.WantsSoak && !series.IsOver;
-        return isNeeded || isRepeatDue ? RoundKind.Soak : rounds.NextExcept(gate.Series.Settled);
+        _lag.Add(runs);
+        Record(runs, isDiscarded: true);
     }
 
-    private GateFindings Conclude(SeriesVerdict verdict)
+    private void Record(IReadOnlyList<FinishedRun> runs, bool isDiscarded)
     {
-        if (verdict == SeriesVerdict.Worse)
-        {
-            return gate with { Verdict = GateVerdict.Regression };
-        }
-
-        if (gate.Series.Limits.Any(limit => limit.IsMissed))
-        {
-            return gate with { Verdict = GateVerdict.Missed };
-        }
-
-        if (verdict == SeriesVerdict.NotWorse)
-        {
-            return gate.Series.IncompleteResources is { } why
-                ? gate with { Verdict = GateVerdict.Undecided, Reason = "no regression was seen, but " + why }
-                : gate with { Verdict = GateVerdict.Passed };
-        }
-
-        return gate with
-        {
-            Verdict = GateVerdict.Undecided,
-            Reason = gate.Series.Pairs >= SeriesRule.MinPairs ? null
-                : $"time ran out after {Units.Count(gate.Series.Pairs, "pair")} of runs, and a verdict needs "
-                    + $"{SeriesRule.MinPairs}; increase --budget",
-        };
+        var seconds = (series.Elapsed - _attemptBegan).TotalSeconds;
+        _attemptBegan = series.Elapsed;
+        gate.Series.Add(new GateAttempt(runs[0].Run, runs[1].Run, seconds, isDiscarded));
     }
 
     /// <summary>

@@ -1,7 +1,6 @@
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Reports;
-using Testbed.Results;
+using Testbed.Judging;
 
 namespace Testbed.Harness.Series.Rounds;
 
@@ -25,8 +24,16 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <summary>The number of kill rounds for the built-in stores. A third of them do not kill the leader.</summary>
     private const int QuickKillRounds = 9;
 
-    /// <summary>True for a gate, which also measures at saturation and kills only followers.</summary>
+    private const int RoundsPerVictim = 4;
+
+    /// <summary>True for a gate, which also measures at saturation, and whose kill rounds spare the leader.</summary>
     public bool IsGate { get; init; }
+
+    /// <summary>Whether separate rounds kill the leader, provided that there is one and kills are enabled.</summary>
+    public bool HasLeaderRounds { get; init; }
+
+    /// <summary>The connections of a <see cref="RoundKind.Connections"/> round, or 1 for no such rounds.</summary>
+    public int Connections { get; init; } = 1;
 
     /// <summary>
     /// True if there are <c>--fail-on</c> rules. They apply to the whole run, so kills stay in the main rounds.
@@ -42,9 +49,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <summary>The default measured time of a main round that is not time-sliced.</summary>
     public long WholeRunNanos { get; init; } = WholeNanos;
 
-    /// <summary>
-    /// The plan for soak rounds, or null if disabled. They have no share of the budget; the command requests each one.
-    /// </summary>
+    /// <summary>The plan for soak rounds, or null if disabled.</summary>
     public SoakPlan? Soak { get; init; }
 
     /// <summary>The slower side's recovery time in the last kill round, or null if unknown.</summary>
@@ -61,18 +66,30 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     {
         get
         {
-            yield return new RoundShare(RoundKind.Main, Weight: 3);
+            yield return new RoundShare(RoundKind.Main, Weight: 3) { Required = 1 };
             if (HasKillRounds)
             {
-                var rounds = IsGate ? PairedComparison.MinPairs : SeriesRule.MinPairs;
-                yield return RepeatsKills
-                    ? new RoundShare(RoundKind.Kill, Weight: 4, QuickKillRounds)
-                    : new RoundShare(RoundKind.Kill, Weight: 2, HitsLeader ? 2 * rounds : rounds);
+                yield return IsGate ? new RoundShare(RoundKind.Kill, Weight: 2) : ComparedKills;
             }
 
             if (IsGate && Sides[0] is { RatePerSecond: not null, OperationCount: null })
             {
                 yield return new RoundShare(RoundKind.Saturation, Weight: 2);
+            }
+
+            if (Connections > 1 && Sides[0].OperationCount is null)
+            {
+                yield return new RoundShare(RoundKind.Connections, Weight: 2);
+            }
+
+            if (HasLeaderRounds && Sides[0] is { Faults.Kill: > 0, System.Facts.HasLeader: true, OperationCount: null })
+            {
+                yield return new RoundShare(RoundKind.LeaderKill, Weight: 2);
+            }
+
+            if (Soak is not null)
+            {
+                yield return new RoundShare(RoundKind.Soak, Weight: 3) { Required = IsGate ? 1 : 0 };
             }
         }
     }
@@ -95,9 +112,13 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// </summary>
     private bool RepeatsKills => HitsLeader && Sides.All(side => side.System.UsesBundledNode);
 
+    /// <summary>A comparison has a fixed number of kill rounds, so that Student's t applies to them.</summary>
+    private RoundShare ComparedKills => RepeatsKills
+        ? new RoundShare(RoundKind.Kill, Weight: 4) { Planned = QuickKillRounds, Required = 1 }
+        : new RoundShare(RoundKind.Kill, Weight: 2) { Planned = (HitsLeader ? 2 : 1) * RoundsPerVictim, Required = 1 };
+
     /// <summary>The kinds of rounds that give samples.</summary>
-    public IEnumerable<RoundKind> Kinds =>
-        Shares.Select(share => share.Kind).Concat(Soak is null ? [] : [RoundKind.Soak]);
+    public IEnumerable<RoundKind> Kinds => Shares.Select(share => share.Kind);
 
     /// <summary>True if the rounds use the short default warm-up, which can still be extended.</summary>
     public bool CanWarmUpLonger =>
@@ -127,14 +148,19 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
             RoundKind.Trial => healthy.With(Flags.Duration, Math.Min(run.DurationNanos, SlicedNanos)),
             RoundKind.Kill => WithKills(healthy, run, index),
             RoundKind.Soak => Soak!.AddTo(healthy, run),
-            RoundKind.Saturation => healthy
-                .Without(Flags.Arrival)
-                .With(Flags.Rate, double.PositiveInfinity)
-                .With(Flags.Duration, isSliced ? SaturatedNanos : SlicedNanos),
+            RoundKind.LeaderKill => KillWaves.Single(run.Faults.Kill, isQuick: run.System.UsesBundledNode)
+                .AddTo(healthy, run, killsLeader: true),
+            RoundKind.Saturation => Saturated(healthy),
+            RoundKind.Connections => Saturated(healthy).With(Flags.Connections, Connections),
             _ => healthy.With(Flags.Duration, isSliced ? SlicedNanos : WholeRunNanos),
         };
         return new RunOptions(spec, run.Context with { QuietNanos = QuietNanos });
     }
+
+    private RunSpec Saturated(RunSpec healthy) => healthy
+        .Without(Flags.Arrival)
+        .With(Flags.Rate, double.PositiveInfinity)
+        .With(Flags.Duration, WhyWhole is null ? SaturatedNanos : SlicedNanos);
 
     private RunSpec WithKills(RunSpec healthy, RunOptions run, int index)
     {

@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
+using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
 using static System.FormattableString;
@@ -8,42 +9,48 @@ namespace Testbed.Harness.Series.Rounds;
 
 /// <summary>
 /// Runs the rounds of a comparison or gate. A round runs every side once, on a fresh cluster and with the same seed,
-/// and yields one sample. The command decides when to stop.
+/// and yields one sample. <see cref="SeriesJudge"/> chooses the rounds.
 /// </summary>
 /// <param name="runOf">Returns the run as the user specified it, for a side and a zero-based round number.</param>
 internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> runOf, RunSeries series)
 {
-    private readonly RoundSchedule _schedule = new([.. plan.Shares]);
+    private readonly OrderedDictionary<RoundKind, RoundShare> _shares =
+        new(plan.Shares.Select(share => KeyValuePair.Create(share.Kind, share)));
+
     private readonly List<(RoundKind Kind, long DurationNanos, IReadOnlyList<Summary> Sides)> _runs = [];
     private readonly List<string> _changes = [];
     private RoundPlan _plan = plan;
     private IReadOnlyList<Summary> _trial = [];
+    private int _count;
 
     public int MaxAttempts { get; init; } = SeriesStep.DefaultAttempts;
 
+    /// <summary>Called with the runs of each discarded attempt, by side.</summary>
     public Action<IReadOnlyList<FinishedRun>>? BeforeRetry { get; init; }
-
-    /// <summary>The kind of the next round, or null if none fits in the budget.</summary>
-    public RoundKind? Next => NextExcept([]);
-
-    public bool HasNeededRounds => _schedule.HasNeededRounds;
 
     public bool IsSliced => _plan.WhyWhole is null;
 
-    /// <summary>True if soak rounds are enabled and a main round has run, which is needed to calibrate them.</summary>
-    public bool CanSoak => _plan.Soak is not null && _schedule.CountOf(RoundKind.Main) > 0;
-
-    public int Soaks => _schedule.CountOf(RoundKind.Soak);
-
-    /// <summary>The minimum number of soak rounds that a gate needs to pass.</summary>
-    public int MinSoaks { get; private set; } = 1;
+    public int Soaks => CountOf(RoundKind.Soak);
 
     /// <summary>Sentences that describe the method, for the report.</summary>
     public IReadOnlyList<string> Method =>
         [Counts(), _plan.WhyWhole is { } why ? WholeRuns(why) : Slices(), .. _changes];
 
-    public RoundKind? NextExcept(IEnumerable<RoundKind> kinds) =>
-        series.Cancel.IsCancellationRequested ? null : _schedule.Next(series.HasTimeFor, kinds);
+    public Decision Decide(ComparisonRules rules, IReadOnlyList<PairedSamples> candidates) =>
+        SeriesJudge.Decide(new SeriesState(rules, [.. _shares.Values], candidates, series.SecondsLeft));
+
+    /// <summary>Asks for one more soak round, if they are enabled.</summary>
+    /// <param name="isRequired">True to run it even if the budget is spent.</param>
+    public void RequestSoak(bool isRequired)
+    {
+        if (_shares.TryGetValue(RoundKind.Soak, out var soak))
+        {
+            _shares[RoundKind.Soak] = soak with { Planned = soak.Done + 1, Required = isRequired ? soak.Done + 1 : 0 };
+        }
+    }
+
+    /// <summary>Stops offering a kind of round to the judge.</summary>
+    public void Drop(RoundKind kind) => _shares.Remove(kind);
 
     /// <summary>
     /// Runs a trial round to determine whether the sides can be time-sliced and how much warm-up a gate needs. It is
@@ -88,7 +95,11 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     public void StopSlicing(string why)
     {
         _plan = _plan with { WhyWhole = why, WholeRunNanos = _plan.Soak!.Nanos };
-        _schedule.Restart();
+        foreach (var share in _plan.Shares.Where(share => share.Kind != RoundKind.Soak))
+        {
+            _shares[share.Kind] = share;
+        }
+
         _runs.RemoveAll(round => round.Kind != RoundKind.Soak);
         series.View.Note(WholeRuns(why));
     }
@@ -106,14 +117,17 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
 
         var begun = series.Elapsed;
         var first = RunOf(0, kind);
-        var label = Invariant($"round {_schedule.Count + 1}{Words(kind)}, seed {first.Seed}");
+        var label = Invariant($"round {_count + 1}{Words(kind)}, seed {first.Seed}");
         var runs = await MakeAsync(label, kind).ConfigureAwait(false);
         if (runs.Count == 0)
         {
             return runs;
         }
 
-        _schedule.Add(kind, series.Elapsed - begun);
+        var share = _shares[kind];
+        var seconds = (series.Elapsed - begun).TotalSeconds;
+        _shares[kind] = share with { Done = share.Done + 1, Seconds = share.Seconds + seconds };
+        _count++;
         if (kind == RoundKind.Kill)
         {
             _plan = _plan with { RecoveryNanos = KillWaves.RecoveryNanos(runs) };
@@ -137,10 +151,12 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         if (_plan.Soak!.IsSideBySide && SoakPlan.HasStalled(soak))
         {
             _plan = _plan with { Soak = _plan.Soak with { IsSideBySide = false } };
-            MinSoaks = Soaks + 1;
+            RequestSoak(isRequired: true);
             NoteChange("soak: the baseline stalled while running alongside the candidate, so later soak rounds run one side after the other.");
         }
     }
+
+    private int CountOf(RoundKind kind) => _shares.GetValueOrDefault(kind)?.Done ?? 0;
 
     private void NoteChange(string sentence)
     {
@@ -151,7 +167,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     private async Task<IReadOnlyList<FinishedRun>> MakeAsync(string label, RoundKind kind)
     {
         var sides = _plan.Sides.Count;
-        var order = Enumerable.Range(_schedule.CountOf(kind) * sides, sides)
+        var order = Enumerable.Range(CountOf(kind) * sides, sides)
             .Select(run => Turns.SideOf(run, sides)).ToList();
         var step = new SeriesStep(label, _ => order.ConvertAll(side => RunOf(side, kind)))
         {
@@ -163,28 +179,29 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
             },
             MaxAttempts = kind == RoundKind.Trial ? 1 : MaxAttempts,
             ToleratesDisturbance = runs => kind == RoundKind.Soak
-                && runs.All(_plan.Soak!.WasMostlyQuiet) && !SoakPlan.HasStalled(runs[order.IndexOf(0)]),
-            IsOptional = _schedule.CountOf(kind) > 0,
-            BeforeRetry = BeforeRetry,
+                && (_plan.Soak!.IsSideBySide || runs.All(_plan.Soak.WasMostlyQuiet))
+                && !SoakPlan.HasStalled(runs[order.IndexOf(0)]),
+            IsOptional = kind != RoundKind.Trial && CountOf(kind) >= Math.Max(1, _shares[kind].Required),
+            BeforeRetry = runs => BeforeRetry?.Invoke(BySide(runs)),
         };
         var made = await series.MakeAsync(step).ConfigureAwait(false);
-        if (made.Runs.Count == 0)
-        {
-            return [];
-        }
+        return made.Runs.Count == 0 ? [] : BySide(made.Runs);
 
-        return [.. Enumerable.Range(0, sides).Select(side => made.Runs[order.IndexOf(side)])];
+        FinishedRun[] BySide(IReadOnlyList<FinishedRun> runs) =>
+            [.. Enumerable.Range(0, sides).Select(side => runs[order.IndexOf(side)])];
     }
 
     private RunOptions RunOf(int side, RoundKind kind)
     {
-        var run = _plan.Shape(runOf(side, _schedule.Count), kind, _schedule.CountOf(kind));
+        var run = _plan.Shape(runOf(side, _count), kind, CountOf(kind));
         return kind == RoundKind.Trial ? run.KeptIn(Path.Combine(series.DirectoryPath, "first")) : run;
     }
 
     private string Words(RoundKind kind) => kind switch
     {
         RoundKind.Kill => " with kills",
+        RoundKind.LeaderKill => " with the leader killed",
+        RoundKind.Connections => Invariant($" over {_plan.Connections} connections"),
         RoundKind.Saturation => " at saturation",
         RoundKind.Soak => _plan.Soak!.IsSideBySide ? " in real time (soak, side by side)" : " in real time (soak)",
         _ => _plan.HasKillRounds ? " without faults" : "",

@@ -1,5 +1,5 @@
 using Testbed.Harness.Series;
-using Testbed.Reports;
+using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Cli;

@@ -31,7 +31,7 @@ public sealed class LauncherTests : IDisposable
 
     public LauncherTests()
     {
-        foreach (var name in "bin harness clients nodes workloads chaos results reports".Split(' '))
+        foreach (var name in "bin harness clients nodes workloads chaos judging results reports".Split(' '))
         {
             Directory.CreateDirectory(In(name));
         }

@@ -1,4 +1,7 @@
+using System.Diagnostics;
+using System.Globalization;
 using Testbed.Harness;
+using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Gate;
 using Testbed.Harness.Systems.External;
 using Testbed.Tests.Unit.Cli;
@@ -125,6 +128,49 @@ public sealed class StoreGateTests : IDisposable
         var (baseline, candidate) = await builds.FindAsync("git:HEAD", null, Cancel);
         Assert.Equal(["old", "new"], new[] { baseline, candidate }.Select(side => File.ReadAllText(side.Program)));
         Assert.Equal(" M engine\n", await GitAsync("-C", path, "status", "--short"));
+    }
+
+    [Fact]
+    [Slow]
+    public async Task A_changed_file_that_both_sides_would_share_is_refused()
+    {
+        _ = await RepositoryAsync();
+        Write("mine.json", File.ReadAllText(In("mine.json"))
+            .Replace("\"store\" }", "\"store\", \"arguments\": [\"--conf={here}/version\"] }", StringComparison.Ordinal));
+        await using var builds = BuildsOf(ExternalSystems.Load(In("mine.json")));
+        await builds.FindAsync("git:HEAD", null, Cancel);
+
+        Write("version", "2");
+
+        var refusal = await Assert.ThrowsAsync<UsageException>(() => builds.FindAsync("git:HEAD", null, Cancel));
+        Assert.StartsWith("{here}/version", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Slow]
+    public async Task A_build_is_over_when_its_command_exits_although_a_helper_stays()
+    {
+        var store = await RepositoryAsync();
+        Write("make.sh", "mkdir out; sleep 120 & echo $! > out/store; chmod +x out/store");
+        await using var builds = BuildsOf(store);
+
+        var (_, candidate) = await builds.FindAsync("git:HEAD", null, Cancel);
+
+        var pid = int.Parse(File.ReadAllText(candidate.Program), CultureInfo.InvariantCulture);
+        using var helper = Process.GetProcessById(pid);
+        Assert.False(helper.HasExited);
+        helper.Kill();
+    }
+
+    [Fact]
+    public async Task A_data_file_with_two_hard_links_counts_once()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "inodes are read only on Linux");
+        Write("data/table", "12345");
+        Write("data/log", "678");
+        Assert.Equal(0, (await ProgramRun.RunAsync(["ln", "table", "checkpoint"], In("data"), null, Cancel)).ExitCode);
+
+        Assert.Equal(8, FootprintMeter.DataBytes([In("data")]));
     }
 
     private StoreBuilds BuildsOf(ExternalSystem store) =>

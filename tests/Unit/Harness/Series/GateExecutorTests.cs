@@ -1,6 +1,7 @@
 using Testbed.Harness;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Gate;
+using Testbed.Judging;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
 
@@ -67,7 +68,7 @@ public sealed class GateExecutorTests : IDisposable
     [Theory]
     [InlineData(0, "--seed=1", ExitCodes.Ok, 1)]
     [InlineData(1, "--seed=1", ExitCodes.Ok, 3)]
-    [InlineData(9, "--seed=1", ExitCodes.Missed, 2)]
+    [InlineData(9, "--seed=1", ExitCodes.Missed, 3)]
     [InlineData(9, "--budget=150s", ExitCodes.Undecided, 1)]
     [InlineData(9, "--allow=memory=300%", ExitCodes.Ok, 1)]
     [InlineData(9, "--allow=memory=off", ExitCodes.Ok, 1)]
@@ -146,13 +147,13 @@ public sealed class GateExecutorTests : IDisposable
     {
         await GateOfMemoryAsync(badSoaks: 0, "--allow=stall=off");
 
-        Assert.Matches("not measured: .*disk-kept.*; switched off: stall", Read("gate.json"));
+        Assert.Matches(@"not measured: .*disk-kept.*; stall \(switched off\).*own client", Read("gate.md"));
         Assert.Matches("name=\"disk-kept\".*\n *<skipped", Read("junit.xml"));
     }
 
     [Theory]
     [InlineData(new[] { 300, 310 }, new[] { 1800, 1790 }, ExitCodes.Missed, "REGRESSION: time to start")]
-    [InlineData(new[] { 300, 4300 }, new[] { 4300, 300 }, ExitCodes.Ok, "too noisy to judge: start")]
+    [InlineData(new[] { 300, 4300 }, new[] { 4300, 300 }, ExitCodes.Ok, "start (too noisy)")]
     public async Task A_slower_start_is_a_regression_and_a_pass_names_starts_that_vary_too_much(
         int[] baselineMillis, int[] candidateMillis, int exitCode, string words)
     {
@@ -178,8 +179,81 @@ public sealed class GateExecutorTests : IDisposable
         Assert.Contains("harness run ", _runs.Output, StringComparison.Ordinal);
     }
 
-    private static bool IsSoakOfCandidate(RunOptions run) =>
-        run.Round == RoundKind.Soak && Path.GetFileName(run.NodeProgram) == "new";
+    [Theory]
+    [InlineData(false, "--seed=1", ExitCodes.Missed)]
+    [InlineData(false, "--allow=wrong-answers=off", ExitCodes.Ok)]
+    [InlineData(true, "--seed=1", ExitCodes.Ok)]
+    public async Task Wrong_answers_fail_the_gate_if_only_the_candidate_gives_them(bool both, string option, int code)
+    {
+        MakeRunsAlike();
+
+        Assert.Equal(code, await GateAsync(
+            WithoutCounters, run => both || IsCandidate(run) ? [CauseKind.AllowedAnomaly] : [], "--kill=0", option));
+        Assert.True(code == ExitCodes.Ok || _runs.Made.Count(IsCandidate) <= 8, "only one kind of round is repeated");
+    }
+
+    [Theory]
+    [InlineData(true, ExitCodes.Undecided)]
+    [InlineData(false, ExitCodes.Ok)]
+    public async Task A_candidate_whose_bad_launches_are_discarded_does_not_pass(bool isCandidateLate, int exitCode)
+    {
+        MakeRunsAlike();
+
+        Assert.Equal(exitCode, await GateAsync(WithoutCounters, Causes, "--kill=0", "--budget=20m"));
+
+        CauseKind[] Causes(RunOptions run)
+        {
+            var attempt = (_runs.Made.Count(each => each.Round == RoundKind.Main) - 1) / 2;
+            var isLate = run.Round == RoundKind.Main && IsCandidate(run) == isCandidateLate && attempt % 2 == 0;
+            return isLate ? [CauseKind.LoadLate] : [];
+        }
+    }
+
+    [Theory]
+    [InlineData(true, ExitCodes.Ok)]
+    [InlineData(false, ExitCodes.Void)]
+    public async Task The_kill_of_the_leader_is_left_out_only_if_the_baseline_fails_it_too(bool both, int exitCode)
+    {
+        MakeRunsAlike();
+
+        Assert.Equal(exitCode, await GateAsync(
+            WithoutCounters,
+            run => run.Round == RoundKind.LeaderKill && (both || IsCandidate(run)) ? [CauseKind.LoadShed] : [],
+            "--strategy=raft"));
+        Assert.Equal(both, Read("gate.md").Contains("the leader's kill", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Rounds_whose_metrics_are_switched_off_do_not_run()
+    {
+        await GateAsync(WithoutCounters, _ => [], "--strategy=raft", "--allow=leader-stall=off", "--allow=connections=off");
+
+        Assert.DoesNotContain(_runs.Made, run => run.Round is RoundKind.LeaderKill or RoundKind.Connections);
+    }
+
+    [Theory]
+    [InlineData("--seed=1", ExitCodes.Missed)]
+    [InlineData("--allow=node_cpu_us_per_op=50%", ExitCodes.Ok)]
+    public async Task A_metric_gets_its_own_margin_under_any_of_its_names(string option, int exitCode)
+    {
+        Summary? first = null;
+        _runs.Change = summary => (first ??= summary) with
+        {
+            Bytes = summary.Bytes with { CpuMicrosPerOperation = IsCandidate(_runs.Made[^1]) ? 130 : 100 },
+        };
+
+        Assert.Equal(exitCode, await GateAsync(WithoutCounters, _ => [], "--kill=0", option));
+    }
+
+    private void MakeRunsAlike()
+    {
+        Summary? first = null;
+        _runs.Change = summary => summary with { Operations = (first ??= summary).Operations, Bytes = first.Bytes };
+    }
+
+    private static bool IsCandidate(RunOptions run) => Path.GetFileName(run.NodeProgram) == "new";
+
+    private static bool IsSoakOfCandidate(RunOptions run) => run.Round == RoundKind.Soak && IsCandidate(run);
 
     private string Read(string name) =>
         File.ReadAllText(Directory.GetFiles(_runs.Root, name, SearchOption.AllDirectories).Single());

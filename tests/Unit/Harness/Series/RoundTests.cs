@@ -2,6 +2,7 @@ using Testbed.Harness;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Rounds;
+using Testbed.Judging;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
 using Testbed.Tests.Unit.Runs;
@@ -200,6 +201,24 @@ public sealed class RoundTests : IDisposable
     [InlineData("soak-goodput<-10%", ExitCodes.Undecided)]
     public async Task A_rule_on_a_check_holds_only_if_that_was_measured(string rule, int exitCode) =>
         Assert.Equal(exitCode, await CompareAsync("--budget", "1h", "--fail-on", rule));
+
+    [Theory]
+    [InlineData("hit-ratio>10%", ExitCodes.Usage)]
+    [InlineData("goodput>5%", ExitCodes.Usage)]
+    [InlineData("goodput>+5%", ExitCodes.Ok)]
+    [InlineData("read-p99>5%", ExitCodes.Ok)]
+    public async Task A_rule_without_a_sign_is_refused_if_only_an_improvement_breaks_it(string rule, int exitCode) =>
+        Assert.Equal(exitCode, await _cli.Run("compare", "--strategies", "raft,ecc", "--fail-on", rule));
+
+    [Theory]
+    [InlineData("node_cpu_us_per_op>+10%", ExitCodes.Missed)]
+    [InlineData("writes.p99>+10%", ExitCodes.Ok)]
+    public async Task A_rule_takes_the_names_of_thresholds(string rule, int exitCode)
+    {
+        _cpu = run => run.Strategy == "ecc" ? 200 : 100;
+
+        Assert.Equal(exitCode, await CompareAsync("--budget", "1h", "--fail-on", rule));
+    }
 
     private async Task<int> CompareAsync(params string[] more)
     {

@@ -1,3 +1,4 @@
+using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -39,21 +40,38 @@ public sealed class SoakCheckTests
         Failed(WithWindows(row => row.TNs > 27 * Second ? row with { LatencyP50Us = 2 * row.LatencyP50Us } : row)));
 
     [Fact]
-    public void Writes_that_the_system_does_not_count_are_not_measured()
+    public void Zero_bytes_written_are_a_measurement_only_if_the_other_side_wrote_some()
     {
         RunData uncounted = WithNodes(Healthy, row => row with { DiskWriteBytes = 0 });
-        SoakCheck written = SoakChecks.All.Single(check => check.Name == "disk-written");
+        Metric written = GateChecks.All.Single(check => check.Name == "disk-written");
 
         Assert.Null(Judge(written, uncounted, uncounted));
-        Assert.Equal(FailState.Open, Judge(written, Healthy, uncounted));
+        Assert.Equal(FailState.Kept, Judge(written, Healthy, uncounted));
+        Assert.Equal(
+            FailState.Failed,
+            Judge(written, uncounted, WithNodes(Healthy, row => row with { DiskWriteBytes = 2 * Mega })));
         Assert.Equal([written.Name], Failed(WithNodes(Healthy, row => row with { DiskWriteBytes = 5 * Mega })));
     }
 
-    private static IEnumerable<string> Failed(RunData candidate) =>
-        SoakChecks.All.Where(check => Judge(check, Healthy, candidate) == FailState.Failed).Select(check => check.Name);
+    [Theory]
+    [InlineData("descriptors", 900, 50, FailState.Failed)]
+    [InlineData("descriptors", 120, 900, FailState.Kept)]
+    [InlineData("threads", 100, 900, FailState.Failed)]
+    public void Leaked_descriptors_and_threads_are_found(string name, long descriptors, long threads, FailState state)
+    {
+        Assert.Equal(state, Judge(Metrics.Find(name)!, WithHandles(100, 50), WithHandles(descriptors, threads)));
 
-    private static FailState? Judge(SoakCheck check, RunData baseline, RunData candidate) =>
-        new SoakOutcome(check, check.Margin, Enumerable.Repeat(new RunPair(new(baseline), new(candidate)), 3)).State;
+        static RunData WithHandles(long descriptors, long threads) =>
+            WithFootprint(Healthy, new Footprint(Second) { Handles = [new(35 * Second, descriptors, threads)] });
+    }
+
+    private static IEnumerable<string> Failed(RunData candidate) =>
+        GateChecks.All.Where(check => Judge(check, Healthy, candidate) == FailState.Failed).Select(check => check.Name);
+
+    private static FailState? Judge(Metric check, RunData baseline, RunData candidate) =>
+        new CheckFinding(
+            check, check.Check!.Margin, RoundKind.Soak,
+            Enumerable.Repeat(new RunPair(new(baseline), new(candidate)), 4)).State;
 
     private static RunData WithWindows(Func<WindowRow, WindowRow> change) =>
         Healthy with { Windows = [.. Healthy.Windows.Select(change)] };

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
+using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
@@ -60,13 +61,13 @@ public sealed class GateReportTests : IDisposable
         GateFindings gate = Gate(GateVerdict.Passed);
         for (int round = 0; round < 3; round++)
         {
-            gate.Series.Add([Save(round), Save(round)], [Save(round), Save(round)]);
+            gate.Series.Add(new(Save(round), Save(round)));
+            gate.Series.Add(new(Save(round), Save(round)));
         }
 
-        Assert.Equal(SeriesVerdict.NotWorse, gate.Series.Judge(isLast: false));
         string text = GateReport.Write(gate, _temporary.In("gate"), 100);
 
-        Wording.HoldLine(text, "no regression");
+        Wording.Hold(Read("gate/gate.md").Split("<details>")[0]);
         Assert.Contains("runs: 12 interleaved", text, StringComparison.Ordinal);
         Assert.True(File.Exists(_temporary.In("gate/index.html")));
         Assert.Equal(6, JsonNode.Parse(Read("gate/gate.json"))!["figures"]!.AsArray().Count);
@@ -77,16 +78,33 @@ public sealed class GateReportTests : IDisposable
     public void A_limit_is_missed_where_most_runs_of_the_candidate_miss_it()
     {
         GateFindings gate = Gate(GateVerdict.Missed) with { VoidRuns = 1 };
-        gate.Series.Add([Save(0, false), Save(0, false)], [Save(0, true), Save(0, false)]);
+        gate.Series.Add(new(Save(0, false), Save(0, true)));
+        gate.Series.Add(new(Save(0, false), Save(0, false)));
         Assert.False(Assert.Single(gate.Series.Limits).IsMissed);
-        gate.Series.Add([Save(1, true), Save(1, true)], [Save(1, false), Save(1, false)]);
+        gate.Series.Add(new(Save(1, true), Save(1, false)));
+        gate.Series.Add(new(Save(1, true), Save(1, false)));
 
         const string missed = "read.p99 < 20ms, met by 1 of 4 runs of the candidate";
-        Assert.Equal("LIMIT MISSED: " + missed, GateDocument.Sentence(gate));
+        Assert.Equal("LIMIT MISSED: " + missed, GateHeadline.Sentence(gate));
         JUnitCase[] cases = [.. GateDocument.Cases(gate).Where(c => c.Suite == "limits")];
         Assert.Equal(("read.p99 < 20ms", missed), (Assert.Single(cases).Name, cases[0].Failure));
         Assert.Equal(new GateThreshold("read.p99 < 20ms", 3, 4), Assert.Single(GateFile.Of(gate).Limits));
         Wording.HoldLine(PlainWriter.Write(GateDocument.Of(gate), 200), "runs:");
+    }
+
+    [Theory]
+    [InlineData("downtime", true)]
+    [InlineData("lost", true)]
+    [InlineData("read.p99", false)]
+    public void Two_misses_in_four_runs_fail_only_a_limit_on_incidents(string metric, bool isMissed)
+    {
+        GateSeries series = new(0.1) { Thresholds = [Threshold.Of(metric, "<", 1, "") with { Text = "read.p99 < 20ms" }] };
+        for (int round = 0; round < 4; round++)
+        {
+            series.Add(new(Save(round), Save(round, keepsLimit: round < 2)));
+        }
+
+        Assert.Equal(isMissed, Assert.Single(series.Limits).IsMissed);
     }
 
     [Fact]
@@ -97,7 +115,7 @@ public sealed class GateReportTests : IDisposable
             Baseline = new GateBuild("git:main (1234567)", "", ""), Reason = "nothing has changed", Counted = null,
             NotCounted = "for nothing was built",
         };
-        Wording.Hold(GateDocument.Sentence(gate));
+        Wording.Hold(GateHeadline.Sentence(gate));
         string text = PlainWriter.Write(GateDocument.Of(gate), 200);
         Assert.Contains("baseline: git:main (1234567)\n", text, StringComparison.Ordinal);
         Wording.HoldLine(text, "counters:");
@@ -105,7 +123,7 @@ public sealed class GateReportTests : IDisposable
 
     private int _saved;
 
-    private string Save(int round, bool? keepsLimit = null)
+    private RunData Save(int round, bool? keepsLimit = null)
     {
         RunData run = new FakeRun(++_saved) { Seconds = 3, Kills = 0, Rate = 500 }.Build();
         RunDirectory directory = RunDirectory.Create(
@@ -118,7 +136,7 @@ public sealed class GateReportTests : IDisposable
             Bytes = run.Summary.Bytes with { CpuMicrosPerOperation = 60 + (_saved * 7 % 5 * 0.3) },
         });
         CsvRows.Write(directory.WindowsPath, run.Windows);
-        return directory.FullPath;
+        return RunData.Load(directory.FullPath);
     }
 
     private string Read(string file) => File.ReadAllText(_temporary.In(file));
@@ -134,7 +152,7 @@ public sealed class GateReportTests : IDisposable
     {
         Verdict = verdict, Baseline = new GateBuild("old", "/old/testbed-node", "aot"),
         Candidate = new GateBuild("new", "/new/testbed-node", "aot"), Counted = Sheet(Put),
-        Series = new GateSeries(new ComparisonRules(0.02, 0.1)), Allowed = 0.1, Seconds = 100,
+        Series = new GateSeries(0.1), Allowed = 0.1, Seconds = 100,
         BudgetSeconds = 600,
     };
 }

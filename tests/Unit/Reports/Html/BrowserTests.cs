@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;

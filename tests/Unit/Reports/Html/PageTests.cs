@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
 

@@ -1,3 +1,4 @@
+using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -43,7 +44,7 @@ public sealed class PooledTailTests
 
         var covering = Enumerable.Range(0, 100).Count(_ =>
         {
-            var change = PooledTail.Of(Side(1), Side(2), 900).Change with { IsJudgedOnce = true };
+            var change = TailPooling.Of(Side(1), Side(2), 900).Change with { IsJudgedOnce = true };
             return Math.Abs(change.Mean - Math.Log(2)) <= change.Reach(20);
         });
 

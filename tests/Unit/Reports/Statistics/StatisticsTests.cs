@@ -1,4 +1,5 @@
 using CsCheck;
+using Testbed.Judging;
 using Testbed.Reports;
 
 namespace Testbed.Tests.Unit.Reports;
@@ -85,7 +86,7 @@ public class StatisticsTests
     [InlineData(4, 4, 5.7)]
     [InlineData(6, 2.8, 3.5)]
     [InlineData(8, 2.2, 2.7)]
-    public void A_change_must_be_so_many_times_the_noise_of_a_run_as_the_manual_says(
+    public void More_pairs_detect_a_smaller_multiple_of_the_noise_of_a_run(
         int pairs, double cpu, double others)
     {
         // Half of 5 % goes to CPU time, a tenth to each other metric that decides.

@@ -1,0 +1,32 @@
+namespace Testbed.Judging;
+
+/// <summary>The samples of a check: a metric that is judged by counting pairs instead of by an interval.</summary>
+/// <param name="Round">The kind of round that adds a pair.</param>
+/// <param name="Rule">The rule for an amount. Null for an event, whose value is 1 in the runs that had it.</param>
+public sealed record PairedCheck(string Name, RoundKind Round, RepeatRule? Rule, IReadOnlyList<FlooredPair> Pairs)
+{
+    /// <summary>True if some pair has a value for the baseline but none for the candidate.</summary>
+    public bool LacksCandidate { get; init; }
+
+    /// <summary>The verdict, or null if the metric was not measured.</summary>
+    public FailState? State
+    {
+        get
+        {
+            if (Pairs.Count == 0)
+            {
+                return LacksCandidate ? FailState.Open : null;
+            }
+
+            return Rule?.Judge(Pairs) ?? Events.State;
+        }
+    }
+
+    /// <summary>The number of pairs that count against the candidate.</summary>
+    public int Beyond => Rule?.CountBeyond(Pairs) ?? Events.CandidateOnly;
+
+    /// <summary>True if the baseline has bad runs too, so that a regression is neither shown nor ruled out.</summary>
+    public bool IsTooNoisy => State == FailState.Kept && (Rule?.IsTooNoisy(Pairs) ?? Events.Baseline > 0);
+
+    private EventCount Events => EventCount.From([.. Pairs.Select(pair => (pair.Baseline > 0, pair.Candidate > 0))]);
+}

@@ -1,0 +1,60 @@
+namespace Testbed.Judging;
+
+/// <summary>A metric's values in the two runs of a pair.</summary>
+/// <param name="Floor">The absolute difference below which a change is ignored, regardless of its ratio.</param>
+public readonly record struct FlooredPair(double Baseline, double Candidate, double Floor);
+
+/// <summary>
+/// Judges a metric whose pairs are too few or too noisy for an interval, by counting the pairs that exceed both a
+/// relative margin and an absolute floor. Only large, repeatable changes are detected.
+/// </summary>
+/// <param name="Margin">The allowed regression, as a fraction of the baseline.</param>
+/// <param name="Repeats">The number of pairs that prove a regression if none contradicts it. If a store has a bad run
+/// half of the time, equal builds produce such a streak with a probability of 4^-Repeats.</param>
+public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
+{
+    /// <summary>Returns the worst acceptable candidate value for the given baseline value.</summary>
+    public double Limit(double baseline, double floor)
+    {
+        double allowance = Math.Max(floor, Margin * Math.Abs(baseline));
+        return Direction == Direction.LowerIsBetter ? baseline + allowance : baseline - allowance;
+    }
+
+    /// <summary>
+    /// Counts the pairs whose candidate exceeds the limit for both its own baseline and the median baseline, so that
+    /// one lucky baseline run has no effect.
+    /// </summary>
+    public int CountBeyond(IReadOnlyList<FlooredPair> pairs) => CountBeyond(pairs, ignoredBaselines: pairs.Count / 2);
+
+    /// <summary>Returns true if each side repeatedly exceeds the other's limit.</summary>
+    public bool IsTooNoisy(IReadOnlyList<FlooredPair> pairs)
+    {
+        int worse = pairs.Count(IsBeyond);
+        int better = pairs.Count(pair => IsBeyond(new FlooredPair(pair.Candidate, pair.Baseline, pair.Floor)));
+        return 3 * worse > pairs.Count && better >= 2 && 2 * better >= worse;
+    }
+
+    public FailState Judge(IReadOnlyList<FlooredPair> pairs)
+    {
+        if (3 * CountBeyond(pairs) <= pairs.Count || IsTooNoisy(pairs))
+        {
+            return FailState.Kept;
+        }
+
+        // Up to four pairs, a candidate must exceed every baseline. With more, the reference approaches the median.
+        int confirming = CountBeyond(pairs, ignoredBaselines: Math.Max(0, pairs.Count - 3) / 2);
+        int contradicting = pairs.Count - confirming;
+        return confirming >= Repeats + (2 * contradicting) ? FailState.Failed : FailState.Open;
+    }
+
+    public bool IsBeyond(FlooredPair pair) => Badness(pair.Candidate) > Badness(Limit(pair.Baseline, pair.Floor));
+
+    /// <param name="ignoredBaselines">The number of worst baseline runs that other pairs need not exceed.</param>
+    private int CountBeyond(IReadOnlyList<FlooredPair> pairs, int ignoredBaselines)
+    {
+        double[] worstFirst = [.. pairs.Select(pair => pair.Baseline).OrderByDescending(Badness)];
+        return pairs.Count(pair => IsBeyond(pair) && IsBeyond(pair with { Baseline = worstFirst[ignoredBaselines] }));
+    }
+
+    private double Badness(double value) => Direction == Direction.LowerIsBetter ? value : -value;
+}

@@ -1,0 +1,84 @@
+namespace Testbed.Judging;
+
+/// <summary>Decides which round a gate or comparison runs next, and when it is over.</summary>
+public static class SeriesJudge
+{
+    /// <summary>The minimum number of main rounds for a pass: two ABBA sequences.</summary>
+    public const int MinGateRounds = 4;
+
+    /// <summary>Fewer main rounds can agree by chance and give a comparison a misleadingly narrow interval.</summary>
+    private const int MinComparisonRounds = 6;
+
+    /// <summary>Returns the next round or the verdict. All tests stay valid when repeated after every round.</summary>
+    public static Decision Decide(SeriesState state)
+    {
+        if (!state.Rules.IsGate)
+        {
+            return new Decision(MostUrgent(state, share => ComparisonUrgency(state, share)));
+        }
+
+        GateAssessment gate = new(state);
+        if (gate.HasRegression)
+        {
+            return new Decision(Next: null, GateVerdict.Regression);
+        }
+
+        return MostUrgent(state, gate.UrgencyOf) is { } next ? new Decision(next) : gate.Conclude();
+    }
+
+    /// <summary>
+    /// Among the most urgent kinds that fit in the budget, picks the one furthest behind its share. Suspicions are
+    /// pursued one at a time, because a single proof ends the gate.
+    /// </summary>
+    private static RoundKind? MostUrgent(SeriesState state, Func<RoundShare, Urgency> urgencyOf)
+    {
+        IEnumerable<RoundShare> wanted =
+            from share in state.Rounds
+            where Fits(share, state.SecondsLeft)
+            let urgency = urgencyOf(share)
+            where urgency != Urgency.None
+            let progress = urgency == Urgency.Suspicion ? share.Done : 0
+            orderby urgency descending, progress descending, share.Seconds / share.Weight
+            select share;
+        return wanted.FirstOrDefault()?.Kind;
+    }
+
+    private static bool Fits(RoundShare share, double secondsLeft)
+    {
+        if (share.Done < share.Required)
+        {
+            return true;
+        }
+
+        bool mayOverrun = share.Done == 0 || share.Kind == RoundKind.Soak;
+        return secondsLeft > (mayOverrun ? 0 : share.Seconds / share.Done);
+    }
+
+    private static Urgency ComparisonUrgency(SeriesState state, RoundShare share)
+    {
+        if (state.MainRounds == 0)
+        {
+            return share.Kind == RoundKind.Main ? Urgency.FirstRound : Urgency.None;
+        }
+
+        bool hasOpenCheck = state.Candidates.SelectMany(samples => samples.Checks)
+            .Any(check => check.Round == share.Kind && check.State == FailState.Open);
+        if (hasOpenCheck || share.Done < Math.Max(share.Planned, share.Required))
+        {
+            return share.Kind == RoundKind.Soak ? Urgency.LongRound : Urgency.Precision;
+        }
+
+        if (share.Kind != RoundKind.Main)
+        {
+            return Urgency.None;
+        }
+
+        IEnumerable<MetricOutcome> outcomes =
+            state.Candidates.SelectMany(samples => PairedComparison.Compare(samples.Metrics, state.Rules));
+        return share.Done < MinComparisonRounds || outcomes.Any(NeedsPairs) ? Urgency.Precision : Urgency.None;
+    }
+
+    private static bool NeedsPairs(MetricOutcome outcome) =>
+        (outcome.Metric.Precision is double precision && outcome.PairsLacking(precision) is not null)
+        || outcome.Metric.FailOn.Any(rule => rule.Judge(outcome) == FailState.Open);
+}

@@ -1,0 +1,3 @@
+namespace Testbed.Judging;
+
+public readonly record struct Interval(double Low, double High);

@@ -1,0 +1,5 @@
+namespace Testbed.Judging;
+
+/// <summary>A tail percentile of each side, computed from histograms pooled over all rounds.</summary>
+/// <param name="Change">The change on a log scale.</param>
+public sealed record PooledTail(double Baseline, double Candidate, PairedChange Change);

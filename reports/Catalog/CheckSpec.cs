@@ -1,0 +1,28 @@
+using Testbed.Judging;
+
+namespace Testbed.Reports;
+
+/// <summary>The rounds from which a check takes its pairs.</summary>
+internal enum CheckScope
+{
+    Soak,
+    AllRounds,
+    FollowerKill,
+    LeaderKill,
+
+    /// <summary>An event, counted for each kind of round separately because only one kind may cause it.</summary>
+    Event,
+}
+
+/// <summary>The settings of a metric that is judged by counting pairs.</summary>
+/// <param name="Margin">The default allowed regression, as a fraction of the baseline.</param>
+/// <param name="Repeats">See <see cref="RepeatRule.Repeats"/>.</param>
+/// <param name="Floor">Computes the largest difference that is always ignored, given the baseline and candidate runs.
+/// Returns null if the pair cannot be judged.</param>
+/// <param name="Curve">Gets the time series to chart. Null if the metric has only one value per run.</param>
+internal sealed record CheckSpec(
+    double Margin, int Repeats, Func<SoakRun, SoakRun, double?> Floor,
+    Func<SoakRun, IEnumerable<TimedValue>>? Curve = null)
+{
+    public CheckScope Scope { get; init; }
+}

@@ -1,0 +1,141 @@
+using Testbed.Judging;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>The catalog's checks: resources, recovery, stalls, wrong answers and speed in real time.</summary>
+public static class GateChecks
+{
+    public const string Recovery = "recovery";
+    public const string Failed = "failed";
+    public const string Stall = "stall";
+    public const string LeaderStall = "leader-stall";
+
+    internal const string Speed = "speed in real time";
+
+    /// <summary>The repeats for an amount of memory, disk space or handles, which varies little between runs.</summary>
+    private const int Amount = 3;
+
+    /// <summary>The repeats for a metric that a single stall or compaction can spoil.</summary>
+    private const int Timing = 4;
+
+    /// <summary>The repeats for a time that depends on random elections and retries.</summary>
+    private const int Erratic = 5;
+
+    private const double MiB = 1 << 20;
+
+    /// <summary>
+    /// Allows for the few segments that an allocator or garbage collector acquires and releases unpredictably.
+    /// </summary>
+    private const double MemoryFloorPerNode = 4 * MiB;
+
+    internal static IReadOnlyList<Metric> All { get; } =
+    [
+        Event("wrong-answers", "wrong answers", run => run.Causes.Any(cause => cause.Kind == CauseKind.AllowedAnomaly)),
+        Event("lost-writes", "lost writes", run => Findings.LostWritesOf(run) > 0),
+        Memory("memory", "memory after loading", run => run.Footprint?.LoadedRssBytes,
+            new(Margin: 0.2, Amount, LoadedFloor)),
+        Memory("memory-growth", "memory growth under load", AtFixedRate(MemoryGrowth),
+            new(Margin: 0.5, Amount, GrowthFloor)),
+        Memory("memory-peak", "peak memory", AtFixedRate(run => Max(run.Memory)),
+            new(Margin: 0.5, Timing, PerNode(4 * MemoryFloorPerNode))),
+        Check("disk-written", "bytes written to disk", "disk use", Units.Bytes, AtFixedRate(run => Max(run.DiskWritten)),
+            new(Margin: 0.25, Amount, WrittenFloor, run => run.DiskWritten)),
+        Check("disk-kept", "bytes kept on disk", "disk use", Units.Bytes,
+            AtFixedRate(run => run.DiskKept.Average(size => (double?)size.Value)),
+            new(Margin: 0.25, Amount, PerNode(MiB), run => run.DiskKept)),
+        Check("descriptors", "open file descriptors", "descriptors", Count, run => run.LateMedian(run.Descriptors),
+            new(Margin: 0.5, Amount, PerNode(16), run => run.Descriptors)),
+        Check("threads", "threads", "threads", Count, run => run.LateMedian(run.Threads),
+            new(Margin: 0.5, Amount, PerNode(8), run => run.Threads)),
+        Check(Failed, "failed operations", "failures", Units.Percent, run => run.FailedShare,
+            new(Margin: 0.5, Timing, (baseline, _) => Math.Max(2e-4, 5.0 / baseline.Offered), run => run.FailedShares)),
+        Check("start", "time to start", "startup", Units.Micros, run => run.Footprint?.StartNs / 1e3,
+            new(Margin: 0.25, Erratic + 1, Millis(250)) { Scope = CheckScope.AllRounds }),
+        Check(Recovery, "time to recover", "recovery", Units.Micros, AtFixedRate(run => run.RecoveryMicros),
+            new(Margin: 0.5, Timing, Millis(250))),
+        Check("follower-stall", "stall when a follower dies", "the stall at a kill", Units.Micros, run => run.FaultStallMicros,
+            new(Margin: 0.5, Erratic, Millis(50)) { Scope = CheckScope.FollowerKill }),
+        Check(LeaderStall, "stall when the leader dies", "failover", Units.Micros, run => run.FaultStallMicros,
+            new(Margin: 0.5, Erratic, Millis(100)) { Scope = CheckScope.LeaderKill }),
+        Check(Stall, "longest stall", Speed, Units.Micros, run => Max(run.StallMicros),
+            new(Margin: 0.5, Timing, Millis(50), run => run.StallMicros)),
+        Check("soak-p99", "p99 in real time", Speed, Units.Micros, run => run.Latency(LatencyPoint.P99),
+            new(Margin: 1, Timing, Millis(5), run => run.P99Micros)),
+        Check("soak-read-p50", "late read p50", Speed, Units.Micros, run => run.LateMedian(run.ReadP50Micros),
+            new(Margin: 0.25, Timing, Millis(0.1), run => run.ReadP50Micros)),
+        Check("soak-write-p50", "late write p50", Speed, Units.Micros, run => run.LateMedian(run.WriteP50Micros),
+            new(Margin: 0.25, Timing, Millis(0.1), run => run.WriteP50Micros)),
+        Check("soak-cpu", "late node CPU per operation", Speed, Units.Micros, AtFixedRate(run => run.LateCpuMicros),
+            new(Margin: 0.25, Timing, Millis(0.01), run => run.CpuMicros)) with { IsOfProcesses = true },
+        Check("soak-goodput", "top goodput in real time", Speed, Units.Rate,
+            run => run.HasFixedRate ? run.Footprint?.PreconditionPerSecond : run.Goodput,
+            new(Margin: 0.35, Timing, (_, _) => 10)) with { Direction = Direction.HigherIsBetter },
+    ];
+
+    public static IReadOnlyList<string> Names { get; } = [.. All.Select(check => check.Name)];
+
+    /// <summary>The checks that <c>--fail-on</c> accepts. The others need a gate's rounds.</summary>
+    public static IReadOnlyList<string> OfRules { get; } =
+        [.. All.Where(each => each.Check!.Scope is CheckScope.Soak or CheckScope.AllRounds).Select(each => each.Name)];
+
+    private static Metric Check(
+        string name, string label, string topic, Func<double?, string> format, Func<SoakRun, double?> value,
+        CheckSpec spec) =>
+        new(name, label, Direction.LowerIsBetter, f => value(new SoakRun(f)), format) { Topic = topic, Check = spec };
+
+    private static Metric Memory(string name, string label, Func<SoakRun, double?> value, CheckSpec spec) =>
+        Check(name, label, "memory", Units.Bytes, value, spec with { Curve = run => run.Memory })
+            with { IsOfProcesses = true };
+
+    private static Metric Event(string name, string label, Func<Summary, bool> occurred) => Check(
+        name, label, label, Units.Percent, run => occurred(run.Run.Summary) ? 1 : 0,
+        new(Margin: 0, EventCount.Repeats, (_, _) => 0) { Scope = CheckScope.Event });
+
+    private static string Count(double? value) => value is double count ? Units.Count((long)count) : Units.None;
+
+    /// <summary>
+    /// Returns null if there are files although neither side wrote a byte. Linux does not count writes to an in-memory
+    /// file system.
+    /// </summary>
+    private static double? WrittenFloor(SoakRun baseline, SoakRun candidate)
+    {
+        bool hasWrites = Max(baseline.DiskWritten.Concat(candidate.DiskWritten)) > 0;
+        bool hasFiles = Max(baseline.DiskKept.Concat(candidate.DiskKept)) > 0;
+        return hasFiles && !hasWrites ? null : MiB * baseline.Run.Manifest.Nodes;
+    }
+
+    private static double? MemoryGrowth(SoakRun run) =>
+        run.LateMedian(run.Memory) - run.Footprint?.LoadedRssBytes is double grown ? Math.Max(0, grown) : null;
+
+    /// <summary>
+    /// Computes the floor for memory after loading. The candidate may allocate up front what the baseline allocates
+    /// later, such as replica buffers.
+    /// </summary>
+    private static double? LoadedFloor(SoakRun baseline, SoakRun candidate)
+    {
+        double takenLater = MemoryGrowth(baseline) - MemoryGrowth(candidate) ?? 0;
+        return (MemoryFloorPerNode * baseline.Run.Manifest.Nodes) + Math.Max(0, takenLater);
+    }
+
+    /// <summary>
+    /// Computes the floor for memory growth. It scales with heap size, and a candidate that starts smaller may also
+    /// grow by the amount it saved.
+    /// </summary>
+    private static double? GrowthFloor(SoakRun baseline, SoakRun candidate)
+    {
+        double ofHeap = baseline.LateMedian(baseline.Memory) / 10 ?? 0;
+        double saved = baseline.Footprint?.LoadedRssBytes - candidate.Footprint?.LoadedRssBytes ?? 0;
+        return Math.Max(ofHeap, MemoryFloorPerNode * baseline.Run.Manifest.Nodes) + Math.Max(0, saved);
+    }
+
+    private static double? Max(IEnumerable<TimedValue> values) => values.Max(each => (double?)each.Value);
+
+    private static Func<SoakRun, double?> AtFixedRate(Func<SoakRun, double?> value) =>
+        run => run.HasFixedRate ? value(run) : null;
+
+    private static Func<SoakRun, SoakRun, double?> PerNode(double amount) =>
+        (baseline, _) => amount * baseline.Run.Manifest.Nodes;
+
+    private static Func<SoakRun, SoakRun, double?> Millis(double millis) => (_, _) => millis * 1e3;
+}

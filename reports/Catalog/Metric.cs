@@ -1,0 +1,80 @@
+using Testbed.Judging;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>An entry of the catalog in <see cref="Metrics"/>.</summary>
+/// <param name="Key">The name in result files.</param>
+internal sealed record Metric(
+    string Key, string Label, Direction Direction, Func<Findings, double?> Value,
+    Func<double?, string> Format)
+{
+    /// <summary>True for an exact count, as opposed to a timing. See <see cref="PairedMetric.IsCounted"/>.</summary>
+    public bool IsCounted { get; init; }
+
+    /// <summary>False if comparisons show the metric only when a rule names it.</summary>
+    public bool IsCompared { get; init; } = true;
+
+    /// <summary>The metric's unit and per-phase value for thresholds. Null if thresholds do not accept it.</summary>
+    public ThresholdMetric? Limit { get; init; }
+
+    /// <summary>The margin and floor of a check. Null if the metric is judged by its interval.</summary>
+    public CheckSpec? Check { get; init; }
+
+    /// <summary>True if the metric is summed over processes and may therefore be incomplete.</summary>
+    public bool IsOfProcesses { get; init; }
+
+    /// <summary>The name under which a gate's answer lists this metric together with similar ones.</summary>
+    public string Topic { get; init; } = Label;
+
+    /// <summary>The metric from which this one was derived for another kind of round, if any.</summary>
+    public Metric? Parent { get; init; }
+
+    /// <summary>All names that options accept for the metric, normalized by <see cref="FailRule.NameOf"/>.</summary>
+    public IEnumerable<string> Names => new[] { Name, Key }.Concat(Limit?.Names ?? []).Select(FailRule.NameOf);
+
+    public string Name { get; init; } = FailRule.NameOf(Key);
+
+    /// <summary>The metric's weight when alpha is divided. See <see cref="PairedMetric.AlphaWeight"/>.</summary>
+    public double AlphaWeight { get; init; } = 1;
+
+    /// <summary>True for a primary metric. See <see cref="PairedMetric.IsPrimary"/>.</summary>
+    public bool IsPrimary { get; init; }
+
+    /// <summary>True if the metric measures the impact of faults.</summary>
+    public bool IsOfFaults { get; init; }
+
+    /// <summary>The operation and percentile, or null if this is not a latency metric.</summary>
+    public OperationLatency? Latency { get; init; }
+
+    /// <summary>True for a percentile above the median in a phase that has a histogram.</summary>
+    public bool IsTail => Latency?.Point.PerMille > LatencyPoint.P50.PerMille && !IsOfFaults;
+
+    /// <summary>True if the metric covers a time in which a node is down.</summary>
+    public bool IsDegraded => Round == RoundKind.Kill || Latency?.Phase == PhaseNames.Degraded;
+
+    /// <summary>Gets the stall caused by a single fault. Null if this is not a stall metric.</summary>
+    public Func<FaultMetrics, long?>? StallNanos { get; init; }
+
+    /// <summary>The target precision, as the relative half-width of the confidence interval.</summary>
+    public double? Precision { get; init; }
+
+    /// <summary>The kind of round that measures this metric.</summary>
+    public RoundKind Round { get; init; }
+
+    /// <summary>
+    /// Selects pairs in which the leader was killed (true) or was not (false). Null selects all pairs.
+    /// </summary>
+    public bool? KillsLeader { get; init; }
+
+    /// <summary>
+    /// True if the metric combines phases or kinds of kill that tables show separately. Such metrics are used only in
+    /// files and rules.
+    /// </summary>
+    public bool IsMixture { get; init; }
+}
+
+internal sealed record OperationLatency(string Operation, LatencyPoint Point)
+{
+    public string Phase { get; init; } = PhaseNames.Measured;
+}

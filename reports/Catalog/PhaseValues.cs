@@ -1,0 +1,66 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>
+/// Computes metrics for one phase of a run. Latencies cover every offered operation, and an unsuccessful operation
+/// counts as infinitely slow.
+/// </summary>
+internal static class PhaseValues
+{
+    public static MetricValue Latency(
+        Summary run, string phase, string thing, Func<string, bool> isAbout, LatencyPoint point)
+    {
+        List<OperationSummary> offered = Offered(run, phase, isAbout);
+        if (offered.Count == 0)
+        {
+            return MetricValue.Without(thing);
+        }
+
+        OperationSummary slowest = offered.MaxBy(point.Of)!;
+        double micros = point.Of(slowest);
+        return double.IsFinite(micros) ? new MetricValue(micros, $"{thing} {point.Name}")
+            : new MetricValue(micros, $"their {point.Name}", SuccessRule.Failures(slowest));
+    }
+
+    public static MetricValue Stale(Summary run, string phase, string words, Func<StalenessRow, double> value) =>
+        run.Staleness.FirstOrDefault(row => row.Phase == phase && row.Node == StalenessRow.AllNodes) is { } all
+            ? new MetricValue(value(all), words) : MetricValue.Without("answered read");
+
+    public static MetricValue HitRatio(Summary run, string phase) =>
+        CacheMetrics.Of(run.Operations, phase).HitRatio is double ratio
+            ? new MetricValue(ratio, "the hit ratio") : MetricValue.Without("answered read");
+
+    public static MetricValue Lost(Summary run) =>
+        run.Check.AcknowledgedWrites > 0 && Findings.LostWritesOf(run) is long lost
+            ? new MetricValue((double)(lost + (run.Check.SuspectWrites ?? 0)) / run.Check.AcknowledgedWrites, "lost")
+            {
+                AtLeast = run.Check.IsLossExact ? null
+                    : string.Join("; ", LossText.Doubts(run).Prepend($"{Units.Count(lost)} gone")),
+            }
+            : MetricValue.Without("metric lost");
+
+    public static MetricValue Goodput(Summary run, string phase) =>
+        phase != PhaseNames.Measured && run.Phases.All(span => span.Name != phase)
+            ? MetricValue.Without("operation")
+            : new MetricValue(Offered(run, phase, _ => true).Sum(o => o.GoodputPerSecond), "goodput");
+
+    public static MetricValue Down(
+        Summary run, string phase, string? thing, Func<string, bool> isAbout,
+        Func<DowntimeMetrics, long> nanos) =>
+        Offered(run, phase, isAbout).Count == 0 ? MetricValue.Without(thing ?? "operation")
+            : run.Downtime?.FirstOrDefault(d => d.Phase == phase) is { } down
+                ? new MetricValue(nanos(down), thing is null ? "downtime" : $"downtime of {thing}s")
+                : MetricValue.Without("downtime measurement (the run is from an earlier release)");
+
+    public static MetricValue Part(
+        Summary run, string phase, string what, Func<OperationSummary, long> count)
+    {
+        List<OperationSummary> offered = Offered(run, phase, _ => true);
+        return offered.Count == 0 ? MetricValue.Without("operation")
+            : new MetricValue((double)offered.Sum(count) / offered.Sum(o => o.Offered), "the share of " + what);
+    }
+
+    private static List<OperationSummary> Offered(Summary run, string phase, Func<string, bool> isAbout) =>
+        [.. run.Operations.Where(o => o.Phase == phase && o.Offered > 0 && isAbout(o.Operation))];
+}

@@ -1,0 +1,101 @@
+using Testbed.Judging;
+
+namespace Testbed.Reports;
+
+/// <summary>Collects a check's samples from pairs of runs, and describes its outcome.</summary>
+internal sealed class CheckFinding
+{
+    /// <param name="round">The kind of round that would add a pair.</param>
+    public CheckFinding(Metric metric, double margin, RoundKind round, IEnumerable<RunPair> pairs)
+    {
+        CheckSpec spec = metric.Check!;
+        List<FlooredPair> values = [];
+        List<RunPair> measured = [];
+        bool lacksCandidate = false;
+        foreach (RunPair pair in pairs)
+        {
+            if (Units.Finite(metric.Value(pair.Baseline)) is not double baseline)
+            {
+                continue;
+            }
+
+            if (metric.Value(pair.Candidate) is not double candidate)
+            {
+                lacksCandidate = true;
+            }
+            else if (spec.Floor(new SoakRun(pair.Baseline), new SoakRun(pair.Candidate)) is double floor)
+            {
+                values.Add(new FlooredPair(baseline, candidate, floor));
+                measured.Add(pair);
+            }
+        }
+
+        RepeatRule? rule = spec.Scope == CheckScope.Event ? null : new(metric.Direction, margin, spec.Repeats);
+        Metric = metric;
+        Runs = measured;
+        Samples = new PairedCheck(metric.Name, round, rule, values) { LacksCandidate = lacksCandidate };
+    }
+
+    public Metric Metric { get; }
+
+    public PairedCheck Samples { get; }
+
+    /// <summary>The runs behind each of the <see cref="Values"/>.</summary>
+    public IReadOnlyList<RunPair> Runs { get; }
+
+    public IReadOnlyList<FlooredPair> Values => Samples.Pairs;
+
+    public FailState? State => Samples.State;
+
+    public bool IsEvent => Samples.Rule is null;
+
+    /// <summary>The last pair that counts against the candidate. There must be one.</summary>
+    public RunPair Example => Runs.Where((_, i) => (Samples with { Pairs = [Values[i]] }).Beyond > 0).Last();
+
+    public double? Baseline => Typical(pair => pair.Baseline);
+
+    public double? Candidate => Typical(pair => pair.Candidate);
+
+    public double? Limit => Samples.Rule is { } rule ? Typical(pair => rule.Limit(pair.Baseline, pair.Floor)) : null;
+
+    public string Word => State switch
+    {
+        null => "not measured",
+        FailState.Failed => "worse",
+        FailState.Open => "inconclusive",
+        _ when Samples.IsTooNoisy => "too noisy",
+        _ => "within",
+    };
+
+    public string Sentence
+    {
+        get
+        {
+            if (Values.Count == 0)
+            {
+                return $"{Metric.Label} could not be measured";
+            }
+
+            if (IsEvent)
+            {
+                return $"{Metric.Label} in {Values.Count(pair => pair.Candidate > 0)} of "
+                    + $"{Units.Count(Values.Count, "run")} (baseline: {Values.Count(pair => pair.Baseline > 0)})";
+            }
+
+            string change = $"{Metric.Label} {Metric.Format(Candidate)} against {Metric.Format(Baseline)}";
+            return State == FailState.Failed ? change
+                : $"{change} (beyond its limit in {Samples.Beyond} of {Units.Count(Values.Count, "pair")})";
+        }
+    }
+
+    /// <summary>Returns the median of an amount, or the share of runs that had an event.</summary>
+    private double? Typical(Func<FlooredPair, double> value)
+    {
+        if (Values.Count == 0)
+        {
+            return null;
+        }
+
+        return IsEvent ? Values.Average(value) : Quantiles.Median([.. Values.Select(value)]);
+    }
+}

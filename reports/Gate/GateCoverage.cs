@@ -1,0 +1,112 @@
+using Testbed.Judging;
+
+namespace Testbed.Reports;
+
+/// <summary>Lists the regressions that a gate ruled out, could not rule out, and did not look for.</summary>
+internal sealed record GateCoverage(
+    IReadOnlyList<string> RuledOut, IReadOnlyList<string> NotRuledOut, IReadOnlyList<string> NotMeasured)
+{
+    /// <summary>A bound beyond this factor is too weak to be worth printing.</summary>
+    private const double MaxBound = 10;
+
+    public static GateCoverage From(GateFindings gate)
+    {
+        if (gate.Verdict is GateVerdict.Regression or GateVerdict.Invalid or GateVerdict.Void)
+        {
+            return new([], ["other regressions, since the gate stops at its first finding"], []);
+        }
+
+        if (gate.Series.Model is not { } model)
+        {
+            return new([], [], gate.Unmeasured);
+        }
+
+        ILookup<bool, MetricGroup> isRuledOut = gate.Deciding
+            .GroupBy(o => (model.MetricOf(o).Topic, Condition: ConditionOf(model.MetricOf(o))))
+            .Select(same => new MetricGroup(same.Key.Topic, same.Key.Condition, [.. same]))
+            .ToLookup(same => same.Outcomes.All(o => o.RulesOutRegression));
+        CheckFinding[] checks = [.. gate.Series.Checks.Where(check => check.State is not null)];
+        return new(
+            [.. Bounded(isRuledOut[true]), .. Passed(checks)],
+            [.. Unbounded(isRuledOut[false]), .. checks.Where(check => !IsClean(check)).Select(Doubt)],
+            [.. Missing(gate.Series, model), .. gate.Unmeasured]);
+    }
+
+    public IEnumerable<string> Lines() =>
+        from line in new[] { ("ruled out", RuledOut), ("not ruled out", NotRuledOut), ("not measured", NotMeasured) }
+        where line.Item2.Count > 0
+        select $"{line.Item1}: {string.Join("; ", line.Item2)}";
+
+    private static string ConditionOf(Metric metric) => metric switch
+    {
+        { IsDegraded: true } => " with a node down",
+        { Round: RoundKind.Saturation } => " at saturation",
+        { Round: RoundKind.Connections } => " over many connections",
+        _ => "",
+    };
+
+    private static IEnumerable<string> Bounded(IEnumerable<MetricGroup> groups) =>
+        from each in groups
+        group each.Topic by (each.Condition, Margin: each.Outcomes.Max(o => o.Margin)) into topics
+        select $"{Units.Percent(topics.Key.Margin)} worse {PlainAnswer.List([.. topics])}{topics.Key.Condition}";
+
+    private static IEnumerable<string> Unbounded(IEnumerable<MetricGroup> groups) =>
+        from each in groups
+        let bound = each.Outcomes.Max(o => o.Worsening * Math.Exp(o.HalfWidth) ?? double.PositiveInfinity)
+        group bound < MaxBound ? $"up to {Units.Times(bound)} worse {each.Topic}" : $"worse {each.Topic}" by each.Condition
+        into topics
+        select PlainAnswer.List([.. topics]) + topics.Key;
+
+    private static IEnumerable<string> Passed(CheckFinding[] checks) =>
+        from topic in checks.GroupBy(check => check.Metric.Topic)
+        where topic.All(IsClean)
+        group topic.Key by topic.First().IsEvent into topics
+        select (topics.Key ? "" : "large regressions in ") + PlainAnswer.List([.. topics]);
+
+    private static bool IsClean(CheckFinding check) =>
+        check.Samples is { State: FailState.Kept, IsTooNoisy: false, Beyond: 0 };
+
+    private static string Doubt(CheckFinding check)
+    {
+        if (check.IsEvent || check.Values.Count == 0)
+        {
+            return check.Sentence;
+        }
+
+        return check.Samples.IsTooNoisy ? $"{check.Metric.Name} (too noisy)"
+            : $"{check.Metric.Name} (worse in {check.Samples.Beyond} of {Units.Count(check.Values.Count, "pair")})";
+    }
+
+    private static IEnumerable<string> Missing(GateSeries series, ComparisonModel model)
+    {
+        string[] off =
+            [.. MetricOptions.OfGate.Where(name => !double.IsFinite(series.Margins.GetValueOrDefault(name)))];
+        List<string> names = [.. series.Checks.Where(check => check.State is null).Select(check => check.Metric.Name)];
+        if (!series.Deciding.Any(o => model.MetricOf(o) is { IsDegraded: true, Latency: not null }))
+        {
+            names.Add(MetricOptions.Degraded);
+        }
+
+        if (!series.Deciding.Any(o => o.Metric.Round == RoundKind.Connections))
+        {
+            names.Add(MetricOptions.Connections);
+        }
+
+        if (names.Except(off).Any())
+        {
+            yield return string.Join(", ", names.Except(off));
+        }
+
+        if (off.Length > 0)
+        {
+            yield return $"{string.Join(", ", off)} (switched off)";
+        }
+
+        Findings longest = model.Soaks.FirstOrDefault()?.Candidate ?? model.Candidate[0];
+        yield return $"anything beyond {Units.Seconds(longest.Run.Summary.MeasuredNs / 1e9)} of load and "
+            + Units.Count(longest.Run.Summary.Check.AcknowledgedWrites, "write");
+    }
+
+    /// <summary>Metrics that the answer names together, such as the median latencies of reads and writes.</summary>
+    private sealed record MetricGroup(string Topic, string Condition, MetricOutcome[] Outcomes);
+}

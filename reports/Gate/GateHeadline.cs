@@ -1,0 +1,77 @@
+using Testbed.Judging;
+
+namespace Testbed.Reports;
+
+/// <summary>States a gate's verdict in one sentence.</summary>
+internal static class GateHeadline
+{
+    private const int MaxFindings = 3;
+
+    public static string Sentence(GateFindings gate) => gate.Verdict switch
+    {
+        GateVerdict.Passed when gate.Reason is string why => $"no regression: {why}",
+        GateVerdict.Passed => $"no regression found in {Units.Count(gate.Series.RoundCount, "round")}",
+        GateVerdict.Regression when gate.Costs.FirstOrDefault(c => c.IsWorse) is { } worst =>
+            $"REGRESSION: {worst.Sentence}" + More(gate.Costs.Count(c => c.IsWorse) - 1, "counter"),
+        GateVerdict.Regression => "REGRESSION: " + List(gate, o => o.Verdict == MetricVerdict.Worse, FailState.Failed),
+        GateVerdict.Missed => "LIMIT MISSED: " + string.Join("; ", gate.Series.Limits.Where(l => l.IsMissed).Select(Kept)),
+        GateVerdict.Undecided => "UNDECIDED: " + (gate.Reason ?? Doubt(gate)),
+        _ => $"{gate.Verdict.ToString().ToUpperInvariant()}: {gate.Reason}",
+    };
+
+    public static string Changed(MetricOutcome outcome)
+    {
+        if (outcome.Ratio is null)
+        {
+            return CompareText.Change(outcome);
+        }
+
+        string change = $"{outcome.Metric.Label} {Units.Times(outcome.Ratio)}";
+        return outcome.DecidingInterval is null ? change : $"{change} ({IntervalText(outcome)})";
+    }
+
+    public static string IntervalText(MetricOutcome outcome) => outcome.DecidingInterval switch
+    {
+        null => "",
+        { Low: < 0.01, High: > 100 } => "too wide",
+        { Low: < 0.01, High: double high } => $"up to {Units.Times(high)}",
+        { Low: double low, High: > 100 } => $"at least {Units.Times(low)}",
+        Interval both => $"{Units.Times(both.Low)} to {Units.Times(both.High)}",
+    };
+
+    public static string Kept(GateThreshold threshold) =>
+        $"{threshold.Limit}, met by {threshold.Runs - threshold.Missed} of {threshold.Runs} runs of the candidate";
+
+    private static string Doubt(GateFindings gate) => gate.Doubt switch
+    {
+        GateDoubt.TooFewRounds => $"time ran out after {Units.Count(gate.Series.Pairs, "pair")} of runs, and a verdict "
+            + $"needs {SeriesJudge.MinGateRounds}; increase --budget",
+        GateDoubt.LopsidedDiscards => Discards(GateAssessment.BlameDiscards(gate.Series.Samples.Discarded)),
+        GateDoubt.IncompleteResources => "no regression was seen, but " + gate.Series.Model!.IncompleteResources,
+        GateDoubt.Suspicion => List(gate, GateAssessment.IsSuspicious, FailState.Open) + "; increase --budget to confirm",
+        _ when gate.Deciding is [var steadiest, ..] => $"a {Units.Percent(steadiest.Margin)} regression is not ruled out "
+            + $"for {Changed(steadiest)}; increase --budget or --allow runs",
+        _ => "no deciding metric was measured",
+    };
+
+    private static string Discards(EventCount blamed) =>
+        $"the candidate overloaded the machine in {Units.Count(blamed.CandidateOnly, "discarded round")}, and the "
+        + $"baseline in {blamed.Baseline}; raise --max-lag to count such rounds";
+
+    private static string List(GateFindings gate, Func<MetricOutcome, bool> isListed, FailState state)
+    {
+        string[] all =
+        [
+            .. gate.Series.Checks.Where(check => check.State == state).Select(check => check.Sentence),
+            .. gate.Deciding.Where(isListed).Select(Changed),
+        ];
+        return string.Join("; ", all.Take(MaxFindings)) + More(all.Length - MaxFindings, "metric");
+    }
+
+    private static string More(int others, string thing) => others switch
+    {
+        <= 0 => "",
+        1 => $", and one more {thing}",
+        _ => $", and {others} more {thing}s",
+    };
+}

@@ -1,3 +1,0 @@
-namespace Testbed.Reports;
-
-public readonly record struct Interval(double Low, double High);

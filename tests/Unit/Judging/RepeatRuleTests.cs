@@ -1,0 +1,75 @@
+using Testbed.Judging;
+
+namespace Testbed.Tests.Unit.Judging;
+
+public sealed class RepeatRuleTests
+{
+    [Theory]
+    [InlineData(new[] { 100.0 }, new[] { 119.0 }, FailState.Kept)]
+    [InlineData(new[] { 1.0, 1, 1 }, new[] { 9.0, 9, 9 }, FailState.Kept)]
+    [InlineData(new[] { 100.0 }, new[] { 900.0 }, FailState.Open)]
+    [InlineData(new[] { 100.0, 100 }, new[] { 900.0, 100 }, FailState.Open)]
+    [InlineData(new[] { 100.0, 100, 100 }, new[] { 900.0, 100, 100 }, FailState.Kept)]
+    [InlineData(new[] { 100.0, 100 }, new[] { 150.0, double.PositiveInfinity }, FailState.Open)]
+    [InlineData(new[] { 100.0, 100 }, new[] { 130.0, 130 }, FailState.Open)]
+    [InlineData(new[] { 100.0, 100, 100 }, new[] { 130.0, 130, 130 }, FailState.Failed)]
+    [InlineData(new[] { 100.0, 900, 100, 100 }, new[] { 130.0, 130, 130, 130 }, FailState.Open)]
+    [InlineData(new[] { 100.0, 900, 100, 100, 100, 100 }, new[] { 130.0, 130, 130, 130, 130, 130 }, FailState.Failed)]
+    [InlineData(new[] { 100.0, 900, 100, 900 }, new[] { 900.0, 100, 900, 100 }, FailState.Kept)]
+    public void A_change_counts_beyond_margin_and_floor_once_it_is_repeated(
+        double[] baseline, double[] candidate, FailState expected)
+    {
+        FlooredPair[] pairs = [.. baseline.Zip(candidate, (before, now) => new FlooredPair(before, now, Floor: 10))];
+
+        Assert.Equal(expected, new RepeatRule(Direction.LowerIsBetter, Margin: 0.2, Repeats: 3).Judge(pairs));
+    }
+
+    /// <summary>Members of etcd that start at once wait for each other in half of all starts, a second each.</summary>
+    [Theory]
+    [InlineData(0, 0, FailState.Kept)]
+    [InlineData(0, 1500, FailState.Failed)]
+    [InlineData(0.5, 0, FailState.Kept)]
+    [InlineData(0.5, 3000, FailState.Failed)]
+    public void Starts_that_wait_for_random_elections_and_retries_are_judged_right(
+        double shareWithRetries, double addedMillis, FailState right)
+    {
+        const int seed = 1;
+        Random random = new(seed);
+        RepeatRule rule = new(Direction.LowerIsBetter, Margin: 0.25, Repeats: 6);
+
+        int count = Enumerable.Range(0, 1000).Count(_ => Gate() == right);
+
+        Assert.True(count >= 980, $"seed {seed}: {count} of 1,000");
+
+        // A gate looks after every round. It ends at a failure, and with default options seldom passes before 15.
+        FailState Gate()
+        {
+            List<FlooredPair> pairs = [];
+            while (pairs.Count < 50)
+            {
+                pairs.Add(new FlooredPair(StartMillis(), StartMillis() + addedMillis, Floor: 250));
+                FailState state = rule.Judge(pairs);
+                if (state == FailState.Failed || (state == FailState.Kept && pairs.Count >= 15))
+                {
+                    return state;
+                }
+            }
+
+            return FailState.Open;
+        }
+
+        double StartMillis()
+        {
+            int retries = random.NextDouble() < shareWithRetries ? random.Next(1, 5) : 0;
+            return random.Next(250, 750) + (retries * 1000);
+        }
+    }
+
+    [Theory]
+    [InlineData(50, FailState.Failed)]
+    [InlineData(200, FailState.Kept)]
+    public void Where_higher_is_better_a_fall_counts(double candidate, FailState expected) => Assert.Equal(
+        expected,
+        new RepeatRule(Direction.HigherIsBetter, 0.2, Repeats: 2)
+            .Judge([new(100, candidate, 0), new(99, candidate, 0)]));
+}

@@ -1,0 +1,107 @@
+using Testbed.Judging;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Tests.Unit.Judging;
+
+public sealed class SeriesJudgeTests
+{
+    private const int Seed = 1;
+    private const string Degraded = "degraded_read_latency_p50_us";
+
+    private static readonly ComparisonRules Rules = new(0.02, 0.1) { IsGate = true };
+
+    private static readonly (string Name, RoundKind Round, Direction? Direction)[] Deciding =
+    [
+        .. SimulatedGate.Template.Metrics.Select(metric => (metric.Key, metric.Round, (Direction?)metric.Direction)),
+        .. SimulatedGate.Template.Checks.Select(check => (check.Name, check.Round, check.Rule?.Direction)),
+    ];
+
+    [Fact]
+    public void Every_deciding_metric_and_check_can_fail_a_gate_of_four_minutes()
+    {
+        Assert.Equal(Enum.GetValues<RoundKind>().Length - 1, Deciding.DistinctBy(each => each.Round).Count());
+        Assert.Equal(GateVerdict.Passed, Gate("nothing", RoundKind.Main, 1));
+        Assert.All(Deciding, each => Assert.Equal(GateVerdict.Regression, Gate(each.Name, each.Round, 3)));
+    }
+
+    [Theory]
+    [InlineData(2.0, 3.0, 4.0)]
+    [InlineData(1.5, 6.0, 2.0)]
+    [InlineData(1.3, 1.2, 1.4)]
+    public void Kill_rounds_continue_while_they_look_worse(params double[] factors) =>
+        Assert.Equal(GateVerdict.Regression, Gate(Degraded, RoundKind.Kill, factors));
+
+    [Fact]
+    public void Two_soak_rounds_with_a_stall_do_not_convict() =>
+        Assert.Equal(GateVerdict.Passed, Gate(GateChecks.Stall, RoundKind.Soak, 50, 50, 1, 1, 1, 1));
+
+    [Fact]
+    public void A_required_second_soak_runs_although_the_budget_is_spent()
+    {
+        RoundShare soak = new(RoundKind.Soak, Weight: 1) { Done = 1, Required = 2 };
+
+        Assert.Equal(new Decision(RoundKind.Soak), DecideAtEnd([100, 100, 100, 100], soak));
+    }
+
+    [Theory]
+    [InlineData(new[] { 100.0, 100, 100 }, GateDoubt.TooFewRounds)]
+    [InlineData(new[] { 80.0, 120, 90, 110 }, GateDoubt.Noise)]
+    [InlineData(new[] { 150.0, 600, 200, 900 }, GateDoubt.Suspicion)]
+    [InlineData(new[] { 100.0, 101, 99, 100 }, null)]
+    public void A_pass_needs_four_rounds_whose_interval_ends_within_the_margin(double[] candidate, GateDoubt? doubt) =>
+        Assert.Equal(doubt, DecideAtEnd(candidate).Doubt);
+
+    [Fact]
+    public void The_side_that_hogs_the_CPUs_is_blamed_if_both_are_late() => Assert.Equal(
+        new EventCount(CandidateOnly: 1, Baseline: 0, Pairs: 2),
+        GateAssessment.BlameDiscards([new(new(true, 100), new(true, 900)), new(new(true, 100), new(true, 110))]));
+
+    [Fact]
+    public void The_printed_interval_is_the_one_that_decides()
+    {
+        Random random = new(Seed);
+        for (int i = 0; i < 500; i++)
+        {
+            int low = random.Next(90, 140);
+            double[] candidate =
+                [.. Enumerable.Range(0, random.Next(3, 9)).Select(_ => low + (9 * random.NextDouble()))];
+            MetricOutcome outcome = GateAssessment.Compare([MetricOf(candidate)], Rules)[0];
+            Interval interval = outcome.DecidingInterval!.Value;
+
+            Assert.Equal(interval.Low > 1 && outcome.Ratio >= 1.1, outcome.Verdict == MetricVerdict.Worse);
+            Assert.Equal(interval.High <= 1.1, outcome.RulesOutRegression);
+        }
+    }
+
+    private static PairedMetric MetricOf(double[] candidate) =>
+        new("m", "m", Direction.LowerIsBetter, [.. candidate.Select(_ => 100.0)], [.. candidate], NoiseRatio: null);
+
+    private static Decision DecideAtEnd(double[] candidate, params RoundShare[] more)
+    {
+        RoundShare main = new(RoundKind.Main, Weight: 1) { Done = candidate.Length };
+        return SeriesJudge.Decide(new(Rules, [main, .. more], [new([MetricOf(candidate)], [])], SecondsLeft: 0));
+    }
+
+    /// <summary>Runs a gate with 2 % of noise, in which one metric is worse by the given factors in turn.</summary>
+    private static GateVerdict Gate(string name, RoundKind round, params double[] factors)
+    {
+        Random random = new(Seed);
+        int turn = 0;
+        return SimulatedGate.Run(240, kind => [.. Deciding.Where(each => each.Round == kind).Select(Row)]).Verdict;
+
+        GateRoundRow Row((string Name, RoundKind Round, Direction? Direction) metric)
+        {
+            double factor = metric.Name == name && metric.Round == round ? factors[turn++ % factors.Length] : 1;
+            double usual = 99 + (2 * random.NextDouble());
+            (double baseline, double candidate) = metric.Direction switch
+            {
+                Direction.LowerIsBetter => (100, usual * factor),
+                Direction.HigherIsBetter => (100, usual / factor),
+                _ => (0, factor - 1),
+            };
+            double seconds = metric.Round == RoundKind.Soak ? 35 : 5;
+            return new GateRoundRow(0, "", IsDiscarded: false, seconds, metric.Name, baseline, candidate, Floor: 0);
+        }
+    }
+}

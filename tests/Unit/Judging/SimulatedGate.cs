@@ -1,0 +1,107 @@
+using Testbed.Harness.Runs;
+using Testbed.Harness.Series.Rounds;
+using Testbed.Judging;
+using Testbed.Reports;
+using Testbed.Results;
+using Testbed.Tests.Unit.Reports;
+using Testbed.Tests.Unit.Runs;
+
+namespace Testbed.Tests.Unit.Judging;
+
+/// <summary>
+/// Drives the judge as a gate does, with the real plan of rounds and the real metrics, margins and checks. Only the
+/// measurements are supplied, as rows of <c>rounds.csv</c>.
+/// </summary>
+internal static class SimulatedGate
+{
+    private static readonly RoundShare[] Shares = PlanRounds();
+    private static readonly GateSeries Declared = DeclareMetrics();
+
+    /// <summary>The deciding metrics and checks of a default gate.</summary>
+    public static PairedSamples Template { get; } = Declared.Samples;
+
+    /// <param name="measure">Returns the rows of one attempt at a round.</param>
+    public static (GateVerdict Verdict, double Seconds) Run(
+        double budgetSeconds, Func<RoundKind, IReadOnlyList<GateRoundRow>> measure)
+    {
+        const double trialSeconds = 10;
+        RoundShare[] shares = [.. Shares];
+        PairedSamples samples = new(
+            [.. Template.Metrics.Select(each => each with { Baseline = [], Candidate = [], IsSliced = true })],
+            [.. Template.Checks.Select(each => each with { Pairs = [] })]);
+        while (true)
+        {
+            double seconds = trialSeconds + shares.Sum(each => each.Seconds);
+            Decision decision = SeriesJudge.Decide(new(Declared.Rules, shares, [samples], budgetSeconds - seconds));
+            if (decision.Next is not { } kind)
+            {
+                return (decision.Verdict!.Value, seconds);
+            }
+
+            IReadOnlyList<GateRoundRow> rows = measure(kind);
+            bool isDiscarded = rows[0].IsDiscarded;
+            samples = isDiscarded ? Discard(samples, rows[0], rows[1]) : Add(samples, kind, rows);
+            ref RoundShare share = ref shares[Array.FindIndex(shares, each => each.Kind == kind)];
+            share = share with { Done = share.Done + (isDiscarded ? 0 : 1), Seconds = share.Seconds + rows[0].Seconds };
+        }
+    }
+
+    private static PairedSamples Discard(PairedSamples samples, GateRoundRow late, GateRoundRow cpu)
+    {
+        DiscardedPair pair = new(new(late.Baseline > 0, cpu.Baseline), new(late.Candidate > 0, cpu.Candidate));
+        return samples with { Discarded = [.. samples.Discarded, pair] };
+    }
+
+    private static PairedSamples Add(PairedSamples samples, RoundKind kind, IReadOnlyList<GateRoundRow> rows)
+    {
+        Dictionary<string, GateRoundRow> byName = rows.ToDictionary(row => row.Metric);
+        return samples with
+        {
+            Metrics = [.. samples.Metrics.Select(ExtendMetric)], Checks = [.. samples.Checks.Select(ExtendCheck)],
+        };
+
+        PairedMetric ExtendMetric(PairedMetric metric) => !byName.TryGetValue(metric.Key, out GateRoundRow? row)
+            ? metric : metric with
+            {
+                Baseline = [.. metric.Baseline, row.Baseline], Candidate = [.. metric.Candidate, row.Candidate],
+            };
+
+        PairedCheck ExtendCheck(PairedCheck check)
+        {
+            if (!byName.TryGetValue(check.Name, out GateRoundRow? row) || (check.Rule is null && check.Round != kind))
+            {
+                return check;
+            }
+
+            FlooredPair pair = new(row.Baseline!.Value, row.Candidate!.Value, row.Floor!.Value);
+            return check with { Pairs = [.. check.Pairs, pair] };
+        }
+    }
+
+    private static RoundShare[] PlanRounds()
+    {
+        RunOptions run = new TestRun { Strategy = "raft", Faults = new() { Kill = 1 } };
+        RoundPlan plan = new([run, run], ["baseline", "candidate"])
+        {
+            IsGate = true, HasLeaderRounds = true, Connections = 16, Soak = new SoakPlan(SoakPlan.DefaultNanos),
+        };
+        return [.. plan.Shares];
+    }
+
+    private static GateSeries DeclareMetrics()
+    {
+        GateSeries series = new(margin: 0.1);
+        foreach (RoundKind kind in Shares.Select(share => share.Kind))
+        {
+            RunData run = new FakeRun { Seconds = 6, Kills = kind == RoundKind.Kill ? 1 : 0 }.Build();
+            run = run with
+            {
+                Manifest = run.Manifest with { Round = kind },
+                Summary = run.Summary with { Instrument = new(1, null, null), Cache = new(1, 1) },
+            };
+            series.Add(new GateAttempt(run, run));
+        }
+
+        return series;
+    }
+}
