@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Testbed.Tests.EndToEnd.Compose;
 
@@ -71,6 +72,59 @@ public sealed class GateTests
         Assert.Contains("memory>+900% holds", output, StringComparison.Ordinal);
         Assert.Contains("recovery>+9000% holds", output, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Equal_builds_pass_after_kills_saturation_and_a_soak()
+    {
+        using var results = new ResultsDirectory();
+        var (exitCode, output, error) = await GateOfClusterAsync(
+            results, "none", "--duration", "1s", "--soak", "3s", "--allow", "leader-stall=off");
+
+        Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
+        Assert.Superset(new HashSet<string> { "descriptors", "threads", "recovery" }, Checks(results, "within"));
+    }
+
+    [Fact]
+    public async Task A_build_that_blocks_when_a_follower_dies_is_a_regression()
+    {
+        using var results = new ResultsDirectory();
+        var (exitCode, output, error) = await GateOfClusterAsync(
+            results, "blocks", "--soak", "0s", "--allow", "follower-stall=50%");
+
+        Assert.True(exitCode == 1, $"exit {exitCode}\n{output}\n{error}");
+        Assert.Equal(["follower-stall"], Checks(results, "worse"));
+    }
+
+    /// <summary>Gates a small replicated store, with margins that the noise of a busy machine does not reach.</summary>
+    private static async Task<(int ExitCode, string Out, string Error)> GateOfClusterAsync(
+        ResultsDirectory results, string flaw, params string[] more)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "the store is written for Linux");
+        Installed.Program("cc");
+        var source = Repository.Of("tests/Benchmarks/regressions/cluster");
+        return await HarnessProcess.RunAsync(
+        [
+            "gate", "--system", source + ".json", "--baseline", await CompileAsync("none"),
+            "--candidate", await CompileAsync(flaw), "--rate", "200", "--records", "100", "--warmup", "100ms",
+            "--max-lag", "10s", "--allow", "runs=2000%", "--budget", "150s", "--results", results.Root, .. more,
+        ]);
+
+        async Task<string> CompileAsync(string name)
+        {
+            var program = Path.Combine(Directory.CreateDirectory(results.Root).FullName, name);
+            using var compiler = Process.Start("cc", ["-pthread", $"-DFLAW=\"{name}\"", "-o", program, source + ".c"]);
+            await compiler.WaitForExitAsync(TestContext.Current.CancellationToken);
+            Assert.Equal(0, compiler.ExitCode);
+            return program;
+        }
+    }
+
+    private static HashSet<string> Checks(ResultsDirectory results, string verdict) =>
+    [
+        .. from check in Result(results)["checks"]!.AsArray()
+           where (string?)check!["verdict"] == verdict
+           select (string)check!["name"]!,
+    ];
 
     /// <summary>The nodes next to the harness against themselves.</summary>
     private static Task<(int ExitCode, string Out, string Error)> GateAsync(
