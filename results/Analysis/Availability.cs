@@ -16,10 +16,10 @@ public static class Availability
     /// <summary>The shortest time before the first fault that can serve as a baseline.</summary>
     public const long BaselineNanos = 1_000_000_000;
 
-    /// <summary>Share of the baseline's goodput that counts as normal.</summary>
+    /// <summary>The fraction of the baseline goodput that the store must reach to count as recovered.</summary>
     public const double RecoveredGoodput = 0.95;
 
-    /// <summary>Multiple of the baseline's p99 that counts as normal.</summary>
+    /// <summary>The highest p99 latency that counts as recovered, as a multiple of the baseline p99.</summary>
     public const double RecoveredLatency = 1.5;
 
     /// <summary>
@@ -28,8 +28,8 @@ public static class Availability
     private const int MaxSlowWindows = 2;
 
     /// <summary>
-    /// The number of windows (one second) over which a relapse is detected. Goodput varies more over such a short
-    /// period, so <c>RelapseGoodput</c> is lower.
+    /// The number of windows (one second) used to detect a relapse, a renewed drop in performance. Goodput is noisier
+    /// over such a short period, so <c>RelapseGoodput</c> is lower than <c>RecoveredGoodput</c>.
     /// </summary>
     private const int RelapseWindows = 10;
 
@@ -167,7 +167,7 @@ public static class Availability
     }
 
     /// <summary>
-    /// Returns, in ascending order, the windows that start a full recovery period of baseline performance.
+    /// Returns, in ascending order, each window after which performance stays at the baseline for <c>RecoveryNanos</c>.
     /// </summary>
     private static List<long> Calm(
         SortedDictionary<long, Slot> slots, long first, long end, Baseline baseline)
@@ -196,7 +196,8 @@ public static class Availability
         var after = first;
         for (var from = first; from + RelapseWindows <= end && (from <= over || from == after); from++)
         {
-            // A second passes as normal once most of its windows are, so check the tail of a relapse window by window.
+            // A one-second period counts as normal if most of its windows are normal, which would hide the end of a
+            // relapse. Check those last windows individually.
             var goesOn = from > first && from == after
                 && slots.GetValueOrDefault(from)?.P99Us > RecoveredLatency * baseline.P99Us;
             if (goesOn || !IsNormal(slots, baseline, from, RelapseWindows, RelapseGoodput))
@@ -298,13 +299,13 @@ public static class Availability
 
         public double GoodPerWindow { get; }
 
-        /// <summary>The median of the windows' p99.</summary>
+        /// <summary>The median of the per-window p99 latencies.</summary>
         public double P99Us { get; }
 
         /// <summary>
-        /// Returns the fewest successes in so many windows that count as normal. At low rates, random arrivals alone
-        /// vary by more than the share allows, so three standard deviations of a Poisson count are tolerated, down
-        /// to half of the expected count.
+        /// Returns the minimum number of successful operations that counts as normal for the given number of windows.
+        /// At low rates, random arrivals alone can push the count below the required fraction. The minimum therefore
+        /// allows for three standard deviations of a Poisson count, but is at least half the expected count.
         /// </summary>
         public double MinGood(int windows, double share)
         {

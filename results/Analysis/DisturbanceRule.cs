@@ -1,21 +1,20 @@
 namespace Testbed.Results;
 
-/// <summary>
-/// Detects when other programs or the host took CPU time that the run could have used. Has no side effects.
-/// </summary>
+/// <summary>Detects when other processes or the hypervisor took CPU time that the run could have used.</summary>
 public static class DisturbanceRule
 {
     /// <summary>The CPU utilization above which runnable threads are assumed to wait for a CPU.</summary>
     public const double BusyShare = 0.75;
 
     /// <summary>
-    /// The smallest disturbance, in CPUs. Smaller values may be kernel work on behalf of the run, or rounding errors in
-    /// the counters.
+    /// The minimum lost CPU capacity, in CPUs, that counts as a disturbance. Smaller values may be kernel work on
+    /// behalf of the run, or rounding errors in the counters.
     /// </summary>
     private const double MinCpus = 0.4;
 
     /// <summary>
-    /// The smallest disturbance as a fraction of non-idle CPU time. Less does not affect a busy run on a large machine.
+    /// The minimum fraction of non-idle CPU time that counts as a disturbance. Smaller losses do not affect a busy run
+    /// on a large machine.
     /// </summary>
     private const double MinShare = 0.1;
 

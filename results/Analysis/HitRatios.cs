@@ -22,10 +22,13 @@ public sealed class HitRatios
     /// <summary>The sample size. It limits the standard error of a hit ratio to about two percentage points.</summary>
     public const int SampleReads = 500;
 
-    /// <summary>A cache is warm at this share of its earlier hit ratio.</summary>
+    /// <summary>A cache counts as warm once it reaches this fraction of its hit ratio before the first fault.</summary>
     private const double WarmShare = 0.95;
 
-    /// <summary>The lowest of many samples is low by chance, so a drop must exceed this many standard errors.</summary>
+    /// <summary>
+    /// The number of standard errors by which the hit ratio must drop to be significant. The threshold is high because
+    /// some of the many samples will be low by chance.
+    /// </summary>
     private const double StandardErrors = 4;
 
     private const long BaselineNanos = 5_000_000_000;
@@ -48,10 +51,10 @@ public sealed class HitRatios
         _starts = _windows.ConvertAll(window => window.FromNs);
     }
 
-    /// <summary>The 100 ms windows in which reads were answered, in order.</summary>
+    /// <summary>The 100 ms windows that contain completed reads, in chronological order.</summary>
     public IReadOnlyList<HitSample> Windows => _windows;
 
-    /// <summary>Computes the cache's recovery for each fault that began during the measured time.</summary>
+    /// <summary>Computes the cache's recovery for each fault that began during the measurement phase.</summary>
     public List<CacheRecovery> Recoveries(IEnumerable<FaultRow> faults, long measuredFromNs, long measuredUntilNs)
     {
         var measured = faults.Where(fault => fault.AppliedNs >= measuredFromNs && fault.AppliedNs < measuredUntilNs)
@@ -64,7 +67,8 @@ public sealed class HitRatios
         var before = Between(first - BaselineNanos, first).Aggregate(default(HitSample), (sum, next) => sum.Join(next));
         return measured.ConvertAll(fault =>
         {
-            // The effects of overlapping faults are inseparable, so stop only at a fault applied after this one healed.
+            // The effects of overlapping faults cannot be separated, so the interval extends to the first fault that
+            // was applied after this one healed.
             var next = measured.Find(other => other.AppliedNs > fault.HealedNs);
             return Recovery(fault.Id, fault.AppliedNs!.Value, next?.AppliedNs ?? measuredUntilNs, before);
         });
@@ -89,7 +93,7 @@ public sealed class HitRatios
 
         var recovery = new CacheRecovery(faultId, before.Ratio, samples.Min(sample => sample.Ratio), WarmAfterNs: 0);
 
-        // A cache may go cold late or twice: at a failover, and when an empty node returns.
+        // Use the last cold sample, because the hit ratio can drop both at a failover and when an empty node rejoins.
         var lastCold = samples.FindLastIndex(sample => !IsWarm(sample, before) && !MayBeChance(sample, before));
         if (lastCold < 0)
         {

@@ -10,7 +10,8 @@ namespace Testbed.Results;
 public sealed class OperationTimes : IDisposable
 {
     /// <summary>
-    /// The limit per window, equal to a million operations per second. A larger count means that the file was edited.
+    /// The maximum number of operations taken from one row of windows.csv, equal to a million per second. A larger
+    /// count means that the file was edited.
     /// </summary>
     private const int MaxPerRow = 100_000;
 
@@ -21,7 +22,7 @@ public sealed class OperationTimes : IDisposable
     private readonly List<Block> _onDisk = [];
     private ScratchFile? _file;
 
-    /// <summary>Operations that were added since <see cref="MoveToDisk"/>.</summary>
+    /// <summary>The number of operations added since the last call to <see cref="MoveToDisk"/>.</summary>
     public long CountInMemory { get; private set; }
 
     /// <summary>
@@ -227,7 +228,7 @@ public sealed class OperationTimes : IDisposable
     /// <param name="TookNanos">The duration. The sign bit is set if the operation did not succeed.</param>
     private readonly record struct Sample(int OffsetNanos, float TookNanos);
 
-    /// <param name="Latency">Infinite for an operation that did not succeed, however long it took.</param>
+    /// <param name="Latency">The latency in nanoseconds, or infinity if the operation did not succeed.</param>
     private readonly record struct Timing(long Due, float Latency, float Took);
 
     /// <summary>The operations of one type in one window. The file offset is null if they are in memory.</summary>

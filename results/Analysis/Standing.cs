@@ -2,7 +2,7 @@ namespace Testbed.Results;
 
 public enum Look
 {
-    /// <summary>Neither good nor bad: the run is inconclusive, or has a problem other than a broken promise.</summary>
+    /// <summary>The run is inconclusive, or has a problem other than a consistency violation.</summary>
     Open = 0,
 
     /// <summary>The run met all requirements.</summary>

@@ -9,7 +9,7 @@ namespace Testbed.Results;
 /// </summary>
 internal static partial class JsonText
 {
-    /// <summary>The names of the objects that are string dictionaries, in which null values are not allowed.</summary>
+    /// <summary>The JSON properties that hold string dictionaries. Their entries must not be null.</summary>
     private static readonly HashSet<string> TextsByName =
         ["options", "environment", "cluster_facts", "workload_properties", "versions", "machine"];
 

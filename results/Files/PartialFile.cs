@@ -72,7 +72,9 @@ public sealed class PartialFile : IDisposable
         file.Complete();
     }
 
-    /// <summary>Opens a file that a run may still be writing. On Windows, a reader must allow that.</summary>
+    /// <summary>
+    /// Opens a file that a run may still be writing. On Windows, this requires write and delete sharing.
+    /// </summary>
     public static FileStream OpenRead(string path) =>
         new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 }

@@ -117,7 +117,7 @@ public sealed class RunDirectory
         return dir;
     }
 
-    /// <summary>The newest run under the root; null when there is none.</summary>
+    /// <summary>Returns the newest run under the root directory, or null if there is none.</summary>
     public static RunDirectory? Latest(string root)
     {
         var link = Path.Combine(root, LatestName);
@@ -238,7 +238,7 @@ public sealed class RunDirectory
             ? Path.Combine(Path.GetDirectoryName(path)!, File.ReadAllText(path).Trim())
             : path;
 
-    /// <summary>If <c>latest</c> names a run that is gone, points it at the newest one that is left.</summary>
+    /// <summary>Points <c>latest</c> at the newest remaining run if its target no longer exists.</summary>
     private static void RepairLatest(string root)
     {
         if (Directory.Exists(Named(Path.Combine(root, LatestName))))

@@ -28,7 +28,9 @@ internal sealed class ScratchFile : IDisposable
         }
     }
 
-    /// <summary>Returns the offset of the bytes. Throws <see cref="ResultsException"/> if the disk is full.</summary>
+    /// <summary>
+    /// Appends the bytes and returns their file offset. Throws <see cref="ResultsException"/> if the disk is full.
+    /// </summary>
     public long Append(ReadOnlySpan<byte> bytes)
     {
         var offset = _length;

@@ -9,8 +9,8 @@ namespace Testbed.Results;
 /// are checked in parallel. A history too large for memory is checked one partition at a time. Transaction histories go
 /// to the isolation checker instead.
 /// </summary>
-/// <param name="CorruptReads">The number of reads whose value did not match its identity. Any such read makes the
-/// history invalid.</param>
+/// <param name="CorruptReads">The number of reads that returned corrupt data. Any such read makes the history
+/// invalid.</param>
 /// <param name="Truncated">True if the history file was truncated.</param>
 public sealed record HistoryCheck(CheckResult Result, double Seconds, long CorruptReads, bool Truncated)
 {
@@ -20,7 +20,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
     /// <summary>The first few counterexamples, with the surrounding operations on their keys.</summary>
     public IReadOnlyList<Counterexample> Counterexamples { get; init; } = [];
 
-    /// <summary>A counterexample for each weaker promise that was broken.</summary>
+    /// <summary>A counterexample for each violated consistency guarantee that is weaker than linearizability.</summary>
     public IReadOnlyDictionary<Promise, Counterexample> Examples { get; init; } =
         new Dictionary<Promise, Counterexample>();
 
@@ -29,7 +29,9 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
     /// <summary>The windows in which stale reads and lost writes occurred.</summary>
     public IReadOnlyList<AnomalyRow> Anomalies { get; init; } = [];
 
-    /// <summary>The first read of each node whose value was corrupt, or never written to its key.</summary>
+    /// <summary>
+    /// For each node, the first read that returned a corrupt value or a value never written to that key.
+    /// </summary>
     public IReadOnlyList<Violation> WrongData { get; init; } = [];
 
     /// <summary>
@@ -42,10 +44,12 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         init;
     }
 
-    /// <summary>False for transactions that were recorded without their invocations.</summary>
+    /// <summary>False if the transactions have no invoke events, so that their real-time order is unknown.</summary>
     public bool HasRealTime { get; init; } = true;
 
-    /// <summary>The history was checked as that of a cache, so the verdict says nothing about its misses.</summary>
+    /// <summary>
+    /// True if the history was checked with cache semantics, under which a miss is never a violation.
+    /// </summary>
     public bool AllowsMisses { get; init; }
 
     public string? Form { get; init; }

@@ -19,13 +19,14 @@ public enum HistoryEventType : byte
 }
 
 /// <summary>
-/// One line of a history. Value is the identity written, read or appended; 0 when absent or not known yet.
+/// One event (line) of a history. <c>Value</c> is the ID of the value written, read or appended, or 0 if the value is
+/// absent or not yet known.
 /// </summary>
 [StructLayout(LayoutKind.Auto)]
 public readonly record struct HistoryEvent(
     int Process, HistoryEventType Type, HistoryKind Kind, long Key, ulong Value, long TimeNanos)
 {
-    /// <summary>The identity of the value that a compare-and-set expects, or 0 for an absent value.</summary>
+    /// <summary>The ID of the value that a compare-and-set expects, or 0 if it expects the key to be absent.</summary>
     public ulong Expected { get; init; }
 
     /// <inheritdoc cref="HistoryOperation.Session"/>

@@ -173,7 +173,8 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         return new HistoryEvent(process, type, default, 0, 0, Time()) { Node = Node(_node) };
     }
 
-    // Other tools also write 'session' and 'node', and earlier releases ignored them, so no value is an error.
+    // Accept any value for 'session' and 'node': other tools also write these fields, and earlier releases ignored
+    // them.
     private readonly int? Session() => IsMissing(_session) ? null
         : int.TryParse(_session, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
         : values.Texts.Process(Encoding.UTF8.GetString(_session).Trim('"'));

@@ -5,7 +5,10 @@ public sealed record HistoryLimits
 {
     public static HistoryLimits Default { get; } = new();
 
-    /// <summary>A history with more operations goes to a scratch file, and is checked in parts.</summary>
+    /// <summary>
+    /// The maximum number of operations held in memory. A longer history is spilled to a scratch file and checked one
+    /// partition at a time.
+    /// </summary>
     public int OperationsInMemory { get; init; } = 2_000_000;
 
     public int Parts { get; init; } = 4096;

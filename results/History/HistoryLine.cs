@@ -9,7 +9,7 @@ namespace Testbed.Results;
 
 internal enum LineKind
 {
-    /// <summary>An operation begins or ends.</summary>
+    /// <summary>The invocation or completion of an operation.</summary>
     Event,
 
     Header,

@@ -25,7 +25,7 @@ public sealed record History(IEnumerable<HistoryOperation> Operations, bool Trun
     /// </summary>
     public TransactionHistory? Transactions { get; init; }
 
-    /// <summary>Values that are neither identities nor plain numbers.</summary>
+    /// <summary>The original text of values that are neither harness-generated value IDs nor plain numbers.</summary>
     public HistoryTexts Texts { get; init; } = new();
 
     /// <summary>The initial values of individual keys.</summary>
@@ -46,7 +46,8 @@ public sealed record History(IEnumerable<HistoryOperation> Operations, bool Trun
     public IReadOnlyList<PhaseSpan> Phases { get; init; } = [];
 
     /// <summary>
-    /// Explains why the history proves nothing even if it is linearizable. Returns null if it is meaningful.
+    /// Returns the reason why a passing check would be vacuous, such as too few successful operations. Returns null if
+    /// the check is meaningful.
     /// </summary>
     public string? WhyNoProof()
     {
@@ -109,7 +110,7 @@ public sealed record HistoryReading
 /// <summary>Reads histories written by the harness or by other tools. See docs/reference/history-format.md.</summary>
 public sealed class HistoryReader
 {
-    /// <summary>Limits error messages, since they quote arbitrary content from the file.</summary>
+    /// <summary>The maximum length of an error message, which may quote arbitrary content from the file.</summary>
     private const int MaxMessageLength = 300;
 
     private readonly Dictionary<int, HistoryEvent> _open = [];
@@ -305,7 +306,7 @@ public sealed class HistoryReader
         var transactions = _values.Transactions;
         if (transactions is not null && !(_hasInvocations ??= e.Type == HistoryEventType.Invoke))
         {
-            // Completions alone are enough to check every level except strict serializability.
+            // Completion events alone are enough to check every isolation level except strict serializability.
             transactions.End(e.Type != HistoryEventType.Invoke
                 ? new Transaction(e.Process, long.MinValue, e.TimeNanos, e.Outcome, e.Node)
                 : throw new FormatException("this is an invocation, but earlier transactions had none"));

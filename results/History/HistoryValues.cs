@@ -15,7 +15,9 @@ internal sealed class HistoryValues(HistoryModel model)
 {
     private readonly Dictionary<long, ulong> _initial = [];
 
-    /// <summary>Names of values and keys that are neither identities nor plain numbers.</summary>
+    /// <summary>
+    /// The original text of values and keys that are neither harness-generated value IDs nor plain numbers.
+    /// </summary>
     public HistoryTexts Texts { get; } = new();
 
     /// <summary>The initial values of individual keys.</summary>
@@ -27,7 +29,7 @@ internal sealed class HistoryValues(HistoryModel model)
     /// <summary>True if the empty string stands for an absent value.</summary>
     public bool EmptyIsAbsent => model == HistoryModel.Kv;
 
-    /// <summary>Null unless the model is list-append.</summary>
+    /// <summary>The transaction parser, or null if the model is not list-append.</summary>
     public TransactionLines? Transactions => model == HistoryModel.ListAppend ? field ??= new(this) : null;
 
     public long NanosPerUnit { get; private set; } = 1;
@@ -79,7 +81,7 @@ internal sealed class HistoryValues(HistoryModel model)
             + (kind == HistoryKind.Cas ? "cas-register" : "kv"));
     }
 
-    /// <summary>Returns the identity of a JSON value, or 0 if it is null or missing.</summary>
+    /// <summary>Returns the numeric ID of a JSON value, or 0 if the value is null or missing.</summary>
     public ulong Value(ReadOnlySpan<byte> json)
     {
         switch (json)
@@ -101,7 +103,8 @@ internal sealed class HistoryValues(HistoryModel model)
     }
 
     /// <summary>
-    /// Returns the identity of a command-line value, parsed as JSON if possible and otherwise as a string.
+    /// Returns the numeric ID of a value given on the command line. The value is parsed as JSON if possible, and
+    /// otherwise treated as a string.
     /// </summary>
     public ulong Parse(string text)
     {
@@ -210,8 +213,8 @@ internal sealed class HistoryValues(HistoryModel model)
         : Texts.Intern(text);
 
     /// <summary>
-    /// Parses <c>writer.sequence</c> or an integer as an identity. Only the canonical spelling is accepted; other
-    /// strings, such as "1.05" and "007", are distinct values.
+    /// Parses <c>writer.sequence</c> or an integer as a value ID. Only the canonical form is accepted; other strings,
+    /// such as "1.05" and "007", are distinct values.
     /// </summary>
     private static bool TryIdentity(ReadOnlySpan<byte> text, out ulong identity)
     {

@@ -43,7 +43,7 @@ public sealed class HistoryWriter : IDisposable
         _thread.Start();
     }
 
-    /// <summary>Events written to the file so far.</summary>
+    /// <summary>The number of events written to the file so far.</summary>
     public long Written => Volatile.Read(ref _written);
 
     /// <summary>
@@ -68,7 +68,8 @@ public sealed class HistoryWriter : IDisposable
                 ThrowIfFailed();
             }
 
-            // The writer polls, so wake it only when the queue is half full. A wake-up costs more than an event.
+            // The writer thread polls, and waking it costs more than queuing an event, so wake it only when the queue
+            // becomes half full.
             if (before < QueueLength / 2 && before + events.Length >= QueueLength / 2)
             {
                 _work.Set();

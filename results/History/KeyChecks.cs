@@ -9,8 +9,9 @@ namespace Testbed.Results;
 
 /// <summary>
 /// Checks the keys of a history in parallel and aggregates the results. An in-memory history is grouped by key. An
-/// on-disk history is loaded a few partitions at a time, and its hot keys are streamed through a segment checker. A hot
-/// key that this cannot prove valid is then checked as a whole, or left undecided if it does not fit in memory.
+/// on-disk history is loaded a few partitions at a time, and its hot keys are streamed through a segment checker. If
+/// the segment checker cannot prove a key valid, all of the key's operations are loaded and checked together. If they
+/// do not fit in memory, the key is left undecided.
 /// </summary>
 internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> phases)
 {
@@ -22,7 +23,9 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
     /// </summary>
     private const int MaxPartsAtOnce = 4;
 
-    /// <summary>The memory needed per operation to check a key with anomalies as a whole.</summary>
+    /// <summary>
+    /// The memory needed per operation when the entire history of a key with anomalies is checked at once.
+    /// </summary>
     private const int BytesPerOperation = 400;
 
     private readonly Lock _gate = new();
@@ -32,7 +35,8 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
     public List<KeyTally> Tallies { get; } = [];
 
     /// <summary>
-    /// The promise violations, without the individual anomalies, which <see cref="Staleness"/> aggregates.
+    /// The violations of each consistency guarantee. Individual anomalies are aggregated in <see cref="Staleness"/>
+    /// instead.
     /// </summary>
     public Breaches Breaches { get; } = new();
 
@@ -81,7 +85,7 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
         var threads = Math.Min(Environment.ProcessorCount, MaxPartsAtOnce);
         InParallel(parts.Count, threads, (worker, i) => CheckPart(worker, parts[i], limits.SegmentLength));
 
-        // Check these keys one at a time, largest first, so that the others reuse its buffers.
+        // Check the undecided keys one at a time, largest first, so that the buffers are allocated only once.
         var keys = _unproved.OrderByDescending(key => key.Count).ToList();
         InParallel(keys.Count, threads: 1, (worker, i) =>
         {

@@ -13,7 +13,8 @@ internal sealed class OperationPage(byte[] bytes)
 
     private const int MaxOperationBytes = 72;
 
-    // The flags share a number with the kind (bits 0 to 2) and the outcome (bits 5 and up). A zero ends the page.
+    // These flags are packed into one integer with the operation type (bits 0 to 2) and the outcome (bits 5 and up). A
+    // zero in place of that integer marks the end of the page.
     private const int IsPresent = 1 << 3;
     private const int IsCorrupt = 1 << 4;
     private const int KindMask = IsPresent - 1;
@@ -75,7 +76,7 @@ internal sealed class OperationPage(byte[] bytes)
         return true;
     }
 
-    /// <summary>A zigzag varint, as in Protocol Buffers.</summary>
+    /// <summary>Writes a zigzag-encoded varint, as in Protocol Buffers.</summary>
     private void WriteNumber(long number)
     {
         var rest = (ulong)((number << 1) ^ (number >> 63));

@@ -15,7 +15,7 @@ internal sealed class OperationStore(HistoryLimits limits) : IEnumerable<History
     private HistoryPart?[] _parts = [];
     private ScratchFile? _file;
 
-    /// <summary>Null once the operations are on disk.</summary>
+    /// <summary>The in-memory operations, or null after they have been spilled to disk.</summary>
     public OperationList? InMemory { get; private set; } = new();
 
     /// <summary>The on-disk partitions. Empty while the operations are in memory.</summary>
@@ -23,7 +23,7 @@ internal sealed class OperationStore(HistoryLimits limits) : IEnumerable<History
 
     public long Count { get; private set; }
 
-    /// <summary>The keys in <see cref="Parts"/>, counted up to <see cref="MaxCountedKeys"/>.</summary>
+    /// <summary>The number of distinct keys in <see cref="Parts"/>, capped at <see cref="MaxCountedKeys"/>.</summary>
     public int KeyCount => _keys.Count;
 
     public void Add(in HistoryOperation operation)
@@ -49,7 +49,7 @@ internal sealed class OperationStore(HistoryLimits limits) : IEnumerable<History
         }
     }
 
-    /// <summary>The operations of a key that is in <see cref="Parts"/>.</summary>
+    /// <summary>Returns the operations on a key, which must be present in <see cref="Parts"/>.</summary>
     public IEnumerable<HistoryOperation> Of(long key) => _parts[PartOf(key)]!.Where(operation => operation.Key == key);
 
     public IEnumerator<HistoryOperation> GetEnumerator() =>
@@ -70,6 +70,6 @@ internal sealed class OperationStore(HistoryLimits limits) : IEnumerable<History
         part.Add(operation);
     }
 
-    /// <summary>Fibonacci hashing, which spreads consecutive record numbers evenly.</summary>
+    /// <summary>Maps a key to a partition by Fibonacci hashing, which spreads consecutive keys evenly.</summary>
     private int PartOf(long key) => (int)Math.BigMul((ulong)key * 0x9E3779B97F4A7C15, (ulong)_parts.Length, out _);
 }

@@ -9,7 +9,9 @@ namespace Testbed.Results;
 /// measured.</param>
 internal sealed class StalenessMeter(IReadOnlyList<PhaseSpan> phases)
 {
-    /// <summary>The cells per phase: cell 0 for an unknown node, and one for each possible node number.</summary>
+    /// <summary>
+    /// The number of cells per phase: one for each possible node number, plus cell 0 for an unknown node.
+    /// </summary>
     private const int Places = 256;
 
     private readonly long[] _starts = [.. phases.Select(phase => phase.StartNs)];
