@@ -110,7 +110,7 @@ public static partial class CsvRows
         var why = (e.InnerException ?? e).Message.ReplaceLineEndings(" ");
         return e is not CsvFormatException { FieldIndex: >= 0 and var column } ? why
             : $"{reader.Headers[column]}: {why}"
-                + (why.Contains(',', StringComparison.Ordinal) ? " Numbers are written like 1234.5." : "");
+                + (why.Contains(',', StringComparison.Ordinal) ? " Write numbers without commas, such as 1234.5." : "");
     }
 
     /// <summary>

@@ -36,7 +36,7 @@ internal static partial class JsonText
         var missing = Missing().Match(e.Message);
         if (missing.Success)
         {
-            return $"{line}{Place(e)}lacks {missing.Groups[1].Value.Replace("'", "", StringComparison.Ordinal)}";
+            return $"{line}{Place(e)}is missing {missing.Groups[1].Value.Replace("'", "", StringComparison.Ordinal)}";
         }
 
         return e.Message.Contains("could not be converted", StringComparison.Ordinal)

@@ -16,7 +16,7 @@ public sealed class ResultsException(string message, Exception? inner = null) : 
 
     /// <summary>Returns the cause of an error without the path, which the system's message would repeat.</summary>
     public static string Reason(Exception why) =>
-        why is FileNotFoundException or DirectoryNotFoundException ? "its directory is gone"
+        why is FileNotFoundException or DirectoryNotFoundException ? "the directory no longer exists"
             : why.Message.Split(" : '")[0].ReplaceLineEndings(" ");
 
     /// <summary>

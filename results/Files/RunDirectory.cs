@@ -103,7 +103,7 @@ public sealed class RunDirectory
         if (!Directory.Exists(full))
         {
             throw new ResultsException(File.Exists(path) && Path.GetFileName(path) != LatestName
-                ? $"'{path}' is not a run directory but a file: specify the directory."
+                ? $"'{path}' is not a run directory: it is a file. Specify the directory instead."
                 : $"'{path}' is not a run directory: there is no such directory.");
         }
 

@@ -22,7 +22,7 @@ public static class SavedText
             ? file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) : 0;
         return length == 0 && !file.CanSeek ? throw wrong("is a pipe, which can be read only once; save it as a file")
             : length < bytes.Length ? Decode(bytes[..length])
-            : throw wrong("is too large for this kind of file: more than " + (maxKibibytes < 1024
+            : throw wrong("is too large: the limit is " + (maxKibibytes < 1024
                 ? FormattableString.Invariant($"{maxKibibytes} KiB")
                 : FormattableString.Invariant($"{maxKibibytes / 1024} MiB")));
     }

@@ -90,8 +90,8 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
                 Form = history.Form,
                 PassedOver = history.PassedOver,
                 Missing = check.Result.Counts.Operations == 0
-                    ? "the history has no operations" + (history.Truncated ? " before it is cut off" : "")
-                    : history.Truncated ? "the history is cut off; only the part before that was checked"
+                    ? "the history has no operations" + (history.Truncated ? " and is truncated" : "")
+                    : history.Truncated ? "the history is truncated; only the readable part was checked"
                     : check.Missing,
             };
         }

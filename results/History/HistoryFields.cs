@@ -108,7 +108,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
     {
         if (!_schema.IsEmpty && Word(_schema, "schema") is var schema && schema != HistoryLine.Schema)
         {
-            throw new FormatException($"schema is '{schema}', but this version reads '{HistoryLine.Schema}'");
+            throw new FormatException($"unsupported schema '{schema}'; expected '{HistoryLine.Schema}'");
         }
 
         values.TakeModel(_model);
@@ -142,7 +142,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
             : isKnown ? invocation.Kind : throw new FormatException("'f' is missing");
         if (_value.IsEmpty && _result is not null && kind == HistoryKind.Read && type == HistoryEventType.Ok)
         {
-            throw new FormatException($"the result of a read must be called 'value', not '{_result}'");
+            throw new FormatException($"the result of a read must be in the field 'value', not '{_result}'");
         }
 
         var value = _value;
@@ -198,7 +198,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
             : JsonNumber.Canonical(Encoding.UTF8.GetString(_process));
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
             : isText ? values.Texts.Process(text)
-            : throw new FormatException("'process' must be an integer in range, or a string");
+            : throw new FormatException("'process' must be a non-negative 32-bit integer or a string");
     }
 
     private readonly HistoryEventType Type() =>
@@ -210,7 +210,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
             "fail" => HistoryEventType.Fail,
             "info" => HistoryEventType.Info,
             var other => throw new FormatException(
-                $"'type' is '{other}'; it must be invoke, ok, fail or info"),
+                $"'type' must be 'invoke', 'ok', 'fail' or 'info'; got '{other}'"),
         };
 
     /// <summary>
@@ -224,7 +224,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         {
             return (values.HaveKeys ??= true)
                 ? values.Key(_key)
-                : throw new FormatException("'key' is given here, but not in earlier lines");
+                : throw new FormatException("unexpected 'key' field: earlier events do not have one");
         }
 
         if (type == HistoryEventType.Invoke && (values.HaveKeys ??= false))
@@ -237,8 +237,8 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         if (type == HistoryEventType.Invoke && (values.HaveKeysInValues ??= isPair) != isPair)
         {
             throw new FormatException(isPair
-                ? "'value' is [key, value] here, but a single value in earlier lines"
-                : "'value' was [key, value] in earlier lines, but not here");
+                ? "'value' must be a single value, as in earlier lines; got a [key, value] pair"
+                : "'value' must be a [key, value] pair, as in earlier lines");
         }
 
         if (values.HaveKeysInValues != true || !isPair)
@@ -261,7 +261,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
             var identity = values.Value(value);
             return !begins || kind != HistoryKind.Write || identity != 0 || values.EmptyIsAbsent
                 ? (identity, 0ul)
-                : throw new FormatException("the invocation of a write needs a 'value'");
+                : throw new FormatException("a 'write' invocation requires a 'value'");
         }
 
         if (JsonFields.IsPair(value, out var expected, out var written))
@@ -273,7 +273,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         return begins || (type == HistoryEventType.Ok && !IsMissing(value))
             ? throw new FormatException(value is [(byte)'[', ..]
                 ? "'value' must have two elements, [old,new]"
-                : "the invocation of a cas needs a 'value' [old,new]")
+                : "a 'cas' invocation requires a 'value' of the form [old,new]")
             : (0ul, 0ul);
     }
 
@@ -282,7 +282,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         if ((values.HaveTimes ??= !IsMissing(_time)) == IsMissing(_time))
         {
             throw new FormatException(values.HaveTimes == true
-                ? "'time' is missing" : "'time' is given here, but not in earlier lines");
+                ? "'time' is missing" : "unexpected 'time' field: earlier events do not have one");
         }
 
         if (IsMissing(_time))
@@ -295,13 +295,13 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
                 out var time)
             || Math.Abs(time) >= long.MaxValue / values.NanosPerUnit)
         {
-            throw new FormatException("'time' must be a number in range");
+            throw new FormatException("'time' is not a number or is out of range");
         }
 
         return values.MayRoundTimes || time == decimal.Truncate(time)
             ? (long)decimal.Floor(time * values.NanosPerUnit)
-            : throw new FormatException("'time' has a fraction, so it is probably not in nanoseconds; declare its unit "
-                + "in a first line: {\"time_unit\":\"s\"} (or ms, us, ns)");
+            : throw new FormatException("'time' is fractional, so it is probably not in nanoseconds; declare the unit "
+                + "in a header line: {\"time_unit\":\"s\"} (or ms, us, ns)");
     }
 
     /// <summary>Returns a string in lower case, without the leading colon of an EDN keyword.</summary>

@@ -99,7 +99,7 @@ internal static class HistoryLine
         if (!Utf8.IsValid(line))
         {
             throw new FormatException(
-                "its text is not UTF-8; if it is Latin-1: iconv -f latin1 -t utf-8 FILE | harness check -");
+                "invalid UTF-8; to convert from Latin-1, run: iconv -f latin1 -t utf-8 FILE | harness check -");
         }
 
         var fields = new HistoryFields(values, line);
@@ -108,7 +108,7 @@ internal static class HistoryLine
             var reader = new Utf8JsonReader(line, Lenient);
             if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
             {
-                throw new FormatException("a line must be one JSON object");
+                throw new FormatException("expected exactly one JSON object per line");
             }
 
             while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
@@ -118,7 +118,7 @@ internal static class HistoryLine
 
             if (reader.Read())
             {
-                throw new FormatException("a line must be one JSON object");
+                throw new FormatException("expected exactly one JSON object per line");
             }
 
             about = fields.IsHeader ? LineKind.Header : fields.IsNemesis ? LineKind.Nemesis : LineKind.Event;

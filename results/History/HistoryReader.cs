@@ -309,7 +309,7 @@ public sealed class HistoryReader
             // Completion events alone are enough to check every isolation level except strict serializability.
             transactions.End(e.Type != HistoryEventType.Invoke
                 ? new Transaction(e.Process, long.MinValue, e.TimeNanos, e.Outcome, e.Node)
-                : throw new FormatException("this is an invocation, but earlier transactions had none"));
+                : throw new FormatException("unexpected invoke event: earlier transactions in this history have only completion events"));
             return;
         }
 
@@ -318,7 +318,7 @@ public sealed class HistoryReader
             if (!_open.TryAdd(e.Process, e))
             {
                 throw new FormatException(
-                    $"process {Process(e)} begins an operation before its last one ended");
+                    $"process {Process(e)} invoked an operation before its previous one completed");
             }
 
             transactions?.Begin(e.Process);
@@ -327,18 +327,18 @@ public sealed class HistoryReader
 
         if (!_open.Remove(e.Process, out var invocation))
         {
-            throw new FormatException($"process {Process(e)} ends an operation it did not begin");
+            throw new FormatException($"process {Process(e)} has a completion event with no matching invocation");
         }
 
         if (invocation.Kind != e.Kind || invocation.Key != e.Key)
         {
             throw new FormatException(
-                $"process {Process(e)} ends a different operation than it began ('f' or 'key' differ)");
+                $"process {Process(e)} has a completion event whose 'f' or 'key' does not match the invocation");
         }
 
         if (e.TimeNanos < invocation.TimeNanos)
         {
-            throw new FormatException($"process {Process(e)} ends an operation before its invocation time");
+            throw new FormatException($"process {Process(e)} has a completion event with an earlier 'time' than the invocation");
         }
 
         if (transactions is not null)
@@ -346,7 +346,7 @@ public sealed class HistoryReader
             var node = e.Node ?? invocation.Node;
             if (!transactions.End(new Transaction(e.Process, invocation.TimeNanos, e.TimeNanos, e.Outcome, node)))
             {
-                throw new FormatException($"process {Process(e)} ends a transaction with different steps than it began with");
+                throw new FormatException($"process {Process(e)} completed a transaction whose steps do not match the invocation");
             }
 
             return;
@@ -359,7 +359,7 @@ public sealed class HistoryReader
             invocation = IsJepsens
                 ? invocation with { Value = e.Value, Expected = e.Expected }
                 : throw new FormatException(
-                    $"process {Process(e)} ends a write with a different value than it began with");
+                    $"process {Process(e)} completed a write whose 'value' does not match the invocation");
         }
 
         var value = e.Kind == HistoryKind.Read

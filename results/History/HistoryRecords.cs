@@ -45,7 +45,7 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
         {
             Line = 1;
             throw new FormatException(
-                "this is not a history: it must be JSON lines, EDN or a Jepsen log (docs/reference/history-format.md)");
+                "unrecognized history format: expected JSON lines, EDN or a Jepsen log (docs/reference/history-format.md)");
         }
 
         return End(take) || damaged;
@@ -188,7 +188,7 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
                 case (byte)'{' or (byte)'#':
                     return i;
                 default:
-                    throw new FormatException("unexpected text; a history is a list of objects");
+                    throw new FormatException("unexpected text; expected a list of event objects");
             }
         }
 
@@ -208,7 +208,7 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
 
         return discards == 0 || text is [(byte)'{' or (byte)'[' or (byte)'(' or (byte)'#', ..]
             ? discards
-            : throw new FormatException("#_ must be followed by an object");
+            : throw new FormatException("'#_' must be followed by an object");
     }
 
     /// <summary>Returns the length of the object at the start of the text, or 0 if it is incomplete.</summary>

@@ -143,7 +143,7 @@ internal sealed class HistorySource : IDisposable
         }
         catch (InvalidDataException e)
         {
-            throw new ResultsException($"{name} is a zip archive that is damaged or cut off.", e);
+            throw new ResultsException($"{name} is a corrupt or truncated zip archive.", e);
         }
     }
 

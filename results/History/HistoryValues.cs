@@ -67,8 +67,8 @@ internal sealed class HistoryValues(HistoryModel model)
             "delete" => HistoryKind.Delete,
             "cas" => HistoryKind.Cas,
             "append" => HistoryKind.Append,
-            "txn" => throw new FormatException("'f' is 'txn': transactions need --model list-append"),
-            _ => throw new FormatException($"'f' is '{name}'; it must be read, write, delete, cas or append"),
+            "txn" => throw new FormatException("'txn' operations require --model list-append"),
+            _ => throw new FormatException($"'f' must be 'read', 'write', 'delete', 'cas' or 'append'; got '{name}'"),
         };
         var fits = kind switch
         {
@@ -77,7 +77,7 @@ internal sealed class HistoryValues(HistoryModel model)
             _ => true,
         };
         return fits ? kind : throw new FormatException(
-            $"'f' is '{name}', which the {ModelName} model does not support; it needs --model "
+            $"the {ModelName} model does not support '{name}' operations; use --model "
             + (kind == HistoryKind.Cas ? "cas-register" : "kv"));
     }
 
@@ -185,7 +185,7 @@ internal sealed class HistoryValues(HistoryModel model)
             "us" or "µs" or "microseconds" => 1_000,
             "ms" or "milliseconds" => 1_000_000,
             "s" or "seconds" => 1_000_000_000,
-            _ => throw new FormatException($"'time_unit' is '{unit}'; it must be ns, us, ms or s"),
+            _ => throw new FormatException($"'time_unit' must be 'ns', 'us', 'ms' or 's'; got '{unit}'"),
         };
     }
 

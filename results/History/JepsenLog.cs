@@ -48,7 +48,7 @@ internal static partial class JepsenLog
         var length = EdnJson.LengthOfFirst(rest);
         if (type == ":invoke" && rest.AsSpan(length).TrimStart(' ') is [not '\t', ..])
         {
-            throw new FormatException("an invocation has one value, but this line has several; write them as a vector, such as [1 2]");
+            throw new FormatException("expected one value in an invocation, got several; write them as a vector, such as [1 2]");
         }
 
         return rest[..length];
