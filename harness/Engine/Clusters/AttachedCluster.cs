@@ -12,7 +12,8 @@ namespace Testbed.Harness.Clusters;
 /// </summary>
 internal sealed class AttachedCluster : ICluster
 {
-    // A sample must not delay the next one. A status request that drives a decision may take longer.
+    // Sampling uses a short timeout so that one sample cannot delay the next. Other status requests, such as finding
+    // the leader, can wait longer.
     private static readonly TimeSpan SampleTimeout = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(1);
 
@@ -25,7 +26,8 @@ internal sealed class AttachedCluster : ICluster
     /// <param name="addresses">The host:port of each node, in node order.</param>
     /// <param name="probe">The probe that queries the nodes, or null for the system's default probe.</param>
     /// <param name="system">The system that the nodes run, or null for built-in nodes.</param>
-    /// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
+    /// <param name="certificates">The directory that contains the cluster's TLS certificate, or null if TLS is
+    /// disabled.</param>
     public AttachedCluster(
         IReadOnlyList<string> addresses, INodeProbe? probe = null, SystemDescription? system = null,
         string? certificates = null)
@@ -53,7 +55,7 @@ internal sealed class AttachedCluster : ICluster
 
     public IReadOnlyList<NodeStatus?> LastStatuses => _said;
 
-    /// <summary>The injector for command faults, or null if no faults are planned.</summary>
+    /// <summary>Injects faults by running commands from the store description. Null if no faults are planned.</summary>
     public CommandFaults? Commands { get; init; }
 
     public IReadOnlyList<Cause> Flaws =>

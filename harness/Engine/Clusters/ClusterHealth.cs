@@ -2,7 +2,7 @@ using Testbed.Harness.Systems;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>The last known state of a node's share of the data.</summary>
+/// <summary>The last known state of a node and the data that it stores.</summary>
 internal enum NodeShare
 {
     /// <summary>The node responds, votes and is fully caught up.</summary>
@@ -61,7 +61,9 @@ internal sealed record ClusterHealth(
     /// <summary>Returns true if the node votes and has all the data it acknowledged.</summary>
     public static bool Holds(NodeShare share) => share is NodeShare.Whole or NodeShare.Votes;
 
-    /// <summary>Returns true if the node's share of the data may become available soon.</summary>
+    /// <summary>
+    /// Returns true if the node is recovering or unresponsive, so its data may be available again soon.
+    /// </summary>
     public static bool MayHoldSoon(NodeShare share) => share is NodeShare.Recovering or NodeShare.Silent;
 
     /// <summary>Counts the other nodes whose state matches the predicate.</summary>

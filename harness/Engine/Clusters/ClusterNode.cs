@@ -29,7 +29,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     private static readonly TimeSpan FirstPoll = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan SlowPoll = TimeSpan.FromMilliseconds(100);
 
-    // Every check leaves a connection in the paused node's listen backlog.
+    // Limit the liveness checks on a paused node, because each one leaves a connection in its listen backlog.
     private const int MaxChecksWhilePaused = 3;
 
     private readonly SemaphoreSlim _gate = new(1);
@@ -53,28 +53,30 @@ internal sealed class ClusterNode(Cluster cluster, int index)
 
     public NodeState State => _state;
 
-    /// <summary>The node's current incarnation, or null while the node is down.</summary>
+    /// <summary>The node's running process or container, or null while the node is down.</summary>
     public IRunningNode? Running => _state == NodeState.Down ? null : _life;
 
-    /// <summary>The node's last exit, or null while it is running.</summary>
+    /// <summary>The node's most recent exit status, or null while the node is running.</summary>
     public NodeEnd? LastExit { get; private set; }
 
     /// <summary>True if the node crashed or failed to start, and has not become ready since.</summary>
     public bool HasFailed { get; private set; }
 
-    /// <summary>The recipe used for the most recent start.</summary>
+    /// <summary>The launch configuration used for the node's most recent start.</summary>
     public NodeRecipe Recipe { get; private set; } = new();
 
     /// <summary>True if a fault, such as a disk error, may legitimately make the node exit.</summary>
     public bool ExitExpected { get => _exitExpected; set => _exitExpected = value; }
 
-    /// <summary>The program to use from the next start on, or null for the cluster's default.</summary>
+    /// <summary>The executable to run the next time the node starts, or null for the cluster's default.</summary>
     public string? Program { get; set; }
 
-    /// <summary>Describes the last loss of the node's machine, and whether the node came back.</summary>
+    /// <summary>
+    /// Describes the most recent failure of the machine hosting the node, and whether the node was restarted.
+    /// </summary>
     public string? Loss { get; private set; }
 
-    /// <summary>Completes when the attempts to restart the node after a machine loss are over.</summary>
+    /// <summary>Completes when the harness has finished trying to restart the node after its machine failed.</summary>
     public Task Returning { get; private set; } = Task.CompletedTask;
 
     private TimeProvider Time => cluster.Options.Time;
@@ -99,7 +101,8 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         ActAsync(() => KillNowAsync(cancel), cancel);
 
     /// <summary>
-    /// Kills the node without waiting for a pending start, which may be blocked at the event that triggered this kill.
+    /// Kills the node immediately, even if it is still starting. Waiting for startup could deadlock, because the node
+    /// may be blocked on the event that triggered this kill.
     /// </summary>
     public Task<FaultEvidence> KillAtOnceAsync(CancellationToken cancel)
     {
@@ -116,7 +119,9 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     public Task<FaultEvidence> StopAsync(CancellationToken cancel) =>
         ActAsync(() => StopNowAsync(cancel), cancel);
 
-    /// <summary>Runs an action that makes the node exit, and waits for the exit, which counts as expected.</summary>
+    /// <summary>
+    /// Runs an action that makes the node exit, and waits for the exit without treating it as a failure.
+    /// </summary>
     public Task<NodeEnd> EndByAsync(Func<Task> cause, CancellationToken cancel) =>
         ActAsync(() => EndAsync(Living("terminated"), cause, bySignal: false, cancel), cancel);
 
@@ -415,7 +420,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         var isPanic = exit is { MayBePanic: true } && LogTail.ShowsCrash(lastLines);
         var isCrash = isPanic || exit?.CrashSignal is not null;
 
-        // A controlled exit during a disk or memory fault is evidence of that fault, not a failure.
+        // A node may shut itself down in response to a disk or memory fault. Report that only if it crashed.
         if (isCrash || activity != NodeActivity.Deprived)
         {
             cluster.Report(new NodeFailure(index, what)
@@ -437,7 +442,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             }
             catch (NodeControlException e)
             {
-                // Usually no machine is available for the node yet.
+                // The usual cause is that no replacement machine is available yet.
                 Loss = $"{what}, and did not come back: {e.Message}";
                 await Task.Delay(RetryPause, Time, closing).ConfigureAwait(false);
             }

@@ -7,15 +7,15 @@ namespace Testbed.Harness.Clusters;
 /// <summary>The configuration of a cluster.</summary>
 internal sealed record ClusterOptions
 {
-    /// <summary>Name of the system, see <see cref="KnownSystems"/>.</summary>
+    /// <summary>The name of the system under test. See <see cref="KnownSystems"/>.</summary>
     public required string Strategy { get; init; }
 
     public SystemSettings Settings { get; init; } = SystemSettings.None;
 
-    /// <summary>The values of the system's named settings.</summary>
+    /// <summary>System-specific setting values, keyed by setting name.</summary>
     public IReadOnlyDictionary<string, string> NamedSettings { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>The system description. Unless set from a file, it is looked up by strategy name.</summary>
+    /// <summary>The system under test. Defaults to the known system whose name is <c>Strategy</c>.</summary>
     internal SystemDescription System { get => field ?? KnownSystems.Of(Strategy); init; }
 
     /// <summary>The addresses of an existing cluster, in node order. Empty if the harness starts the cluster.</summary>
@@ -34,13 +34,16 @@ internal sealed record ClusterOptions
     /// <summary>True if the nodes keep their data only in memory.</summary>
     public bool IsVolatile => Durability == Durability.Memory;
 
-    /// <summary>Directory for the nodes' logs (text), one file per node.</summary>
+    /// <summary>The directory for the nodes' text logs, with one file per node.</summary>
     public required string LogDirectory { get; init; }
 
-    /// <summary>Directory for the nodes' data; removed with the cluster when it is temporary.</summary>
+    /// <summary>The directory for the nodes' data. A temporary directory is deleted along with the cluster.</summary>
     public required string DataDirectory { get; init; }
 
-    /// <summary>The directory of the certificate shared by nodes, clients and harness, or null without TLS.</summary>
+    /// <summary>
+    /// The directory that contains the TLS certificate shared by the nodes, the clients and the harness. Null if TLS is
+    /// disabled.
+    /// </summary>
     public string? Certificates { get; init; }
 
     /// <summary>The first of a range of consecutive ports, or 0 to choose free ports automatically.</summary>
@@ -49,7 +52,7 @@ internal sealed record ClusterOptions
     /// <summary>Test-only: the nodes that deliberately return wrong responses. Empty in real runs.</summary>
     public IReadOnlyList<int> LyingNodes { get; init; } = [];
 
-    /// <summary>Test-only: name of a bug planted in all nodes; null in every real run.</summary>
+    /// <summary>Test-only: the name of a deliberate bug to enable in all nodes. Null in real runs.</summary>
     public string? Plant { get; init; }
 
     /// <summary>Test-only: additional command-line arguments for the nodes.</summary>
@@ -64,7 +67,7 @@ internal sealed record ClusterOptions
     /// <summary>The seed for the nodes' random number generators.</summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>The planned fault kinds. Their providers adjust how the nodes are launched.</summary>
+    /// <summary>The types of fault planned for the run. Some of them change how the nodes are launched.</summary>
     public IReadOnlyCollection<FaultKind> Faults { get; init; } = [];
 
     /// <summary>The event kinds that trigger planned faults. Logs and files are monitored only if needed.</summary>
@@ -83,7 +86,7 @@ internal sealed record ClusterOptions
     /// <summary>The memory limit per container, without swap, or null for no limit.</summary>
     public long? NodeMemoryBytes { get; init; }
 
-    /// <summary>The size of each container's data volume, or null to allow the engine's whole disk.</summary>
+    /// <summary>The size limit of each container's data volume, or null for no limit.</summary>
     public long? NodeDiskBytes { get; init; }
 
     /// <summary>How the harness connects to containers: <c>auto</c>, <c>direct</c> or <c>published</c>.</summary>

@@ -29,7 +29,8 @@ internal static class CodecKernel
     }
 
     /// <summary>
-    /// Names the clients' kernel, and also the nodes' kernels if they differ, as they may in a Native AOT build.
+    /// Returns the name of the clients' SIMD kernel, followed by the names of the nodes' kernels if those differ. They
+    /// can differ when the nodes are compiled with Native AOT.
     /// </summary>
     public static async Task<string> DescribeAsync(string clients, ICluster cluster, CancellationToken cancel)
     {

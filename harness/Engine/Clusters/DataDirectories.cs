@@ -16,7 +16,9 @@ internal static class DataDirectories
         File.WriteAllText(Path.Combine(directory, Marker), "data of a testbed cluster; may be removed\n");
     }
 
-    /// <summary>Deletes a marked directory. Failures are ignored, because the directory is temporary.</summary>
+    /// <summary>
+    /// Deletes a directory if it contains the marker file. Failures are ignored, because the directory is temporary.
+    /// </summary>
     public static void Remove(string directory)
     {
         try
@@ -28,13 +30,14 @@ internal static class DataDirectories
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A virus scanner or a late writer has a file open. The marker file identifies the leftovers.
+            // Another process, such as a virus scanner, may still have a file open. The marker file identifies any
+            // directory left behind.
         }
     }
 
     /// <summary>
-    /// Deletes one node's data from a marked directory. Throws <see cref="NodeControlException"/> on failure, because
-    /// the node would otherwise restart with its old data.
+    /// Deletes one node's data, provided that the directory contains the marker file. Throws
+    /// <see cref="NodeControlException"/> on failure, because the node would otherwise restart with its old data.
     /// </summary>
     public static void RemoveNode(string directory, string node)
     {
@@ -59,8 +62,8 @@ internal static class DataDirectories
     }
 
     /// <summary>
-    /// Deletes the nodes' files from a marked directory. The directory itself is deleted only if it is then empty,
-    /// because the user may keep other files there.
+    /// Deletes the nodes' files, provided that the directory contains the marker file. The directory itself is deleted
+    /// only if it is then empty, because the user may keep other files there.
     /// </summary>
     public static void RemoveNodes(string directory)
     {
@@ -88,7 +91,7 @@ internal static class DataDirectories
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Best effort: a virus scanner or a late writer may have a file open.
+            // Cleanup is best effort. Another process, such as a virus scanner, may still have a file open.
         }
     }
 

@@ -57,7 +57,7 @@ internal interface INodeHost : IAsyncDisposable
     /// </summary>
     Task StartSidecarsAsync(CancellationToken cancel) => Task.CompletedTask;
 
-    /// <summary>Removes the data of a node that is down. Throws <see cref="NodeControlException"/>.</summary>
+    /// <summary>Deletes the data of a stopped node. Throws <see cref="NodeControlException"/> on failure.</summary>
     Task WipeAsync(int node, CancellationToken cancel);
 
     /// <summary>Returns true if a server responds at the address of a node that should be down or paused.</summary>
@@ -65,16 +65,15 @@ internal interface INodeHost : IAsyncDisposable
 }
 
 /// <summary>
-/// One incarnation of a node, including all its processes. Actions throw <see cref="NodeControlException"/> on failure.
+/// A running instance of a node, including all its processes. Each restart creates a new instance. Methods throw
+/// <see cref="NodeControlException"/> on failure.
 /// </summary>
 internal interface IRunningNode
 {
-    /// <summary>Identifies the incarnation in fault evidence, such as <c>pid 12</c>. May be empty.</summary>
+    /// <summary>Identifies this instance in fault reports, for example <c>pid 12</c>. May be empty.</summary>
     string Where { get; }
 
-    /// <summary>
-    /// A clause that explains why the running node may be unreachable, or null if no problem is known.
-    /// </summary>
+    /// <summary>A possible reason why the running node is unreachable, or null if no problem is known.</summary>
     string? Trouble => null;
 
     /// <summary>The node's process tree, or null unless the node runs locally on Linux.</summary>
@@ -83,7 +82,9 @@ internal interface IRunningNode
     /// <summary>Completes when all of the node's processes have exited, for any reason. Never faults.</summary>
     Task<NodeEnd> Exit { get; }
 
-    /// <summary>Waits for an expected exit. A host that detects exits slowly may poll more often here.</summary>
+    /// <summary>
+    /// Waits for a node that is expected to exit. Hosts that poll for exits can override this to poll more often.
+    /// </summary>
     Task<NodeEnd> WaitForExitAsync(CancellationToken cancel) => Exit.WaitAsync(cancel);
 
     /// <summary>Sends SIGTERM if <paramref name="orderly"/>, else SIGKILL.</summary>
@@ -94,7 +95,7 @@ internal interface IRunningNode
 
     Task<FaultEvidence> ResumeAsync(CancellationToken cancel);
 
-    /// <summary>Returns this incarnation's resource usage so far. Thread-safe.</summary>
+    /// <summary>Returns the node's resource usage since it was last started. Thread-safe.</summary>
     NodeUse Sample() => default;
 
     Task<string> LastLogLineAsync();

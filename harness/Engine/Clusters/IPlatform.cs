@@ -1,8 +1,8 @@
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// Runs nodes as something other than local processes. Each platform is a separate project, so that only its users
-/// depend on its packages.
+/// A platform, such as Docker or Kubernetes, that runs nodes instead of local processes. Each platform is a separate
+/// project, so that its package dependencies are optional.
 /// </summary>
 internal interface IPlatform
 {

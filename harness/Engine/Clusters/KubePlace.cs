@@ -11,7 +11,7 @@ internal sealed record KubePlace
     /// <summary>The namespace, or null for the context's default.</summary>
     public string? Namespace { get; init; }
 
-    /// <summary>The name under which Kubernetes finds the image built by <c>harness image</c>.</summary>
+    /// <summary>The image reference that Kubernetes uses for the image built by <c>harness image</c>.</summary>
     public string Image { get; init; } = ContainerLayout.HarnessImage;
 
     /// <summary>How long a Pod may stay unscheduled, waiting for capacity to be freed or added.</summary>

@@ -97,7 +97,9 @@ internal sealed record NodeLaunch(NodeStart Start, IReadOnlyList<string> Argumen
     }
 }
 
-/// <summary>The resources that a host has set up for a cluster. The host disposes all except the probe.</summary>
+/// <summary>
+/// The resources that a host has set up for a cluster. The host disposes all of them except <c>Probe</c>.
+/// </summary>
 internal sealed record ClusterSite(IReadOnlyList<NodeSite> Nodes)
 {
     /// <summary>The addresses of an external store's nodes, as seen from the harness.</summary>
@@ -137,7 +139,7 @@ internal sealed record NodeSite(string Address, IReadOnlyList<string> Peers, str
     /// <summary>The addresses of an external store's nodes, as seen from this node.</summary>
     public IReadOnlyList<NodePlace> Places { get; init; } = [];
 
-    /// <summary>The directory of the cluster's certificate, or null without TLS.</summary>
+    /// <summary>The directory that contains the cluster's TLS certificate, or null if TLS is disabled.</summary>
     public string? Certificates { get; init; }
 
     /// <summary>The address of the node's <c>/metrics</c> endpoint, or null if it has none.</summary>
@@ -146,7 +148,7 @@ internal sealed record NodeSite(string Address, IReadOnlyList<string> Peers, str
     /// <summary>True if the node exits when its standard input is closed.</summary>
     public bool EndsWithParent { get; init; }
 
-    /// <summary>The running incarnation that an earlier harness invocation started, if any.</summary>
+    /// <summary>The node's process if it is still running from an earlier harness invocation, otherwise null.</summary>
     public IRunningNode? Running { get; init; }
 
     public bool IsPaused { get; init; }
@@ -154,6 +156,6 @@ internal sealed record NodeSite(string Address, IReadOnlyList<string> Peers, str
     /// <summary>True if the node joins an existing cluster, because it was added later or lost its data.</summary>
     public bool Joins { get; init; }
 
-    /// <summary>True if the node was removed from the cluster, and so is not started with it.</summary>
+    /// <summary>True if the node was removed from the cluster and must be skipped when the cluster starts.</summary>
     public bool IsRemoved { get; init; }
 }

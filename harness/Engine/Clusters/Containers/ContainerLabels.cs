@@ -9,7 +9,7 @@ namespace Testbed.Harness.Clusters.Containers;
 /// </summary>
 internal static class ContainerLabels
 {
-    /// <summary>The cluster's id; on containers, networks and volumes.</summary>
+    /// <summary>The label that holds the cluster id. Set on containers, networks and volumes.</summary>
     public const string Cluster = "io.testbed.cluster";
 
     public const string Node = "io.testbed.node";
@@ -20,10 +20,10 @@ internal static class ContainerLabels
     /// <summary>The harness that created the object, as <c>host/pid/start token</c>.</summary>
     public const string Owner = "io.testbed.owner";
 
-    /// <summary>The content hash; on images.</summary>
+    /// <summary>The label that holds an image's content hash.</summary>
     public const string Image = "io.testbed.image";
 
-    /// <summary>How the program of an image was compiled.</summary>
+    /// <summary>The label that records how the executable in an image was compiled.</summary>
     public const string Build = "io.testbed.build";
 
     /// <summary>The standard OCI label for an image's title.</summary>

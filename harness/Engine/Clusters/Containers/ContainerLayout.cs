@@ -22,7 +22,7 @@ internal static class ContainerLayout
     public static string At(string host, int port) => FormattableString.Invariant(
         $"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{port}");
 
-    /// <summary>Returns the certificate directory inside the container, or null without TLS.</summary>
+    /// <summary>Returns the certificate directory inside the container, or null if TLS is disabled.</summary>
     public static string? CertificatesOf(ClusterOptions options) =>
         options.Certificates is null ? null : CertificateDirectory;
 

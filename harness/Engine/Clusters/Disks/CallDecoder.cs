@@ -113,7 +113,7 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
         }
         catch (IOException)
         {
-            // The node's own call will fail on this path too.
+            // Ignore the error: the node's own system call will fail on this path too.
             return null;
         }
     }
@@ -130,7 +130,8 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
         var count = GivenCount();
         if ((openFlags & Linux.AnyWrite) == 0 || count == 0)
         {
-            // Such a write changes nothing, and syncs nothing even with O_DSYNC.
+            // An empty write, or a write to a read-only descriptor, changes nothing and syncs nothing, even with
+            // O_DSYNC.
             return null;
         }
 

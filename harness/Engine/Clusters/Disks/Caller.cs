@@ -23,7 +23,8 @@ internal readonly struct Caller(int thread)
     /// Returns true if the thread may still be inside a file write: it is running or in uninterruptible sleep, and has
     /// used no user time since the write began.
     /// </summary>
-    /// <param name="userTicks">The user ticks before the write. Rounding alone can add one tick.</param>
+    /// <param name="userTicks">The thread's user-mode CPU time before the write, in clock ticks. An increase of one
+    /// tick is ignored, because rounding alone can cause it.</param>
     public bool MayBeWritingSince(long userTicks)
     {
         var now = Activity();
@@ -105,7 +106,7 @@ internal readonly struct Caller(int thread)
         const int UserTimeField = 11;
         try
         {
-            // The stat file outside "task" would report the times of the whole process.
+            // Read the per-thread stat file, because /proc/PID/stat reports CPU time for the whole process.
             var stat = Head(Invariant($"task/{thread}/stat"));
             var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
             return (fields[0][0], long.Parse(fields[UserTimeField], CultureInfo.InvariantCulture));

@@ -16,8 +16,9 @@ internal sealed record ConnectRoute(int TargetPort, int ProxyPort)
     public Func<bool> IsCut { get; init; } = () => false;
 
     /// <summary>
-    /// Chooses the port for a new connection. A closed target is not dialled directly, because it might start listening
-    /// in the meantime, and the connection would then bypass the proxy.
+    /// Returns the proxy's port, or a port that refuses connections if the target is reachable but not listening. The
+    /// target's own port is never used: the target might start listening in the meantime, and the connection would then
+    /// bypass the proxy.
     /// </summary>
     public int ChoosePort()
     {
@@ -30,10 +31,10 @@ internal sealed record ConnectRoute(int TargetPort, int ProxyPort)
 /// Redirects a node's TCP connections to other nodes through the link proxy, whatever address the store advertises. The
 /// harness connects the node's socket on its behalf, so the node's memory and socket options are unchanged.
 /// </summary>
-/// <param name="routes">The route for each port at which the node may dial another node.</param>
+/// <param name="routes">Maps each port of the other nodes to its route through the proxy.</param>
 internal sealed class ConnectRedirect(IReadOnlyDictionary<int, ConnectRoute> routes)
 {
-    /// <summary>A note for the run summary about an unavoidable side effect of seccomp_unotify(2).</summary>
+    /// <summary>The warning shown in the run summary about an unavoidable side effect of seccomp_unotify(2).</summary>
     public const string SignalNote =
         "connections between nodes were redirected by a seccomp filter, under which a signal can make connect fail with EINTR; "
         + "to avoid this, install signal handlers with SA_RESTART, or use {reach} and {peers} with --cluster docker";
@@ -50,7 +51,10 @@ internal sealed class ConnectRedirect(IReadOnlyDictionary<int, ConnectRoute> rou
     /// <summary>False if the kernel or a container's seccomp profile forbids a required system call.</summary>
     public static bool IsPossible => SyncFilter.Refusal is null && CanDuplicate.Value;
 
-    /// <summary>Starts a node that has no <see cref="SyncWatch"/>. Throws <see cref="IOException"/>.</summary>
+    /// <summary>
+    /// Starts a node with only its <c>connect</c> calls intercepted. Used when the node has no <see cref="SyncWatch"/>.
+    /// Throws <see cref="IOException"/> on failure.
+    /// </summary>
     public Process? Start(ProcessStartInfo info) =>
         SyncFilter.Around([WatchedCall.Connect], Listen, () => Process.Start(info));
 
@@ -125,7 +129,7 @@ internal sealed class ConnectRedirect(IReadOnlyDictionary<int, ConnectRoute> rou
             return null;
         }
 
-        // If the call is still pending afterwards, the caller's pid cannot have been reused.
+        // Check that the call is still pending after duplicating the socket. This proves that the pid was not reused.
         using var socket = Duplicate(process, call.Descriptor);
         if (socket is null || !listener.StillWaits(call) || !IsStream(socket))
         {

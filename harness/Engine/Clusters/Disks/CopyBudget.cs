@@ -6,7 +6,7 @@ namespace Testbed.Harness.Clusters.Disks;
 /// </summary>
 internal sealed class CopyBudget(TimeProvider time)
 {
-    // Copies up to this size are not charged, because they take about as long as the sync itself.
+    // Copies up to this size do not count against the budget, because they take about as long as the sync itself.
     private const long FreeBytes = 4 << 20;
     private const long BytesPerSecond = 64 << 20;
     private const long BurstBytes = 256 << 20;

@@ -24,7 +24,8 @@ internal sealed class DiskRestore(
     private readonly HashSet<ulong> _staged = [];
     private long _tornBytes;
 
-    /// <param name="isOvertaken">Returns true if a sync may have followed the change to the file's name.</param>
+    /// <param name="isOvertaken">Returns true if the node may have issued a sync after it created, renamed or deleted
+    /// the given file.</param>
     public Rollback Run(Func<TrackedFile, bool> isOvertaken)
     {
         Linux.MakeDirectory(_staging);

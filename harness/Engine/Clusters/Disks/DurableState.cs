@@ -18,7 +18,7 @@ internal sealed class DurableState
     private readonly TrackedTree _tree;
     private readonly CopyBudget _copies = new(TimeProvider.System);
 
-    // Strictness is chosen per fault, so both models are maintained.
+    // Maintain both the model of common file systems and the strict POSIX model, because each fault can use either.
     private readonly DurableNames _common;
     private readonly DurableNames _strict;
     private readonly SyncOrder _order;
@@ -73,7 +73,7 @@ internal sealed class DurableState
         }
         else if (next.Action == DiskAction.MoveIn && _tree.Track(next.Link) is { } directory)
         {
-            // Syncs outside the data directory are not tracked, so assume in the store's favour that they happened.
+            // Syncs outside the data directory are not tracked, so assume that the moved directory was already synced.
             SyncAllNames(directory);
         }
         else if (next is { Action: DiskAction.Write or DiskAction.Map, File: { } written })
@@ -87,8 +87,8 @@ internal sealed class DurableState
     }
 
     /// <summary>
-    /// Scans the tree for conditions that invalidate the model but are not visible in any single event. See
-    /// <see cref="NodeDisk.Doubt"/>.
+    /// Scans the data directory for conditions that invalidate the model but cannot be detected from a single system
+    /// call. Returns the reason (see <see cref="NodeDisk.Doubt"/>), or null if the model is valid.
     /// </summary>
     public string? FindDoubt()
     {
@@ -124,7 +124,8 @@ internal sealed class DurableState
         var durable = (isStrict ? _strict : _common).Tree();
         if (arrives())
         {
-            // File systems commit their journal every few seconds even without a sync. It contains only metadata.
+            // Simulate a journal commit, which file systems perform every few seconds even without a sync. The commit
+            // persists only metadata.
             durable = present;
             foreach (var file in _tree.Files.Values)
             {
@@ -202,7 +203,7 @@ internal sealed class DurableState
 
                 file.History = file.History with { RenamedFrom = next.Path, RenamedAt = Stopwatch.GetTimestamp() };
 
-                // A journal never persists a rename without the chmod that preceded it.
+                // Persist the file mode too: a journaling file system never commits a rename before an earlier chmod.
                 file.Attributes = file.Attributes with { Mode = Linux.Stat(file.Handle).Mode };
                 break;
             case DiskAction.Removal:

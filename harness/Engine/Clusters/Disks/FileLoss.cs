@@ -36,13 +36,15 @@ internal sealed record FileLoss(string Path, long UnsyncedBytes, NameFate Name, 
 {
     private const int MaxNamed = 4;
 
-    /// <summary>True if a change to the file's name was rolled back despite a later sync.</summary>
+    /// <summary>
+    /// True if the file's creation, rename or deletion was rolled back even though a sync followed it.
+    /// </summary>
     public bool IsReordered { get; init; }
 
     /// <summary>True if the node wrote to the file but never started a sync of it.</summary>
     public bool WasNeverSynced => UnsyncedBytes > 0 && History is { WasEmpty: true, SyncedAt: null, IsSyncHeld: false };
 
-    /// <summary>Describes the first few files, and counts the others.</summary>
+    /// <summary>Describes the losses in the first few files, followed by the number of remaining files.</summary>
     public static string Describe(IReadOnlyList<FileLoss> files, long? origin)
     {
         var named = string.Join("; ", files.Take(MaxNamed).Select(file => file.Describe(origin)));
@@ -53,7 +55,7 @@ internal sealed record FileLoss(string Path, long UnsyncedBytes, NameFate Name, 
     /// Describes the loss, for example <c>snapshot: 48 kB written, never synced, renamed from snapshot.tmp at 3.2
     /// s</c>.
     /// </summary>
-    /// <param name="origin">The timestamp at which the measurement began, or null if it has not begun.</param>
+    /// <param name="origin">The timestamp at which the measurement phase began, or null if it has not begun.</param>
     public string Describe(long? origin)
     {
         List<string> clauses = [];

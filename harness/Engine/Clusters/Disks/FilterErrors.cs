@@ -2,7 +2,7 @@ namespace Testbed.Harness.Clusters.Disks;
 
 /// <summary>
 /// Tracks errors that the seccomp filter itself causes in a node, so that a resulting exit is not blamed on the store.
-/// One instance covers all incarnations of the node. Thread-safe.
+/// The same instance is used across restarts of the node. Thread-safe.
 /// </summary>
 /// <param name="serves">Returns true while the node is serving, and false during startup.</param>
 internal sealed class FilterErrors(Func<bool> serves, TimeProvider time)
@@ -28,7 +28,8 @@ internal sealed class FilterErrors(Func<bool> serves, TimeProvider time)
     private long? _interruptedAt;
     private (long At, bool WasStarting)? _refusal;
 
-    // Some libraries try io_uring at every start and then fall back. That must not excuse a crash in recovery.
+    // True once the node has shown that it works without io_uring. Some libraries probe for io_uring at every start and
+    // then fall back, so a later crash during recovery must not be blamed on the blocked probe.
     private bool _doesWithoutRing;
 
     public void BeginLife()
@@ -51,8 +52,8 @@ internal sealed class FilterErrors(Func<bool> serves, TimeProvider time)
     }
 
     /// <summary>
-    /// Must be called for every intercepted call. Returns true if an earlier call may just have failed with
-    /// <c>EINTR</c>.
+    /// Records an intercepted system call, and must be called for every one. Returns true if a signal may have just
+    /// caused an earlier call to fail with <c>EINTR</c>.
     /// </summary>
     /// <param name="withdrawn">See <see cref="SyncListener.Withdrawn"/>.</param>
     public bool Observe(WaitingCall call, long withdrawn)
@@ -64,7 +65,7 @@ internal sealed class FilterErrors(Func<bool> serves, TimeProvider time)
                 _doesWithoutRing |= refusal.WasStarting || !IsRecent(refusal.At);
             }
 
-            // Check the current handlers, because exec resets them, as when the launching shell execs the node.
+            // Check which signal handlers are installed now, because exec (for example by a wrapper shell) resets them.
             var mayHaveFailed = withdrawn > _withdrawn
                 && (new Caller(call.Thread).CaughtSignals() & _interrupting) != 0;
             _withdrawn = withdrawn;

@@ -12,7 +12,9 @@ internal enum FileKind
     Link = 0xA000,
 }
 
-/// <summary><c>struct timespec</c>, and <c>struct statx_timestamp</c>, whose padding is zero.</summary>
+/// <summary>
+/// Mirrors <c>struct timespec</c>. Also matches <c>struct statx_timestamp</c>, because that struct's padding is zero.
+/// </summary>
 internal readonly record struct FileTime(long Seconds, long Nanoseconds);
 
 /// <summary><c>struct statx</c>.</summary>

@@ -23,7 +23,7 @@ internal static class Linux
     public const int Truncate = 0x200;
     public const int Append = 0x400;
 
-    /// <summary>O_DSYNC, which is a part of O_SYNC.</summary>
+    /// <summary>The O_DSYNC flag. O_SYNC also includes this bit.</summary>
     public const int DataSync = 0x1000;
 
     /// <summary>The bit that O_SYNC adds to O_DSYNC.</summary>
@@ -63,8 +63,8 @@ internal static class Linux
     }
 
     /// <summary>
-    /// Opens a file, or returns null if it does not exist. Unlike .NET, it takes no file lock, which could conflict
-    /// with the store's.
+    /// Opens a file, or returns null if it does not exist. Unlike the .NET file APIs, this method does not lock the
+    /// file, so it cannot conflict with the store's own locks.
     /// </summary>
     public static SafeFileHandle? Open(string path, int flags = 0, bool followsLink = false)
     {
@@ -155,7 +155,9 @@ internal static class Linux
         }
     }
 
-    /// <summary>Creates a hard link to an open file. Returns false on failure, as for a deleted file.</summary>
+    /// <summary>
+    /// Creates a hard link to an open file. Returns false on failure, for example if the file has been deleted.
+    /// </summary>
     public static bool TryLink(SafeFileHandle file, string path)
     {
         const int Follow = 0x400;

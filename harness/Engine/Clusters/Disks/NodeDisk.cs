@@ -15,7 +15,8 @@ internal sealed class NodeDisk : IDisposable
     private DurableState? _state;
 
     /// <summary>
-    /// Explains why the durable state is unknown, as a clause to follow the node's name. Null if the state is known.
+    /// The reason why the harness cannot determine which data is durable, or null if it can. Messages prefix this text
+    /// with the node's name.
     /// </summary>
     public string? Doubt { get; private set; }
 
@@ -87,7 +88,9 @@ internal sealed class NodeDisk : IDisposable
         }
     });
 
-    /// <summary>Checks for conditions that invalidate the model but are not visible in any single event.</summary>
+    /// <summary>
+    /// Checks for conditions that invalidate the disk model but cannot be detected from a single system call.
+    /// </summary>
     public void Inspect() => Follow(state =>
     {
         var doubt = state.FindDoubt();

@@ -10,12 +10,13 @@ namespace Testbed.Harness.Clusters.Disks;
 /// file may have hard links elsewhere, so it is replaced with a modified copy instead of being changed in place. Throws
 /// <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/> on failure.
 /// </summary>
-/// <param name="spared">Paths within the directory that are left alone.</param>
+/// <param name="spared">The paths in the data directory that must not be corrupted.</param>
 internal sealed class NodeFiles(string root, IEnumerable<string> spared) : IDisposable
 {
     private const int BlockBytes = 1 << 20;
 
-    // Short runs of zeros, as between record fields, count as data. A run this long counts as free space.
+    // The minimum number of consecutive zero bytes that is treated as free space. Shorter runs, such as padding between
+    // record fields, are treated as data.
     private const int GapBytes = 64;
 
     private readonly string _copies = root + ".copies";
@@ -38,7 +39,9 @@ internal sealed class NodeFiles(string root, IEnumerable<string> spared) : IDisp
         bool Matches(string name) => FileSystemName.MatchesSimpleExpression(pattern ?? "*", name, ignoreCase: false);
     }
 
-    /// <summary>Damages files of a node that is down, in any form but <see cref="CorruptionForm.Older"/>.</summary>
+    /// <summary>
+    /// Corrupts the files of a stopped node. Supports every corruption type except <see cref="CorruptionForm.Older"/>.
+    /// </summary>
     public IReadOnlyList<FileDamage> Damage(Corruption how, FaultRandom random)
     {
         var chosen = how.Choose(List(how.Files).Select(Scan), random);
@@ -110,8 +113,8 @@ internal sealed class NodeFiles(string root, IEnumerable<string> spared) : IDisp
     }
 
     /// <summary>
-    /// Gives a path the same owner as the model file, so that a node which root runs as another user can still access
-    /// it.
+    /// Copies the owner of <c>model</c> to <c>path</c>, so that the node can still access the file when the harness
+    /// runs as root and the node runs as another user.
     /// </summary>
     private static void GiveAs(string model, string path)
     {

@@ -42,9 +42,7 @@ internal static class SyncFilter
 
     private static readonly Lazy<string?> Probed = new(Probe);
 
-    /// <summary>
-    /// A clause that explains why the filter is unavailable on this machine, or null if it is available.
-    /// </summary>
+    /// <summary>The reason why the filter is unavailable on this machine, or null if it is available.</summary>
     public static string? Refusal => Probed.Value;
 
     public static int Flags => ListenerFlags | (Environment.OSVersion.Version >= new Version(5, 19) ? WaitKillable : 0);
@@ -76,8 +74,8 @@ internal static class SyncFilter
     /// Applies the filter to the processes that <paramref name="start"/> starts. Filters are per thread and inherited
     /// by children, so the callback runs on a temporary thread. Throws <see cref="IOException"/> on failure.
     /// </summary>
-    /// <param name="listen">Takes ownership of the listener. Called while the start is in progress, because the start
-    /// itself may make filtered calls.</param>
+    /// <param name="listen">A callback that takes ownership of the listener. It runs concurrently with <c>start</c>,
+    /// because starting a process may itself make intercepted system calls.</param>
     public static T Around<T>(IEnumerable<WatchedCall> calls, Action<SyncListener> listen, Func<T> start)
     {
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);

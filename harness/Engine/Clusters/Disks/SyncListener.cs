@@ -52,7 +52,7 @@ internal sealed class SyncListener : IDisposable
 
     private readonly SafeFileHandle _handle;
 
-    // The kernel numbers the calls of a filter consecutively, from a random start.
+    // The kernel assigns consecutive notification ids from a random initial value, so gaps reveal interrupted calls.
     private long? _firstId;
     private long _received;
     private long _skipped;

@@ -8,7 +8,7 @@ namespace Testbed.Harness.Clusters.Disks;
 /// </summary>
 internal sealed class SyncOrder(DurableNames names)
 {
-    // Files whose durable names were changed only after the last sync.
+    // Files whose directory entries were durable until they were renamed, replaced or deleted after the last sync.
     private readonly HashSet<ulong> _changedLater = [];
 
     // File creation is not intercepted, so this time is compared with each file's birth time.
@@ -29,7 +29,7 @@ internal sealed class SyncOrder(DurableNames names)
                 }
                 else if (action == DiskAction.Replacement)
                 {
-                    // The rename hides an earlier change of the same name.
+                    // This rename overwrites an entry that was not yet durable, so the order of the changes is unknown.
                     _changedLater.Clear();
                 }
 
@@ -37,7 +37,9 @@ internal sealed class SyncOrder(DurableNames names)
         }
     }
 
-    /// <summary>Returns true unless it is certain that no sync followed the change to the file's name.</summary>
+    /// <summary>
+    /// Returns true if the node may have issued a sync after it created, renamed or deleted the file.
+    /// </summary>
     public bool MayBeOvertaken(TrackedFile file)
     {
         var (seconds, nanos) = file.Attributes.Born;

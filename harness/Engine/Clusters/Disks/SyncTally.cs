@@ -9,7 +9,9 @@ namespace Testbed.Harness.Clusters.Disks;
 /// <summary>Collects sync statistics from all nodes while they are serving. Thread-safe.</summary>
 internal sealed partial class SyncTally
 {
-    /// <summary>Caps the number of counters, because random file names would each get their own.</summary>
+    /// <summary>
+    /// The maximum number of event counters. Without a limit, every randomly named file would add a counter.
+    /// </summary>
     private const int MaxKindsOfEvents = 100;
 
     private readonly Dictionary<(EventKind Kind, string Path), long> _events = [];
@@ -21,16 +23,26 @@ internal sealed partial class SyncTally
     private string? _missingDirectorySync;
     private long _count;
 
-    /// <summary>A mechanism such as O_SYNC that a node uses to persist data without a counted sync, if any.</summary>
+    /// <summary>
+    /// The name of a mechanism, such as O_SYNC, that a node uses to persist data but that the sync count does not
+    /// include. Null if there is none.
+    /// </summary>
     public string? Uncounted { get; set; }
 
-    /// <summary>The <see cref="Stopwatch"/> timestamp at which the measurement began, or null until then.</summary>
+    /// <summary>
+    /// The <see cref="Stopwatch"/> timestamp at which the measurement phase began, or null if it has not begun.
+    /// </summary>
     public long? MeasuredFrom { get; private set; }
 
-    /// <summary>Explains why a power-off could not determine the durable state. Null if that never happened.</summary>
+    /// <summary>
+    /// The reason why a power-off fault could not determine which data was durable, or null if there was no such
+    /// problem.
+    /// </summary>
     public string? Doubt { get; private set; }
 
-    /// <summary>Notes for the run summary about never-synced files and errors caused by the filter.</summary>
+    /// <summary>
+    /// Warnings for the run summary about files that were never synced and errors caused by the seccomp filter.
+    /// </summary>
     public IReadOnlyList<string> Notes
     {
         get
@@ -43,8 +55,8 @@ internal sealed partial class SyncTally
     }
 
     /// <summary>
-    /// Describes the missing syncs for the verdict. Null unless a power failure rolled back directory changes out of
-    /// order.
+    /// Describes the syncs that the store omitted, for use in the verdict. Null unless a power failure rolled back
+    /// directory changes out of order.
     /// </summary>
     public string? Reordering => _missingFileSync is not null && _missingDirectorySync is not null
         ? $"{_missingFileSync}; {_missingDirectorySync}"
@@ -82,7 +94,7 @@ internal sealed partial class SyncTally
                 + "only a sync of the file itself makes its contents durable";
         }
 
-        // These files would have lost their contents even if their names had survived.
+        // Exclude files that were never synced: a directory sync would not have saved their contents.
         var unsyncedPaths = unsynced.Select(file => file.Path).ToHashSet();
         reordered.RemoveAll(file => unsyncedPaths.Contains(file.Path));
         if (reordered.Count > 0)

@@ -35,7 +35,7 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
     private const int TimedOneIn = 7;
     private static readonly TimeSpan QuickSuccession = TimeSpan.FromMilliseconds(10);
 
-    // The interval at which the rule is rechecked while calls are blocked.
+    // How often to check for a change to the SyncRule while system calls are blocked.
     private const int LookMillis = 5;
     private const int HoldMillis = 1;
     private const int StandardError = 2;
@@ -87,10 +87,10 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
     /// </summary>
     public Func<ClusterEvent, Task>? Raise { get; init; }
 
-    /// <summary>The node's most recent incarnation.</summary>
+    /// <summary>The tracking state for the node's most recently started process.</summary>
     public WatchedLife Life { get; private set; } = new("", "");
 
-    /// <summary>Starts a process under the filter. Throws <see cref="IOException"/>.</summary>
+    /// <summary>Starts a process under the seccomp filter. Throws <see cref="IOException"/> on failure.</summary>
     /// <param name="redirect">Handles the node's connect calls. They share this listener, because a process can have
     /// only one.</param>
     public Process? Start(ProcessStartInfo info, string directory, ConnectRedirect? redirect = null)
@@ -186,7 +186,10 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
         timer.Join();
     }
 
-    /// <summary>Raises the call's trigger event, if it has one. The task completes when the call may proceed.</summary>
+    /// <summary>
+    /// Raises the fault trigger event for a system call, if there is one. The returned task completes when the call may
+    /// proceed.
+    /// </summary>
     private Task HoldFor(SyncListener listener, WaitingCall call, WatchedLife life)
     {
         var mayBeEvent = call.IsSync || call.Call.Kind is CallKind.Rename or CallKind.Removal;
@@ -215,8 +218,8 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
     }
 
     /// <summary>
-    /// Returns the call as a pending sync, subject to the rule, if it makes data durable. Otherwise responds
-    /// immediately and returns null.
+    /// Processes an intercepted system call. If the call makes data durable, returns it so that the current
+    /// <c>SyncRule</c> can be applied. Otherwise responds to the call immediately and returns null.
     /// </summary>
     private WaitingSync? Receive(SyncListener listener, WaitingCall call, WatchedLife life)
     {
@@ -245,7 +248,7 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
         var events = Decode(listener, call, life);
         var writesThrough = !call.IsSync && events is [{ Action: DiskAction.WriteThrough }];
 
-        // Without a disk model, an open is intercepted only if it may use O_DSYNC.
+        // When no disk model is in use, the filter intercepts only those open calls that may specify O_DSYNC.
         if (writesThrough || (disk is null && call.Call.Kind == CallKind.Open))
         {
             life.MayWriteThrough = true;

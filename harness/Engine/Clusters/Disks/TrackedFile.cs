@@ -18,7 +18,7 @@ internal sealed class TrackedFile(SafeFileHandle handle, FileStat stat) : IDispo
     /// <summary>The model of the durable contents, or null if this is not a regular file.</summary>
     public DurableFile? Contents { get; } = stat.Kind == FileKind.Regular ? new(new OpenContents(handle)) : null;
 
-    /// <summary>The durable mode, owner and modification time.</summary>
+    /// <summary>The file mode, owner and modification time that would survive a power failure.</summary>
     public FileStat Attributes { get; set; } = stat;
 
     /// <summary>The file's last known directory entry, cached to avoid a search.</summary>

@@ -17,7 +17,7 @@ internal enum CallKind
     Rename,
     Removal,
 
-    /// <summary>Watched only for a <see cref="ConnectRedirect"/>.</summary>
+    /// <summary>A <c>connect</c> call. Intercepted only when a <see cref="ConnectRedirect"/> is in use.</summary>
     Connect,
 
     /// <summary>Installs a signal handler, whose flags determine whether an interrupted call fails.</summary>
@@ -33,7 +33,8 @@ internal enum CallKind
 }
 
 /// <summary>
-/// The meaning of a system call argument. If a call involves two files, this refers to the file being modified.
+/// The meaning of a system call argument. For a call that involves two files, the values describe the file being
+/// modified.
 /// </summary>
 internal enum Parameter
 {

@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Clusters.Disks;
 
-/// <summary>The state that a <see cref="SyncWatch"/> keeps for one incarnation of a node.</summary>
+/// <summary>The state that a <see cref="SyncWatch"/> keeps for a node from process start to process exit.</summary>
 /// <param name="directory">The local path of the node's data directory.</param>
 /// <param name="seenAs">The data directory as the node sees it, without symbolic links.</param>
 internal sealed class WatchedLife(string directory, string seenAs)

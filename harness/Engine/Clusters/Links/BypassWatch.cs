@@ -36,15 +36,14 @@ internal sealed record Bypass(int? From, int To, int Port, string? Name)
 /// injected as planned.
 /// </summary>
 /// <param name="places">The nodes' listening addresses, as seen by the nodes.</param>
-/// <param name="look">
-/// Returns the sockets of each node with its sidecars, followed by those of the client programs. Never throws.
-/// </param>
+/// <param name="look">Returns one list of open sockets per node, including the node's sidecars, followed by one list
+/// for the client programs. Must not throw.</param>
 internal sealed class BypassWatch(
     IReadOnlyList<NodePlace> places, Func<Task<IReadOnlyList<OpenSocket>[]>> look) : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    // Limits scanning to a tenth of the elapsed time.
+    // Sleep nine times as long as each socket scan took, so that scanning uses at most 10% of the time.
     private const int RestPerLook = 9;
 
     private readonly ConcurrentDictionary<int, (CancellationTokenSource End, Task Watching)> _watches = new();

@@ -21,7 +21,7 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
 
     /// <summary>
     /// Connects and checks that the proxy responds, retrying until the timeout. Returns null on timeout.
-    /// <paramref name="certificates"/> is the certificate directory, or null without TLS.
+    /// <paramref name="certificates"/> is the certificate directory, or null if TLS is disabled.
     /// </summary>
     public static async Task<LinkControl?> ConnectAsync(
         string address, TimeSpan timeout, CancellationToken cancel, string? certificates = null)

@@ -20,7 +20,7 @@ internal sealed class DurableFile
     private readonly Dictionary<long, byte[]> _saved = [];
     private long _savedBytes;
 
-    // The durable length.
+    // The file length that would survive a power failure.
     private long _length;
 
     // The smallest observed file length. It is less than _length after an unsynced truncation.
@@ -32,7 +32,8 @@ internal sealed class DurableFile
     // The length last requested by ftruncate or fallocate, or 0 once that length is durable.
     private long _resizedTo;
 
-    // Writes through a mapping cannot be intercepted, so all data pages are saved. An unsaved page is then a hole.
+    // True once the file has been memory-mapped. Writes through a mapping cannot be intercepted, so all data pages are
+    // copied to the undo log, and any page missing from the log is a hole.
     private bool _isMapped;
 
     /// <summary>Creates a model in which the file's current contents are durable.</summary>
@@ -98,7 +99,7 @@ internal sealed class DurableFile
         }
     }
 
-    /// <summary>Makes the pages of a range durable, and with them any truncation or preallocation.</summary>
+    /// <summary>Marks the pages in a range as durable, along with any pending truncation or preallocation.</summary>
     public void Sync(ByteRange range)
     {
         var length = ObserveLength();
@@ -109,7 +110,8 @@ internal sealed class DurableFile
         _resizedTo = 0;
         foreach (var page in SavedPagesIn(range).ToList())
         {
-            // Keep unchanged pages of a mapping. They are the majority, and saving them again would add GC pressure.
+            // Keep the saved copies of unchanged pages in a memory-mapped file. Most pages are unchanged, and copying
+            // them again would add GC pressure.
             if (!_isMapped || !IsAsSaved(page))
             {
                 _savedBytes -= _saved[page].Length;

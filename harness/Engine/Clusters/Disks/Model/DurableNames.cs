@@ -12,13 +12,13 @@ internal sealed class DurableNames(IPresentNames present, ulong root, bool isStr
     private readonly Dictionary<ulong, Dictionary<string, ulong>> _entries = [];
     private readonly Dictionary<ulong, List<EntryName>> _names = [];
 
-    // New files whose names became durable when the file was synced, their new parent directories, and the old names of
-    // any that were renamed. A journal commit persists all earlier renames on ext4 and XFS, but only these renames on
-    // btrfs.
+    // _journaled holds the new files whose directory entries became durable when the file was synced, and their new
+    // parent directories. _renamed holds the old name of each of those that has since been renamed. On btrfs, a journal
+    // commit persists only these renames, whereas ext4 and XFS persist all earlier renames.
     private readonly HashSet<ulong> _journaled = [];
     private readonly Dictionary<ulong, EntryName> _renamed = [];
 
-    // Durable names that a rename has vacated, even if they were reused right away.
+    // The durable directory entries that were the source of a rename, even if another file has since taken the name.
     private readonly HashSet<EntryName> _vacated = [];
 
     public bool IsNamed(ulong inode) => _names.ContainsKey(inode);
@@ -151,8 +151,8 @@ internal sealed class DurableNames(IPresentNames present, ulong root, bool isStr
     }
 
     /// <summary>
-    /// Makes an inode's current names durable, and drops the names it was renamed from. Does not make deletions
-    /// durable.
+    /// Marks an inode's current directory entries as durable, and removes its entries from before a rename. Deletions
+    /// are not made durable.
     /// </summary>
     /// <param name="callers">The inodes already being processed, to prevent infinite recursion.</param>
     private void KeepNamesOf(ulong inode, ulong[] callers)
