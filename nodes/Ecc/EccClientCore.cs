@@ -103,8 +103,8 @@ public sealed class EccClientCore : IClientCore
     }
 
     /// <summary>
-    /// Gives the engine access to the output of the current call. Calls can nest, because <c>Complete</c> may call back
-    /// into the client.
+    /// Forwards the engine's messages and results to the <c>IClientOutput</c> passed to the current call. Calls can
+    /// nest, because <c>Complete</c> may call back into the client.
     /// </summary>
     private sealed class Port : IEnginePort, IOperationOwner
     {

@@ -5,7 +5,10 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>The cluster's coding parameters (n, k), with one Reed-Solomon code for each width.</summary>
+/// <summary>
+/// The cluster's coding parameters (n, k). Holds one Reed-Solomon code for each width from 1 to k, where the width is
+/// the number of data elements that a value is split into.
+/// </summary>
 internal sealed class EccCode
 {
     private readonly ReedSolomon[] _codes;
@@ -86,7 +89,7 @@ internal sealed class EccCode
         }
     }
 
-    /// <summary>Writes a blob from an element that is already encoded.</summary>
+    /// <summary>Writes the value's checksum, followed by an already encoded element, to <c>blob</c>.</summary>
     internal static void Copy(ReadOnlySpan<byte> element, ulong valueChecksum, Span<byte> blob)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(blob, valueChecksum);
@@ -99,7 +102,7 @@ internal sealed class EccCode
 
     /// <summary>
     /// Decodes a value and verifies its checksum (invariant E8). Returns null on a mismatch, which means that an
-    /// element is corrupt. Only a planted bug skips the check.
+    /// element is corrupt. <c>trusts</c> skips the check and is set only by tests that inject a bug.
     /// </summary>
     internal byte[]? Decode(ReadOnlySpan<byte> indices, ReadOnlySpan<ReadOnlyMemory<byte>> elements,
         int valueBytes,

@@ -1,8 +1,8 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Bugs that tests plant to prove that they would be detected. The table in docs/guides/simulation.md lists the check
-/// that detects each one. None is enabled in normal operation.
+/// Protocol bugs that tests inject to verify that the checkers detect them. The table in docs/guides/simulation.md
+/// lists the check that detects each bug. None is enabled in normal operation.
 /// </summary>
 [Flags]
 internal enum EccMutants
@@ -17,7 +17,9 @@ internal enum EccMutants
     /// <summary>A put finalises after q pre-write acks, regardless of the width.</summary>
     CompleteAtQuorumAtAnyWidth = 2,
 
-    /// <summary>A put trusts its clock and ignores the votes.</summary>
+    /// <summary>
+    /// A put takes its timestamp from the local clock and ignores newer versions reported by the nodes.
+    /// </summary>
     BlindClockTags = 4,
 
     /// <summary>Nodes expose unfinalised versions to readers, which then finalise them.</summary>
@@ -26,7 +28,7 @@ internal enum EccMutants
     /// <summary>Re-encoding at a narrower width replaces the element of the previous width.</summary>
     WidthStepReplaces = 16,
 
-    /// <summary>A pre-write drops the finalised element at once.</summary>
+    /// <summary>A node discards a key's finalised element as soon as a newer pre-write arrives.</summary>
     PreWriteDropsOld = 32,
 
     /// <summary>Acks are sent before the log record is durable.</summary>
@@ -46,10 +48,10 @@ internal enum EccMutants
     /// <summary>A node discards tombstones immediately, so a deleted value can reappear.</summary>
     DeleteResurrects = 1024,
 
-    /// <summary>A widening writes under a new tag, as if the value were new.</summary>
+    /// <summary>Re-encoding a value at full width assigns it a new tag, as if it were a new write.</summary>
     RepairTakesNewTag = 2048,
 
-    /// <summary>After a retag, acks for the old tag count towards the new tag.</summary>
+    /// <summary>After a put retries with a higher tag, acks for the old tag still count towards the new tag.</summary>
     RetagCountsOldAcks = 4096,
 
     /// <summary>Log recovery does not verify the checksum of a record group.</summary>
@@ -64,7 +66,7 @@ internal enum EccMutants
     /// <summary>Clients and recovering nodes count acks from incarnations that are known to be superseded.</summary>
     CrashVectorIgnored = 1 << 16,
 
-    /// <summary>A node that restarted empty votes at once.</summary>
+    /// <summary>A node that restarted without its data takes part in quorums immediately.</summary>
     EmptyNodeVotes = 1 << 17,
 
     /// <summary>A recovering node copies finalised versions only.</summary>
@@ -85,14 +87,15 @@ internal enum EccMutants
     RecoveringNodeVotes = 1 << 22,
 
     /// <summary>
-    /// Orphans are dropped once q nodes, rather than all nodes, have fenced the writer without finalising.
+    /// Orphaned pre-writes are dropped once q nodes, rather than all nodes, have fenced the writer and confirmed that
+    /// the write is not finalised.
     /// </summary>
     OrphansDroppedAtQuorum = 1 << 23,
 
-    /// <summary>A node finalises for a writer that is fenced.</summary>
+    /// <summary>A node accepts a finalise request from a fenced writer.</summary>
     FencedWriterFinalises = 1 << 24,
 
-    /// <summary>A node that registers does not learn the fences.</summary>
+    /// <summary>A rejoining node does not copy the list of fenced writers from its peers.</summary>
     FencesForgotten = 1 << 25,
 
     /// <summary>Log recovery does not detect that the start or end of the log is missing.</summary>
@@ -104,7 +107,8 @@ public static class EccPlants
     public static IReadOnlyList<string> Names { get; } = [.. Enum.GetNames<EccMutants>().Skip(1)];
 
     /// <summary>
-    /// Parses the name of a planted bug. Null means no bug. Throws <see cref="ArgumentException"/> for an unknown name.
+    /// Parses the name of a bug to inject. Returns <c>None</c> if the name is null. Throws
+    /// <see cref="ArgumentException"/> for an unknown name.
     /// </summary>
     internal static EccMutants Parse(string? name) => name is null ? EccMutants.None
         : Names.Contains(name) ? Enum.Parse<EccMutants>(name)

@@ -25,7 +25,7 @@ public sealed class EccNodeCore : INodeCore
     /// </summary>
     public const int RecordVersion = 1;
 
-    // An idle node wakes periodically to compare digests, and more often if it has keys to widen.
+    // An idle node wakes periodically for anti-entropy, and more often if it has values to re-encode at full width.
     private const long RestMicros = 40_000;
     private const long RestWithNarrowKeysMicros = 20_000;
 
@@ -109,7 +109,10 @@ public sealed class EccNodeCore : INodeCore
     /// <inheritdoc cref="Registration.IsClaiming"/>
     internal bool IsClaiming => _registration.IsClaiming;
 
-    /// <summary>True if the peers consider this node replaced, in which case it counts as empty.</summary>
+    /// <summary>
+    /// True if the peers believe that a newer process has replaced this one. They then treat this node as having no
+    /// data.
+    /// </summary>
     internal bool IsRefused => _renewal.IsRefused;
 
     /// <summary>
@@ -120,8 +123,8 @@ public sealed class EccNodeCore : INodeCore
     public bool HasPart => !_readiness.IsStarting && _readiness.ReadySlots > 0;
 
     /// <summary>
-    /// True if more than f nodes have been empty for some time. Requests are rejected until enough nodes return with
-    /// their data or the operator resets the cluster (<see cref="EccReset"/>).
+    /// True if more than f nodes have been without their data for some time. Requests are rejected until enough nodes
+    /// return with their data or the operator resets the cluster (<see cref="EccReset"/>).
     /// </summary>
     public bool IsLost => _service.IsLost;
 
@@ -129,7 +132,7 @@ public sealed class EccNodeCore : INodeCore
     internal bool IsCaughtUp =>
         _readiness.IsReady && _digests.StartPassDone && _replica.MissingElements == 0;
 
-    /// <summary>True when nothing is left to restore or compare.</summary>
+    /// <summary>True if the node has caught up and has no digest comparison or operation in progress.</summary>
     internal bool IsIdle => IsCaughtUp && !_digests.IsWalking && _engine.ActiveCount == 0;
 
     public long DueMicros => !IsIdle ? 0
@@ -177,7 +180,7 @@ public sealed class EccNodeCore : INodeCore
         _orphans.Tick();
         if (_options.Volatile && !_readiness.IsStarting)
         {
-            // Stop the failure detector from suspecting this node itself, as StorageDone does when there is a log.
+            // Mark this node as alive in its own failure detector. With a log, StorageDone does this instead.
             _engine.Health.Heard(_options.Self.Index);
         }
 
@@ -317,7 +320,8 @@ public sealed class EccNodeCore : INodeCore
         _replica.Gate.Done(upTo);
         if (_replica.Gate.AllSettled)
         {
-            // A slow disk makes the failure detector suspect this node itself. Nothing else would clear that.
+            // A slow disk can make this node's failure detector suspect the node itself. Clear the suspicion here,
+            // because no other event does.
             _engine.Health.Heard(_options.Self.Index);
         }
 

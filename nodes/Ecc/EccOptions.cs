@@ -18,8 +18,8 @@ public abstract record EccSettings
     public required ulong Seed { get; init; }
 
     /// <summary>
-    /// Values up to this size are written at width 1, because encoding them saves no space. Ignored if the width is
-    /// fixed.
+    /// Values up to this size are replicated in full (width 1), because erasure coding would save no space. Ignored if
+    /// <c>FixedWidth</c> is set.
     /// </summary>
     public int TinyValueBytes { get; init; } = 64;
 
@@ -40,7 +40,7 @@ public abstract record EccSettings
     /// </summary>
     public Kernel? Kernel { get; init; }
 
-    /// <summary>Test only: planted bugs.</summary>
+    /// <summary>The bugs to inject. For tests only.</summary>
     internal EccMutants Mutants { get; init; }
 }
 
@@ -73,7 +73,9 @@ public sealed record EccOptions : EccSettings
     /// <summary>The maximum number of missing elements that are restored concurrently.</summary>
     public int FillsInFlight { get; init; } = 16;
 
-    /// <summary>The maximum number of values that are widened concurrently. Zero disables widening.</summary>
+    /// <summary>
+    /// The maximum number of values that are concurrently re-encoded at full width (widened). Zero disables widening.
+    /// </summary>
     public int WidensInFlight { get; init; } = 4;
 
     public int WidensPerSecond { get; init; } = 1_000;
@@ -104,8 +106,8 @@ public sealed record EccOptions : EccSettings
     public int CheckpointBytesPerTick { get; init; } = 256 * 1024;
 
     /// <summary>
-    /// True at durability level memory, where the node's state is lost when its process exits. Every process starts as
-    /// an empty node, regardless of what its predecessor acknowledged.
+    /// True if the durability level is <c>memory</c>. The node's state is then lost when its process exits, so every
+    /// restart begins with no data, even if the previous process acknowledged writes.
     /// </summary>
     public bool Volatile { get; init; }
 
@@ -115,15 +117,15 @@ public sealed record EccOptions : EccSettings
     public ulong Nonce { get; init; }
 
     /// <summary>
-    /// True if the node has lost state that an earlier process acknowledged. Either it voted at level memory
-    /// (<see cref="EccNodeCore.HasPart"/>), or its corrupt log was replaced with an empty one. Such a node recovers
-    /// from its peers and never founds a new cluster. The flag stays set across all later restarts.
+    /// True if the node has lost state that an earlier process acknowledged. Either that process voted at durability
+    /// level <c>memory</c> (<see cref="EccNodeCore.HasPart"/>), or a corrupt log was replaced with an empty one. Such a
+    /// node recovers from its peers and never bootstraps a new cluster. The flag stays set across all later restarts.
     /// </summary>
     public bool Amnesia { get; init; }
 
     /// <summary>
-    /// Test only: every 50th read is answered with a forged higher version of width 1 and a garbage element
-    /// whose checksum is right, so that a checker has something to find.
+    /// If true, the node answers every 50th read with a forged newer version of width 1, containing garbage with a
+    /// valid checksum. Tests use this to verify that the checker detects incorrect reads.
     /// </summary>
     public bool TestLie { get; init; }
 
@@ -151,8 +153,8 @@ public sealed record EccOptions : EccSettings
     }
 
     /// <summary>
-    /// Test only: returns a copy with the named bug planted, or with no bug if the name is null. See
-    /// docs/guides/simulation.md.
+    /// Returns a copy of the options with the named bug injected, or with no bug if the name is null. For tests only;
+    /// see docs/guides/simulation.md.
     /// </summary>
     public EccOptions WithPlant(string? name) => this with { Mutants = EccPlants.Parse(name) };
 }
@@ -166,8 +168,8 @@ public sealed record EccClientOptions : EccSettings
     internal EngineOptions Engine => new(this, MaxInFlight, long.MaxValue);
 
     /// <summary>
-    /// Test only: returns a copy with the named bug planted, or with no bug if the name is null. See
-    /// docs/guides/simulation.md.
+    /// Returns a copy of the options with the named bug injected, or with no bug if the name is null. For tests only;
+    /// see docs/guides/simulation.md.
     /// </summary>
     public EccClientOptions WithPlant(string? name) => this with { Mutants = EccPlants.Parse(name) };
 }

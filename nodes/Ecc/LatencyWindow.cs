@@ -1,9 +1,10 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Tracks the 95th percentile of a node's last 64 response times. Replies that arrive within one millisecond form a
-/// single sample, the slowest. Otherwise, under load, the most recent operations of one frame would fill the window.
-/// Most reads would then appear late and hedge to all nodes, just when the nodes are overloaded.
+/// Tracks the 95th percentile of a node's last 64 response times. Of the replies that arrive within the same
+/// millisecond, only the slowest is sampled. Otherwise, under load, the last few replies of a single frame would fill
+/// the window and make the estimate too low. Most reads would then be hedged to all nodes, just when the nodes are
+/// overloaded.
 /// </summary>
 internal sealed class LatencyWindow(long initialMicros)
 {
@@ -29,7 +30,7 @@ internal sealed class LatencyWindow(long initialMicros)
             return false;
         }
 
-        // Recompute immediately when latency rises, because reads hedge needlessly until then.
+        // Recompute the percentile as soon as latency rises, because a low estimate causes unnecessary hedged reads.
         var hasRisen = isFull && _samples[_last] > P95Micros;
         (_last, _lastBegunAt) = ((_last + 1) % Size, now);
         _samples[_last] = micros;

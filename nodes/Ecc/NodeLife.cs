@@ -66,14 +66,15 @@ internal sealed class NodeLife(
             return;
         }
 
-        // This node's replies under its previous incarnation are invalid, so its own operations must resend to it.
+        // Replies from this node's previous incarnation are now invalid, so locally coordinated operations must resend
+        // their requests to the local replica.
         engine.LinkUp(self);
         if (change == StandingChange.Registered)
         {
             rebuild.Begin(engine.NowMicros);
         }
 
-        // A node registers as incarnation 0 only if the cluster was just founded and the node had no earlier process.
+        // A node registers as incarnation 0 only on its first start in a newly bootstrapped cluster.
         if (change == StandingChange.Founded
             || (change == StandingChange.Registered && readiness.Incarnation == 0))
         {

@@ -3,9 +3,9 @@ using System.Numerics;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Detects failed nodes and computes hedge delays. A node is excluded as soon as its link is down. A node that times
-/// out in three separate hedge periods is suspected until it replies to a probe in time. A node with a slow disk is
-/// late only for writes, and is excluded only from writes.
+/// Detects failed nodes and computes hedge delays. A node is excluded as soon as its connection is lost. A node that
+/// times out in three separate hedge periods is suspected of failure until it replies to a probe in time. A node that
+/// times out only on writes, for example because of a slow disk, is still used for reads.
 /// </summary>
 internal sealed class PeerHealth
 {
@@ -58,10 +58,10 @@ internal sealed class PeerHealth
         _scratch = new long[nodes];
     }
 
-    /// <summary>Nodes that messages can be sent to now.</summary>
+    /// <summary>A bit mask of the connected nodes.</summary>
     internal uint Up { get; private set; }
 
-    /// <summary>Nodes that are up and not suspected.</summary>
+    /// <summary>A bit mask of the connected nodes that are not suspected of failure.</summary>
     internal uint Live => Up & ~_late.Suspected;
 
     /// <summary>The live nodes that were not recently seen rebuilding.</summary>
@@ -149,9 +149,9 @@ internal sealed class PeerHealth
     }
 
     /// <summary>
-    /// Clears suspicion if this is a timely reply to a probe. A write probe requires a reply with
-    /// <paramref name="write"/> set. The operation may already have completed, because it does not wait for suspected
-    /// nodes.
+    /// Marks the node as healthy if this is a timely reply to a probe. A write probe requires a reply with
+    /// <paramref name="write"/> set. The operation that sent the probe may already have completed, because it does not
+    /// wait for suspected nodes.
     /// </summary>
     internal void ProbeAnswered(int node, ulong operationId, bool write, long now)
     {

@@ -25,11 +25,12 @@ internal sealed class CrashVector
         _processes = new EccProcess[nodes];
     }
 
-    /// <summary>Highest incarnation known of a node.</summary>
+    /// <summary>Gets the highest known incarnation of a node.</summary>
     internal uint this[int node] => BinaryPrimitives.ReadUInt32LittleEndian(_known.AsSpan(4 * node));
 
     /// <summary>
-    /// Returns true if the incarnation is known to be superseded, which invalidates its messages (rule CV).
+    /// Returns true if a newer incarnation of the node is known. The crash vector rule (CV) then requires messages from
+    /// the given incarnation to be ignored.
     /// </summary>
     internal bool IsVoid(int node, uint incarnation) => incarnation < this[node] && !_isIgnored;
 
@@ -42,8 +43,8 @@ internal sealed class CrashVector
     internal ReadOnlyMemory<byte> Known => _known;
 
     /// <summary>
-    /// The last process of a node that is known to have registered; its incarnation may be below the known
-    /// one.
+    /// Returns the node's most recently registered process. That process's incarnation may be lower than the node's
+    /// highest known incarnation.
     /// </summary>
     internal EccProcess ProcessOf(int node) => _processes[node];
 
@@ -118,8 +119,8 @@ internal sealed class CrashVector
         var process = register.Process;
         var last = _processes[node];
 
-        // An incarnation known only second-hand is assumed to belong to another process, unless the requester is
-        // already registered under it.
+        // If this incarnation number is known only from other nodes' reports, assume that a different process owns it,
+        // unless the requester has already completed registration with that number.
         var isFree = process.Incarnation > this[node] || (process.Incarnation == this[node]
             && (process.Incarnation == 0 || (register.HasMemory && process.Since == process.Incarnation)));
         return isFree && !last.CameAfter(process) && Learn(node, process);

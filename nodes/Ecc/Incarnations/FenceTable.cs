@@ -5,9 +5,10 @@ namespace Testbed.Ecc;
 /// <summary>
 /// The table of fenced writers. A fence is a client ID and a timestamp. The node refuses to finalise that client's
 /// versions up to the timestamp, unless another node has already finalised them. Fences never expire, and there is one
-/// for each client that left an orphan. Once the table is full, orphans of other clients are not removed.
+/// for each client that left an orphaned pre-write. Once the table is full, orphaned pre-writes of clients that are not
+/// in it can no longer be removed.
 /// </summary>
-/// <param name="log">The log, or null at durability level memory.</param>
+/// <param name="log">The write-ahead log, or null if the durability level is <c>memory</c>.</param>
 internal sealed class FenceTable(IReplicaLog? log)
 {
     private readonly SortedDictionary<uint, ulong> _fences = [];

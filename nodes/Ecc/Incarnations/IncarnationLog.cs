@@ -5,7 +5,7 @@ namespace Testbed.Ecc;
 /// <summary>
 /// Writes and replays the log records for a node's start count, incarnation, recovered slots and crash vector.
 /// </summary>
-/// <param name="log">The log, or null at durability level memory.</param>
+/// <param name="log">The write-ahead log, or null if the durability level is <c>memory</c>.</param>
 internal sealed class IncarnationLog(
     EccCode code, IReplicaLog? log, CrashVector known, Readiness readiness)
 {
@@ -15,10 +15,12 @@ internal sealed class IncarnationLog(
     /// <summary>True if the log records the node's incarnation or the start of a registration.</summary>
     internal bool HasIdentity { get; private set; }
 
-    /// <summary>True if the log ends during registration or with a reset.</summary>
+    /// <summary>
+    /// True if the node must register again, because the log ends with an unfinished registration or a reset.
+    /// </summary>
     internal bool MustRegister { get; private set; }
 
-    /// <summary>True if the node has lost its data before, in which case it never founds a cluster.</summary>
+    /// <summary>True if the node has lost its data before. Such a node must never bootstrap a new cluster.</summary>
     internal bool Rejoins { get; set; }
 
     /// <summary>

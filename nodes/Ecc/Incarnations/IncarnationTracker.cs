@@ -3,8 +3,9 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Processes the incarnations reported in messages. Incarnations of other nodes are recorded, and logged before
-/// anything depends on them. A newer incarnation of this node means that a peer considers it replaced.
+/// Processes the incarnation numbers reported in messages. A peer's new incarnation is recorded and logged before
+/// anything depends on it. A higher incarnation for this node means that the sender believes that this process has been
+/// replaced.
 /// </summary>
 internal sealed class IncarnationTracker(int self, CrashVector known, IncarnationLog log, Renewal renewal)
 {

@@ -9,7 +9,10 @@ namespace Testbed.Ecc;
 internal sealed class NodeStartup(
     EccOptions options, IncarnationLog log, Readiness readiness, Registration registration, Renewal renewal)
 {
-    /// <summary>The start of 2020 in Unix seconds. Incarnations derived from this epoch last until 2037.</summary>
+    /// <summary>
+    /// The start of 2020 in Unix seconds. Clock-based incarnation numbers count from this epoch and stay within range
+    /// until 2037.
+    /// </summary>
     private const long Year2020 = 1_577_836_800;
 
     /// <summary>

@@ -129,10 +129,13 @@ internal sealed class Readiness
     internal EccReplyHead HeadOf(ulong operationId, ulong hash, EccVersion fin) =>
         Head(operationId, Votes(hash), fin);
 
-    /// <summary>Returns the header for a scan reply, which is a vote only if all slots are ready.</summary>
+    /// <summary>
+    /// Returns the header for a scan reply. The reply counts towards a quorum only if all hash slots have been
+    /// recovered.
+    /// </summary>
     internal EccReplyHead HeadOfAll(ulong operationId) => Head(operationId, IsReady, EccVersion.None);
 
-    /// <summary>Returns the header for a reply that is neither an ack nor a vote.</summary>
+    /// <summary>Returns the header for a reply that must not count towards any quorum.</summary>
     internal EccReplyHead HeadOfNothing(ulong operationId) =>
         new(operationId, Incarnation, false, Shown, EccVersion.None);
 

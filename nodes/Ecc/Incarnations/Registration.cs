@@ -20,9 +20,9 @@ internal enum StandingChange
 }
 
 /// <summary>
-/// Implements both sides of the registration protocol. An empty node must not acknowledge anything until q READY nodes
-/// have recorded its new incarnation, so that every quorum learns that its old acks are invalid. Alternatively, if all
-/// nodes are new, they found the cluster together.
+/// Sends and handles registration requests. A node that starts without data must not acknowledge anything until q READY
+/// nodes have recorded its new incarnation, so that every quorum learns that its old acks are invalid. Alternatively,
+/// if all nodes are new, they bootstrap the cluster together.
 /// </summary>
 internal sealed class Registration(
     EccCode code, EccOptions options, NodePort port, CrashVector known, Readiness readiness,
@@ -38,13 +38,14 @@ internal sealed class Registration(
     private long _askedAt;
 
     /// <summary>
-    /// True while the node asks its peers to record its incarnation. It does so only once enough peers can admit it,
-    /// because a claim left by a killed process makes the node's next process look outdated (<see cref="Renewal"/>).
-    /// Until then it polls with incarnation 0, which supersedes no process.
+    /// True while the node is asking its peers to record its new incarnation. It starts asking only when enough peers
+    /// are available for registration to succeed, because an unfinished registration by a killed process makes the
+    /// node's next process look outdated (<see cref="Renewal"/>). Until then the node polls with incarnation 0, which
+    /// cannot supersede any process.
     /// </summary>
     private bool _claims;
 
-    /// <summary>True if a founder of the cluster has listed this process as a founder too.</summary>
+    /// <summary>True if a peer that bootstrapped the cluster has listed this process as an initial member.</summary>
     private bool _isFounder;
     private long _hopelessSince = long.MaxValue;
 
@@ -65,15 +66,16 @@ internal sealed class Registration(
     internal bool IsClaiming => _claims && readiness.IsStarting;
 
     /// <summary>
-    /// True if more than f nodes have been empty for some time, so that a READY quorum cannot form without
-    /// intervention.
+    /// True if more than f nodes have been without their data for some time, so that a quorum of READY nodes cannot
+    /// form without operator intervention.
     /// </summary>
     internal bool IsLost => _isLost && readiness.IsStarting;
 
     private int Self => options.Self.Index;
 
     /// <summary>
-    /// Starts registering with an incarnation of at least <c>min</c>. A rejoining node never founds a cluster.
+    /// Starts registering with an incarnation of at least <c>min</c>. If <c>rejoins</c> is true, the node will not
+    /// bootstrap a new cluster.
     /// </summary>
     internal void Begin(bool rejoins, uint min, ulong nonce)
     {
@@ -95,7 +97,8 @@ internal sealed class Registration(
             return;
         }
 
-        // Poll even when healthy. This may be the only way to learn that a peer considers this node replaced.
+        // Keep polling after registration. Otherwise this node might never learn that a peer has recorded a newer
+        // incarnation for it.
         _askedAt = now;
         _claims &= MayClaim(now);
         AskAll();
@@ -109,7 +112,8 @@ internal sealed class Registration(
     internal void LinkUp(int node) => Ask(node);
 
     /// <summary>
-    /// Discards the peer's reply. Its process may have died, and a dead process must not become a founder.
+    /// Discards a disconnected peer's reply. The peer's process may have died, and a dead process must not become an
+    /// initial member of the cluster.
     /// </summary>
     internal void LinkDown(int node) => _answers[node] = default;
 
@@ -201,7 +205,8 @@ internal sealed class Registration(
     }
 
     /// <summary>
-    /// Returns true if registration can succeed: q peers are READY, all peers are new, or this process is a founder.
+    /// Returns true if registration can succeed: q peers are READY, all peers are new, or this process is an initial
+    /// member of the cluster.
     /// </summary>
     private bool MayClaim(long now)
     {
@@ -291,8 +296,8 @@ internal sealed class Registration(
         return !log.Rejoins && fresh == code.Nodes - 1 ? FoundFirst() : StandingChange.None;
     }
 
-    // Every completed fence appears in the replies of the q READY nodes that register this process, so it takes effect
-    // before this node's first ack.
+    // Copies the peer's fences. Every fully established fence appears in the replies of the q READY nodes that register
+    // this process, so this node learns all such fences before it sends its first ack.
     private void TakeFences(in EccRegisterReply reply)
     {
         var list = (options.Mutants & EccMutants.FencesForgotten) != 0 ? default : reply.Fences.Span;
@@ -303,7 +308,8 @@ internal sealed class Registration(
         }
     }
 
-    // Uses only each peer's own reply, because second-hand information may describe an earlier process.
+    // Bootstraps the cluster. Each peer's identity is taken from its own reply, because other nodes may still report an
+    // earlier process of that peer.
     private StandingChange FoundFirst()
     {
         var founders = new byte[8 * code.Nodes];

@@ -15,10 +15,11 @@ internal enum RenewalStep
 }
 
 /// <summary>
-/// Handles a registered node that a peer considers replaced. The peer knows a newer incarnation, so under the crash
-/// vector rule everyone who learns of it ignores this node. Either another process really replaced the node, or an
-/// earlier process was killed while registering. A real replacement is recorded on q nodes. So if q - 1 peers know of
-/// no newer process, this node takes an incarnation above all known ones and keeps its data.
+/// Moves a running node to a higher incarnation when a peer has recorded a newer one than the node's own. Under the
+/// crash vector rule, anyone who learns of that newer incarnation ignores this node's replies. There are two possible
+/// causes: another process really replaced this one, or an earlier process was killed while registering. A real
+/// replacement is recorded on q nodes. So if q - 1 peers know of no newer process, this node takes an incarnation above
+/// all known ones and keeps its data.
 /// </summary>
 /// <remarks>The node first queries its peers under its current incarnation. This has no side effects, so a replaced
 /// process cannot invalidate its successor. This node and q - 1 peers form a quorum, so any process that registers
@@ -51,11 +52,11 @@ internal sealed class Renewal(EccCode code, int self, Readiness readiness, Crash
     internal EccRegister Message => new(
         readiness.Process with { Incarnation = Math.Max(_wanted, readiness.Incarnation) }, HasMemory: true);
 
-    /// <summary>Monotonic microseconds.</summary>
+    /// <summary>The current monotonic time, in microseconds.</summary>
     internal long Now { get; set; }
 
     /// <summary>
-    /// The number of times this node took a higher incarnation because a peer considered it replaced.
+    /// The number of times this node has increased its incarnation because a peer had recorded a newer one.
     /// </summary>
     internal long Renewals { get; private set; }
 

@@ -185,9 +185,9 @@ internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine
             return;
         }
 
-        // After a pin the nodes retain the target's elements, so keep the target until all of them have replied. This
-        // is linearizable: the target was the newest of q votes, so no operation that completed before the get is
-        // newer, and q nodes have finalised it by the time it is returned.
+        // A pinned read makes the nodes retain the target version's elements, so keep that target until all nodes have
+        // replied. This is linearizable: the target was the newest version in a quorum, so it is at least as new as any
+        // operation that completed before the get, and q nodes finalise it before it is returned.
         var awaited = slot.Pin ? slot.Targets & ~slot.Answered & ~slot.GaveUp & Health.Up : 0;
         if (awaited != 0 || MaxFin(slot) <= slot.Target)
         {
@@ -207,8 +207,8 @@ internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine
             return;
         }
 
-        // Replies to requests sent before the pin may show versions that have been dropped since, so they are
-        // discarded.
+        // Retry as a pinned read. Discard the earlier replies, because the nodes may since have dropped the versions
+        // that they reported.
         rounds.Counters.Pins++;
         table.Renew(slot);
         slot.Pin = true;

@@ -1,8 +1,8 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// The message output of the operation state machines. A client writes to its streams, and a node writes to its peers
-/// and itself.
+/// Sends messages for the operation state machines. In a client, messages go to the node connections. In a node, they
+/// go to its peers or to the node itself.
 /// </summary>
 internal interface IEnginePort
 {

@@ -1,8 +1,8 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// The number of replies that an operation requires at each step. Planted bugs that alter quorum sizes are applied
-/// here.
+/// The number of replies that an operation requires at each step. Test-injected bugs that alter quorum sizes are
+/// applied here.
 /// </summary>
 internal sealed class Needs
 {

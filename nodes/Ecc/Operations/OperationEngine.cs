@@ -16,7 +16,7 @@ internal sealed class OperationEngine
     /// </summary>
     internal const string NoRoom = "a resource limit was reached; nothing was done, try again";
 
-    /// <summary>The error returned while more than f nodes are empty.</summary>
+    /// <summary>The error returned while more than f nodes have lost their data.</summary>
     internal const string Lost = "LOST: more nodes are empty than the cluster tolerates";
     private const long TimerGrainMicros = 1_000;
 
@@ -87,7 +87,7 @@ internal sealed class OperationEngine
     /// <summary>True while the slot holds an operation.</summary>
     internal bool IsBusy(int index) => _table.IsBusy(index);
 
-    /// <summary>Begins an operation in a free slot that the owner chose.</summary>
+    /// <summary>Starts an operation in the slot at <c>index</c>, which must be free.</summary>
     internal void Submit(
         int index, OperationKind kind, in ClientOperation operation, IOperationOwner owner)
     {
@@ -149,9 +149,9 @@ internal sealed class OperationEngine
     }
 
     /// <summary>
-    /// Handles a node's report that more than f nodes are empty. The operation ends once so many nodes have refused
-    /// that a quorum is impossible. An unfinalised put has then definitely failed, because only its writer could
-    /// finalise it.
+    /// Handles a node's rejection of a request because more than f nodes have lost their data. The operation ends once
+    /// so many nodes have rejected it that a quorum is impossible. An unfinalised put has then definitely failed,
+    /// because only its writer could finalise it.
     /// </summary>
     internal void OnRefusal(int node, ulong operationId)
     {

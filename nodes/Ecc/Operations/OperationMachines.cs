@@ -142,7 +142,10 @@ internal sealed class OperationMachines
         _ => 0,
     };
 
-    /// <summary>Returns the nodes that stored the element but could not vote. They may be able to vote now.</summary>
+    /// <summary>
+    /// Returns the nodes that stored the element but could not vote because they were rebuilding. They may have
+    /// recovered since.
+    /// </summary>
     private static uint Voteless(OperationSlot slot) =>
         slot.Phase == OperationPhase.PreWrite && !slot.VotesCounted && slot.IsWrite
             ? slot.Acks & ~slot.Votes : 0;
@@ -194,8 +197,8 @@ internal sealed class OperationMachines
     }
 
     /// <summary>
-    /// Discards a node's invalidated replies and resends the request. If a Finalize named that node as evidence, it is
-    /// also resent to the other pending nodes.
+    /// Discards the replies from a node's superseded incarnation and resends the request to that node. If a Finalize
+    /// request relied on that node's reply as evidence, it is also resent to the other pending nodes.
     /// </summary>
     internal void OnVoid(OperationSlot slot, int node)
     {
@@ -209,7 +212,7 @@ internal sealed class OperationMachines
         var again = 0u;
         if (slot.Phase is OperationPhase.Finalize or OperationPhase.ReadFinalize && slot.EvidenceNode == node)
         {
-            // Replies to the previous Finalize no longer prove anything about the version.
+            // The previous Finalize request carried evidence that is now invalid, so ignore any further replies to it.
             again = Unsettled(slot) & slot.Targets;
             slot.Fenced = 0;
             _table.Renew(slot);

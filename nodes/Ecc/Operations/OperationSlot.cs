@@ -15,7 +15,7 @@ internal enum OperationKind : byte
     /// <summary>A get that restores an element missing from this node.</summary>
     Fill,
 
-    /// <summary>A get whose value is then written again under a wider encoding.</summary>
+    /// <summary>A repair that reads a value and re-encodes it at full width (k data elements).</summary>
     Widen,
 }
 
@@ -35,7 +35,7 @@ internal struct Generation
 {
     internal EccVersion Version;
 
-    /// <summary>The nodes that this generation was sent to over a link that is still up.</summary>
+    /// <summary>The nodes to which this encoding was sent, excluding any that have disconnected since.</summary>
     internal uint Sent;
 
     /// <summary>The nodes that sent a valid ack with status Stored or Superseded.</summary>
@@ -43,8 +43,8 @@ internal struct Generation
 }
 
 /// <summary>
-/// The state of one operation in progress. Slots are allocated once and reused. Only the state machine for the
-/// operation's kind writes to the fields.
+/// The state of one operation in progress. Slots are allocated once and reused. The fields are modified only by the
+/// state machine that runs the operation.
 /// </summary>
 internal sealed class OperationSlot
 {
@@ -99,7 +99,7 @@ internal sealed class OperationSlot
     /// </summary>
     internal uint Votes;
 
-    /// <summary>The nodes that refused the operation because too many nodes are empty.</summary>
+    /// <summary>The nodes that rejected the operation because too many nodes have lost their data.</summary>
     internal uint Refused;
 
     /// <summary>
@@ -112,24 +112,30 @@ internal sealed class OperationSlot
     /// </summary>
     internal bool IsStoreFull;
 
-    /// <summary>Nodes whose valid reply, READY or not, is in <see cref="Fins"/>.</summary>
+    /// <summary>
+    /// The nodes that have a valid reply recorded in <see cref="Fins"/>, including nodes that are not READY.
+    /// </summary>
     internal uint Acks;
 
     /// <summary>The highest finalised version that each node reported to this operation.</summary>
     internal readonly EccVersion[] Fins;
 
-    /// <summary>The node that the last Finalize named as evidence, or -1 if there is none.</summary>
+    /// <summary>
+    /// The node whose reply the last Finalize request cited as evidence for its version, or -1 if there is none.
+    /// </summary>
     internal int EvidenceNode = -1;
 
-    // Put.
+    // State used by puts and deletes.
     internal ulong Hlc;
     internal readonly Generation[] Gens;
     internal int GenCount;
 
-    /// <summary>Generations before this one carry an abandoned tag.</summary>
+    /// <summary>
+    /// The index of the first entry in <c>Gens</c> that uses the current tag. Earlier entries use abandoned tags.
+    /// </summary>
     internal int FirstLiveGen;
 
-    /// <summary>True once q votes were compared with the tag.</summary>
+    /// <summary>True once the put's tag has been checked against the versions reported by a quorum.</summary>
     internal bool VotesCounted;
     internal EccVersion Chosen;
     internal uint FinalizeAcks;
@@ -137,7 +143,7 @@ internal sealed class OperationSlot
     /// <summary>The nodes that refused to finalise this write.</summary>
     internal uint Fenced;
 
-    // Get.
+    // State used by gets.
     internal EccVersion Target;
 
     /// <summary>
@@ -154,7 +160,7 @@ internal sealed class OperationSlot
     internal int DecodeFailures;
     internal bool Pin;
 
-    // Scans and the gets that they issue.
+    // State used by scans and by the gets that they issue.
     internal ScanState? Scan;
     internal int ScanLimit;
     internal OperationSlot? Parent;

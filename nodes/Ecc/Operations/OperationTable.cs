@@ -43,7 +43,7 @@ internal sealed class OperationTable
     /// </summary>
     internal void BeginIds(ulong random) => _sequence = random >> (IndexBits + 1);
 
-    /// <summary>Begins an operation in a free slot that its owner chose.</summary>
+    /// <summary>Starts an operation in the slot at <c>index</c>, which must be free.</summary>
     internal OperationSlot Open(
         int index, OperationKind kind, ReadOnlyMemory<byte> key, long deadlineMicros, IOperationOwner owner)
     {
@@ -113,8 +113,8 @@ internal sealed class OperationTable
     public Visitor GetEnumerator() => new(this);
 
     /// <summary>
-    /// Enumerates backwards. A completed operation is replaced by the last one in the list, which is either new or
-    /// already visited.
+    /// Enumerates the active operations backwards, so that they can be removed during enumeration. Removal moves the
+    /// last operation into the gap, and that operation is either new or already visited.
     /// </summary>
     internal struct Visitor(OperationTable table)
     {

@@ -30,7 +30,7 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
         rounds.BeginPhase(slot, OperationPhase.PreWrite);
         AddGeneration(slot, width);
 
-        // If there are too few unsuspected nodes, send to all connected nodes.
+        // If too few nodes are known to be healthy, send to all connected nodes.
         var targets = liveCount < Code.Need(width)
             ? Health.Up
             : live | Health.TakeProbes(rounds.NowMicros, slot.Id, write: true);
@@ -145,8 +145,8 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     }
 
     /// <summary>
-    /// Returns evidence that names a node whose ack is still valid. Without such a node, the Finalize has no effect and
-    /// only queries the nodes.
+    /// Returns the evidence for a Finalize request, which identifies a node whose ack of the version is still valid. If
+    /// there is no such node, the request finalises nothing and only reads the nodes' current versions.
     /// </summary>
     private EccEvidence EvidenceOf(OperationSlot slot)
     {
@@ -160,7 +160,7 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
         return rounds.EvidenceOf(slot.EvidenceNode, isWriters: true);
     }
 
-    /// <summary>Sends the current phase's message to one node, again or for the first time.</summary>
+    /// <summary>Sends or resends the current phase's request to one node.</summary>
     internal void SendTo(OperationSlot slot, int node)
     {
         if (slot.Phase == OperationPhase.PreWrite)
@@ -208,8 +208,8 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     }
 
     /// <summary>
-    /// Continues without the nodes that lack capacity, once all others have replied. Widening keeps waiting, because it
-    /// is not urgent and would only be retried.
+    /// Continues the put without the nodes that are out of space, once all other nodes have replied. A background
+    /// re-encode (<c>Widen</c>) keeps waiting instead, because it is not urgent and would only be retried.
     /// </summary>
     private void GoOnWithoutFull(OperationSlot slot)
     {
@@ -268,9 +268,9 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     }
 
     /// <summary>
-    /// Switches to a higher tag, because a finalised version may be newer than the current tag. The votes were cast
-    /// after the put began, so one tag above all of them is sufficient. Nodes that already hold the element only rename
-    /// it. The clock keeps the tag unique within this client.
+    /// Retries the pre-write with a higher tag, because a finalised version may be newer than the current tag. The
+    /// quorum replied after the put began, so a single retry above all reported versions is sufficient. Nodes that
+    /// already hold the element only change its tag. The clock keeps the tag unique within this client.
     /// </summary>
     private void Retag(OperationSlot slot)
     {
@@ -396,8 +396,8 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     /// </summary>
     private void StepWidth(OperationSlot slot)
     {
-        // Widening is not urgent and never reduces the width. It waits for slow nodes and gives up only if a node is
-        // down.
+        // A background re-encode (Widen) is not urgent and never reduces the width. It waits for slow nodes and gives
+        // up only if a node is down.
         var live = slot.Kind == OperationKind.Widen ? Health.Up : Health.Up & ~(slot.GaveUp | slot.Full);
         if (CanComplete(slot, live))
         {
@@ -446,8 +446,9 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     }
 
     /// <summary>
-    /// Fails the put if the nodes that have capacity, including late ones, are too few for any width. The failure is
-    /// definite, because only the writer could finalise the put and it has not started to.
+    /// Fails the put if too few nodes have space for it at any width, even counting nodes that have not replied yet.
+    /// The put has definitely not taken effect, because only this writer can finalise it and finalisation has not
+    /// begun.
     /// </summary>
     private void FailWithoutRoom(OperationSlot slot)
     {

@@ -11,7 +11,8 @@ namespace Testbed.Ecc;
 internal sealed class ReadChoice(Rounds rounds)
 {
     /// <summary>
-    /// Larger values fill frames without batching, so it is better to spread their reads over all nodes.
+    /// The largest value size for which a batch of gets queries the same nodes. Larger values fill frames on their own,
+    /// so their reads are spread over all nodes.
     /// </summary>
     private const int MaxSharedBytes = 4096;
 

@@ -86,8 +86,8 @@ internal sealed class Rounds
     }
 
     /// <summary>
-    /// Returns replacements for the nodes that replied without a vote, so that a read does not wait for them to
-    /// recover.
+    /// Returns additional nodes to query in place of nodes that are still rebuilding, so that a read does not wait for
+    /// them to recover.
     /// </summary>
     internal uint Instead(OperationSlot slot, uint votes, int first)
     {
@@ -116,7 +116,8 @@ internal sealed class Rounds
     }
 
     /// <summary>
-    /// Returns evidence that names the node's latest known incarnation, which is the source of all its valid acks.
+    /// Builds the evidence for a Finalize request from the node's latest known incarnation. Only acks from that
+    /// incarnation are valid.
     /// </summary>
     internal EccEvidence EvidenceOf(int node, bool isWriters) =>
         node < 0 ? new EccEvidence(EccEvidence.NoNode, 0, isWriters)

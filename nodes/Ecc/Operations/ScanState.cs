@@ -41,7 +41,7 @@ internal sealed class ScanState(int nodes)
     /// <summary>The number of keys that are still waiting for a get.</summary>
     internal int Unresolved;
 
-    /// <summary>First position of the page that may still need a get.</summary>
+    /// <summary>The index of the first entry in the page that may still have to be read with a separate get.</summary>
     internal int NextGet;
 
     /// <summary>The entries collected from earlier pages.</summary>

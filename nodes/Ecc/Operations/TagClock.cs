@@ -26,6 +26,9 @@ internal sealed class TagClock
         return _issued;
     }
 
-    /// <summary>Returns a timestamp that ignores those seen in replies. Used only by a planted bug.</summary>
+    /// <summary>
+    /// Returns a timestamp without regard to the timestamps seen in replies. Used only when a test injects the
+    /// <c>BlindClockTags</c> bug.
+    /// </summary>
     internal ulong NextBlind() => _issued = Math.Max(_wall, _issued + 1);
 }

@@ -47,7 +47,9 @@ internal sealed class Rebuild
 
     internal long ReadBytes { get; private set; }
 
-    /// <summary>True if the rebuild has stalled because too few peers can vote in the missing slots.</summary>
+    /// <summary>
+    /// True if the rebuild has stalled because too few peers have the data for the missing hash slots.
+    /// </summary>
     internal bool IsLost => IsRunning && _now - _progressAt >= StuckAfterMicros
         && _lanes.Any(l => l.IsHopeless);
 
@@ -97,9 +99,9 @@ internal sealed class Rebuild
     internal ulong NextExchange() => ++_exchange;
 
     /// <summary>
-    /// Chooses a range of missing slots that no other lane is rebuilding, starting at a requested slot if there is one.
-    /// A page of many small slots takes little longer than a single slot, so the range is as long as the lane's fair
-    /// share allows.
+    /// Chooses a range of missing hash slots that no other lane is rebuilding, starting at a slot that a client is
+    /// waiting for, if any. Fetching many small slots takes little longer than fetching one, so the range covers up to
+    /// an equal share of the unassigned slots.
     /// </summary>
     internal bool TryChoose(RebuildLane lane, out uint first, out uint end)
     {

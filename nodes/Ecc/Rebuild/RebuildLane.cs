@@ -4,9 +4,9 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Rebuilds one hash range at a time, concurrently with the other lanes. For each page, it lists the versions on q
-/// READY nodes and reconstructs this node's element of every version that may depend on an ack from an earlier
-/// incarnation.
+/// One of several concurrent rebuild workers, each of which rebuilds one hash range at a time. For each page of keys,
+/// it lists the versions on q READY nodes. It then reconstructs this node's element of every version that the node may
+/// have acknowledged before it lost its data.
 /// </summary>
 internal sealed class RebuildLane
 {
@@ -55,7 +55,7 @@ internal sealed class RebuildLane
 
     internal long RebuiltKeys => _page.RebuiltKeys;
 
-    /// <summary>True if the last attempt failed because too few peers can vote in this range.</summary>
+    /// <summary>True if the last attempt failed because too few peers have the data for this hash range.</summary>
     internal bool IsHopeless { get; private set; }
 
     /// <summary>The completed fraction of the current slot.</summary>
