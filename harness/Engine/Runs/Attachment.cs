@@ -191,9 +191,9 @@ internal static class Attachment
     }
 
     /// <summary>
-    /// Throws <see cref="UsageException"/> unless there is an address for every founding member. Extra addresses are
-    /// allowed for stores that can add members: not every node knows the current count, and clients discover members
-    /// that were not listed.
+    /// Throws <see cref="UsageException"/> unless there is an address for every initial member of the cluster. Extra
+    /// addresses are allowed for stores that can add members: not every node knows the current member count, and
+    /// clients discover members that were not listed.
     /// </summary>
     internal static void MatchCount(IReadOnlyList<string> addresses, string strategy, long? founders)
     {
@@ -221,7 +221,7 @@ internal static class Attachment
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1;
 
     /// <summary>
-    /// Sorts the addresses by node index, because a node rejects a client that mistakes it for another node.
+    /// Sorts the addresses by node index. A node rejects requests that are addressed to a different index.
     /// </summary>
     private static string[] InNodeOrder(
         IReadOnlyList<string> addresses, IReadOnlyList<NodeStatus> statuses)

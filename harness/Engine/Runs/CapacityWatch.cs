@@ -15,7 +15,7 @@ internal sealed class CapacityWatch(RunOptions options, LoadGenerator load, RunR
     private const int IntervalsToStop = 4;
 
     /// <summary>
-    /// The size of a read's two history lines, assuming that the writer has no time to compress them.
+    /// The bytes that the final read adds to the history per key: two lines, assumed to be uncompressed.
     /// </summary>
     private const int FinalReadBytesPerKey = 200;
 

@@ -18,7 +18,7 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
     /// <summary>Processes one key. Returns the reason for a failure, or null on success.</summary>
     private delegate Task<string?> KeyStep(byte[] key);
 
-    /// <summary>The note shown when the run leaves its records in the store.</summary>
+    /// <summary>The message shown when the run leaves its records in the store.</summary>
     public string Left => $"the run leaves {Keys} in the store; a run with --clean-up deletes its own";
 
     private string Keys =>
@@ -26,7 +26,7 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
 
     /// <summary>
     /// Deletes each key that the run tried to write, by exact name, so that no other key is affected. The deletes are
-    /// neither measured nor recorded in the history. Returns a note that describes the outcome.
+    /// neither measured nor recorded in the history. Returns a message that describes the outcome.
     /// </summary>
     public async Task<string> DeleteAsync()
     {

@@ -84,8 +84,8 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
         var (cpus, run) = ((double)to.Cpus, (now.Run - before.Run) / seconds);
         var (idle, stolen) = ((to.Idle - from.Idle) / seconds, (to.Stolen - from.Stolen) / seconds);
 
-        // Take the lower estimate. The first is sampled and noisy; the second is derived from timed idle periods, but
-        // includes the interrupts that woke a CPU.
+        // Estimate the CPU usage of all processes in two ways and take the lower value. The kernel's process time is
+        // sampled and noisy. The value derived from idle time is precise, but includes interrupts that woke a CPU.
         var programs = Math.Min(
             (to.Programs - from.Programs) / seconds,
             cpus - idle - stolen - ((to.Interrupts - from.Interrupts) / seconds));
@@ -103,8 +103,8 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
     }
 
     /// <summary>
-    /// Reads the CPU counters. Time-sliced runs share the harness process, so each is charged only for the CPU time
-    /// used during its own slices.
+    /// Reads the CPU counters. Time-sliced runs share the harness process, so each run is charged only for the CPU time
+    /// used during its own time slices.
     /// </summary>
     private Timed ReadOwnShare()
     {

@@ -7,8 +7,8 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Compiles the code that runs at a fault before the measured time. Compiling the clients' code would block their
-/// operations, and compiling the harness's code would take CPUs from the nodes just when they fail over.
+/// JIT-compiles the fault-handling code before the measurement phase. Otherwise, compilation during the first fault
+/// would stall client operations and take CPU time from the nodes while they fail over.
 /// </summary>
 internal static class FaultWarmUp
 {

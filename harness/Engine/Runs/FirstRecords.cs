@@ -9,8 +9,8 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Reads the first records back before loading the rest. If none is returned intact, a mistake in the description is
-/// far more likely than a bug in the store. These reads are not recorded in the history.
+/// Reads the first records back before loading the rest. If none is returned intact, a mistake in the store description
+/// is far more likely than a bug in the store. These reads are not recorded in the history.
 /// </summary>
 internal sealed class FirstRecords(RunOptions options, IKvClient client, RunClock clock)
 {
@@ -37,11 +37,12 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
             var garbled = Array.Find(reads, read => read.IsGarbled);
             if (Array.Exists(reads, read => read.IsRecord))
             {
-                // The description works, so the store is responsible for any corrupt value.
+                // One record is intact, so the client is configured correctly and the store is responsible for any
+                // corrupt value.
                 return garbled is null ? null : new Cause(CauseKind.CorruptRead, "a value is corrupt: " + Describe(garbled));
             }
 
-            // Caches and stores without consistency promises are allowed to drop records.
+            // Caches and stores without consistency guarantees are allowed to drop records.
             var mayForget = options.Promises.AllowsMisses || !options.Promises.All.Any();
             if (mayForget && Array.TrueForAll(reads, read => read.Answer.Outcome == Outcome.NotFound))
             {

@@ -12,7 +12,10 @@ internal sealed class FutilityWatch(
     private const long PatienceNanos = 15_000_000_000;
     private const long IntervalNanos = 1_000_000_000;
 
-    /// <summary>A rare kind of operation may fail a few times by chance.</summary>
+    /// <summary>
+    /// The number of failures required before an operation type counts as always failing. An infrequent operation type
+    /// may fail a few times by chance.
+    /// </summary>
     private const int MinFailures = 20;
 
     /// <summary>

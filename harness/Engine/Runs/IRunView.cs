@@ -83,7 +83,9 @@ internal sealed record LiveStatus
     /// <summary>p99 latency of writes over the last interval, in microseconds; null without writes.</summary>
     public double? WriteP99Micros { get; init; }
 
-    /// <summary>Operations failed, unknown or shed since the run began.</summary>
+    /// <summary>
+    /// The number of operations that failed, had an unknown outcome or were shed since the run began.
+    /// </summary>
     public required long Failures { get; init; }
 
     public required long InFlight { get; init; }

@@ -88,7 +88,8 @@ internal class LoadSource : IAsyncDisposable
     public virtual Task<LoadReport> RunAsync(
         long startNanos, long durationNanos, long countFromNanos, CancellationToken cancel)
     {
-        // The sides of a round measure the same operations, however late their threads start.
+        // Time-sliced runs get a fixed start time, so that all compared configurations measure the same operations even
+        // if their threads start late.
         return Own.RunAsync(durationNanos, countFromNanos, _clock is SliceClock ? startNanos : null, cancel);
     }
 

@@ -5,7 +5,7 @@ using Testbed.Reports;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Identifies the build of the node program. Metrics from different kinds of build are not comparable.
+/// Identifies how the node program was built. Metrics from differently compiled programs are not comparable.
 /// </summary>
 internal static class NodeBuild
 {

@@ -36,8 +36,8 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     }
 
     /// <summary>
-    /// Samples until every live node has reported its stored size. A busy node may miss a sample, which would falsify
-    /// the cluster total. External stores never report the size and are sampled once.
+    /// Samples until every live node has reported its storage size. A busy node may miss a sample, which would make the
+    /// cluster total too low. External stores never report the size and are sampled once.
     /// </summary>
     public async Task<IReadOnlyList<NodeRow>> SampleAllAsync(CancellationToken cancel)
     {

@@ -27,8 +27,8 @@ internal sealed class PhaseTracker(
     private long _untilNanos;
     private bool _isOver;
 
-    // The latest time at which all faults were healed but no new success had been seen, and the success count when the
-    // last fault was healed.
+    // These fields detect the first successful operation after all faults are healed. They hold the last time at which
+    // no such operation had been seen, and the success count at the moment of the last heal.
     private long? _silentFromNanos;
     private long _successesBefore;
 
@@ -104,7 +104,8 @@ internal sealed class PhaseTracker(
     {
         lock (_lock)
         {
-            // A heal that began during the transient must be seen before a late tick enters the degraded phase.
+            // Check for recovery first. If a heal began during the "fault" phase and this tick is late, the "degraded"
+            // phase must be skipped.
             BeginRecovery(Math.Min(nowNanos, _lastAppliedNanos + TransientNanos));
             if (Phase == PhaseNames.Fault && nowNanos >= _lastAppliedNanos + TransientNanos)
             {
@@ -130,7 +131,7 @@ internal sealed class PhaseTracker(
 
             FollowPhase(record);
 
-            // The file is rewritten with the summary, and a full disk is reported then.
+            // Ignore a full disk here. The file is written again at the end of the run, and the error is reported then.
             var rows = Rows(record.RequestedNanos - record.Fault.AtNanos);
             new DiskGuard().Try(() => CsvRows.Write(directory.FaultsPath, rows));
 

@@ -21,7 +21,7 @@ internal static class ReplicaCheck
     /// <summary>
     /// Returns true if comparing replicas could change the data and must therefore follow the final read. The
     /// comparison starts extra instances of a client program, which may clear the store on startup. A program used with
-    /// pinned clients or staleness promises is assumed to support multiple instances.
+    /// pinned clients or staleness guarantees is assumed to support multiple instances.
     /// </summary>
     public static bool MayChangeData(RunOptions options) =>
         options is { System: ExternalSystem { File.Client.Kind.NeedsProgram: true }, PinsClients: false }

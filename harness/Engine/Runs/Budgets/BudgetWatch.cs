@@ -16,7 +16,10 @@ internal sealed class BudgetWatch(
     RunOptions options, Func<IReadOnlyList<NodeStatus?>> statuses,
     Func<IReadOnlyList<FaultRecord>> faults)
 {
-    /// <summary>The delay in samples (10 s). Collecting the evidence for a fault takes at most half as long.</summary>
+    /// <summary>
+    /// The number of samples (10 s) to wait before recording the budget. Confirming that a fault took effect takes at
+    /// most half as long.
+    /// </summary>
     private const int KnownAfter = 40;
 
     // External stores do not report which data their nodes hold.
@@ -63,7 +66,8 @@ internal sealed class BudgetWatch(
     {
         var inForce = faults().Where(fault =>
             fault.AppliedNanos <= sample.TNs && !(fault.HealedNanos <= sample.TNs)).ToList();
-        // Which nodes a ring partition isolates depends on the leader, so rely on the nodes' own status for it.
+        // The nodes that a ring partition isolates depend on the current leader, so ignore ring faults here and use the
+        // status that each node reports.
         return budget.Next([.. sample.States.Select((state, node) => new SeenNode(
             state, sample.Said[node],
             inForce.Exists(f => f.Fault.Kind.TakesAway && f.Fault.Target.Kind != TargetKind.Ring

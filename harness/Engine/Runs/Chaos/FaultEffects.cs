@@ -4,7 +4,10 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Chaos;
 
-/// <summary>Derives verdict causes and notes from faults that had no effect or were not healed.</summary>
+/// <summary>
+/// Reports faults that had no effect or were not healed, either as reasons for the verdict or as informational
+/// messages.
+/// </summary>
 internal static class FaultEffects
 {
     private const int MaxReasons = 3;
@@ -42,24 +45,27 @@ internal static class FaultEffects
         }
     }
 
-    /// <summary>Compares a fault of the measured time with its plan. Returns null if the plan was kept.</summary>
+    /// <summary>
+    /// Returns how far the actual timing of a measurement-phase fault deviated from its schedule. Returns null if the
+    /// fault ran on schedule.
+    /// </summary>
     public static PlanDeviation? Deviation(FaultRecord? record, ClusterKind cluster)
     {
-        // The store determines how soon it runs out of memory or disk space.
+        // Skip resource-exhaustion faults, whose timing depends on how fast the store consumes memory or disk space.
         if (record is not { AppliedNanos: { } applied, Fault: { Phase: FaultPhase.Measured, Kind.RunsOut: false } })
         {
             return null;
         }
 
-        // It also determines how long it takes to shut down or to perform an action. And a power failure cannot be
-        // shorter than the period in which it loses writes.
+        // Ignore the planned heal time where the harness cannot control it. A shutdown or action takes as long as the
+        // store needs, and a power failure lasts at least as long as the period in which it drops writes.
         var kind = record.Fault.Kind;
         var isSlowStop = (kind == FaultKinds.Stop || kind == FaultKinds.PowerOff)
             && record.ObservedNanos >= record.HealRequestedNanos;
         var plannedUntil = kind.EndsAtOnce || kind.IsAction || isSlowStop ? null : record.PlannedHealNanos;
 
-        // A restart counts as the store's time, but lifting a rule or resuming a process counts as the harness's.
-        // On an attached cluster, every heal includes the wait for the store.
+        // Only delays caused by the harness count as deviations. Removing a proxy rule or resuming a process is the
+        // harness's work, whereas a restart, or any heal on an attached cluster, includes waiting for the store.
         var isLiftedAtOnce = cluster != ClusterKind.Attach && (kind.NeedsLinkProxy || kind == FaultKinds.Pause);
         var lifted = isLiftedAtOnce ? record.HealedNanos : null;
         return PlanDeviation.Find(record.RequestedNanos, plannedUntil, applied, lifted ?? record.HealRequestedNanos);
@@ -69,8 +75,8 @@ internal static class FaultEffects
         record.Evidence.Length > 0 ? record.Evidence : "the run ended before the fault was due";
 
     /// <summary>
-    /// Returns a note about optional faults that had no effect, or null if there were none. Faults that never became
-    /// due are not counted.
+    /// Returns a message that lists the optional faults that had no effect, or null if there were none. Faults whose
+    /// scheduled time was never reached are not counted.
     /// </summary>
     public static string? Note(IReadOnlyList<FaultRecord> faults)
     {

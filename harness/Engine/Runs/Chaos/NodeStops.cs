@@ -76,9 +76,9 @@ internal static class NodeStops
     }
 
     /// <summary>
-    /// Returns true if the node was required to start. A store with a log must recover from any state left by a power
-    /// failure or a kill. After a kill, only a node that exits is at fault, since a running node may just be waiting
-    /// for its peers.
+    /// Returns true if the failed start is a defect of the store. A store with a log must recover from any state left
+    /// by a power failure or a kill. After a kill, the start counts as a defect only if the node exited, since a
+    /// running node may just be waiting for its peers.
     /// </summary>
     private static bool MustStart(NodeFailure failure, List<FaultRecord> own, DataHarm harm, RunOptions options)
     {
@@ -92,7 +92,10 @@ internal static class NodeStops
         return hasItsData && failure.Exit is { IsOwn: true };
     }
 
-    /// <summary>Some stores exit if they cannot reach the node that they join, and expect to be restarted.</summary>
+    /// <summary>
+    /// Returns true if another node had an active fault while this node was starting. Some stores exit if they cannot
+    /// reach the node that they join, and expect to be restarted.
+    /// </summary>
     private static bool WasAnotherInForce(NodeFailure failure, FaultRecord healing, List<FaultRecord> faults)
     {
         var startNanos = healing.HealRequestedNanos ?? failure.AtNanos;
@@ -102,7 +105,8 @@ internal static class NodeStops
     }
 
     /// <summary>
-    /// Returns the harm that a fault does to data. A store configured not to sync can be left with corrupt files.
+    /// Returns how a fault affects the node's data. If the durability level is too low to survive the fault, the node's
+    /// files may be corrupt.
     /// </summary>
     private static DataHarm HarmOf(FaultRecord record, RunOptions options) =>
         options.Level < record.Fault.Kind.SurvivedAt ? DataHarm.Damages : record.Fault.Kind.Harm;

@@ -23,18 +23,20 @@ internal sealed class PhaseFaults(
     /// </summary>
     public bool AreIn(FaultPhase phase) => plan.Faults.Any(fault => fault.Phase == phase);
 
-    /// <summary>Creates the executor for the faults of the measurement period.</summary>
+    /// <summary>Creates the executor for the faults scheduled in the measurement phase.</summary>
     public FaultExecutor Measured(long fromNanos, long untilNanos = long.MaxValue) =>
         ExecutorOf(PlanOf(FaultPhase.Measured, 0), fromNanos, log, untilNanos);
 
-    /// <summary>Returns true if a required fault of the measurement period has no record.</summary>
+    /// <summary>
+    /// Returns true if a required fault of the measurement phase is missing from the given fault records.
+    /// </summary>
     public bool IsOneMissing(IReadOnlyList<FaultRecord> came) =>
         plan.Faults.Any(fault => fault is { Phase: FaultPhase.Measured, IfPossible: false }
             && !came.Any(record => record.Fault.Id == fault.Id));
 
     /// <summary>
-    /// Loads the records while injecting the load-phase faults. These are logged later, when the start of the
-    /// measurement is known.
+    /// Loads the records while injecting the load-phase faults. The faults are logged later, once the start time of the
+    /// measurement phase is known.
     /// </summary>
     public Task<T> LoadAsync<T>(Func<Task<T>> load, CancellationToken cancel) =>
         BesideAsync(FaultPhase.Load, nowNanos(), _early, load, cancel);

@@ -7,14 +7,14 @@ using static System.FormattableString;
 namespace Testbed.Harness.Runs.Chaos;
 
 /// <summary>
-/// Classifies how a store reacted to faults. A reaction is a result and does not make the run VOID. Has no side
-/// effects.
+/// Classifies how a store reacted to faults, for example by crashing or losing writes. These reactions are reported as
+/// test results and do not make the run VOID. Has no side effects.
 /// </summary>
 internal static class Reactions
 {
     /// <summary>
-    /// Adds the reactions to a run whose history was checked. A node failure makes the run VOID if no fault preceded it
-    /// or if the store did not cause it.
+    /// Adds the store's reactions to faults to the findings, after the history has been checked. A node failure makes
+    /// the run VOID if no fault preceded it or if the store did not cause it.
     /// </summary>
     public static RunFindings Add(RunOptions options, RunFindings found, IReadOnlyList<NodeFailure> failures)
     {
@@ -25,7 +25,7 @@ internal static class Reactions
         {
             if (failure is { During: NodeActivity.Stopping, IsCrash: false })
             {
-                // Correct servers exit with all sorts of codes on SIGTERM.
+                // Not a failure: many servers exit with a nonzero code on SIGTERM.
                 var note = $"{LinkPlan.NodeName(failure.Node)} exited with {failure.Exit} when it was stopped; see its log";
                 found = found with { Notes = [.. found.Notes.Union([note])] };
             }
@@ -49,7 +49,8 @@ internal static class Reactions
         {
             Reactions = [.. stops.Concat(OfData(options, found, faults, stops)).OrderByDescending(each => each.Kind)],
 
-            // Make later faults optional: their node may have been down, or the cluster unable to lose another.
+            // Make the faults after a node failure optional. Their target may already have been down, or the cluster
+            // may not have tolerated another failure.
             Faults = [.. found.Faults.Select(record => record.RequestedNanos > stoppedAfter
                 ? record with { Fault = record.Fault with { IfPossible = true } } : record)],
             Schedule = [.. found.Schedule.Select(fault => wasNodeMissing ? fault with { IfPossible = true } : fault)],

@@ -20,7 +20,7 @@ internal static class Abilities
     public static FaultPlan PlanOf(FaultKind kind, RunOptions run) =>
         run.With(run.Spec.With(Flags.AllowOutage, true).WithFaults([$"{kind}:any@0s"])).CompilePlan();
 
-    /// <param name="failed">Operations that were tried on the store, and did not work.</param>
+    /// <param name="failed">The operation types that failed when tested against the store.</param>
     public static IEnumerable<(string Name, string? WhyNot)> Workloads(
         RunOptions run, params IReadOnlyList<OperationType> failed) =>
         WorkloadChoice.Names.Select(name => (name, WhyNot(() =>

@@ -24,11 +24,12 @@ internal static class FaultSupport
         [FaultKinds.Remove] = [ClusterKind.Process],
     };
 
-    // These faults intercept sync calls from outside. Where that is impossible, a built-in node injects them itself.
+    // These faults intercept the node's fsync calls from outside the process. Where interception is unavailable,
+    // built-in nodes inject the faults in-process.
     private static readonly FaultKind[] OnSyncs = [FaultKinds.SlowDisk, FaultKinds.DiskError, FaultKinds.PowerOff];
 
     /// <summary>
-    /// Returns why the kind of fault is unsupported for the run on this machine, or null if it is supported.
+    /// Returns why the fault type is unsupported for the run on this machine, or null if it is supported.
     /// </summary>
     public static string? WhyNot(FaultKind kind, RunOptions run) =>
         WhyNot(kind, run.System, run.Kind, run.Level) ?? OsSupport.WhyNot(kind, run) ?? WhyNotOnMachine(kind, run);
@@ -109,8 +110,8 @@ internal static class FaultSupport
         };
 
     /// <summary>
-    /// Returns the faults and actions defined by the description. Unless the cluster is attached, a built-in fault such
-    /// as partition takes precedence over a described fault of the same name.
+    /// Returns the custom faults and actions defined in the store description. Unless the cluster is attached, a
+    /// built-in fault such as <c>partition</c> takes precedence over a custom fault of the same name.
     /// </summary>
     public static IReadOnlyList<FaultKind> DescribedOf(RunOptions run) =>
     [
@@ -151,8 +152,8 @@ internal static class FaultSupport
         OnSyncs.Contains(kind) && !system.HasInProcessFaults;
 
     /// <summary>
-    /// Returns the lowest durability level that supports the fault. External stores may sync occasionally even at level
-    /// os.
+    /// Returns the lowest durability level that supports the fault. External stores may call fsync occasionally even
+    /// with <c>--durability os</c>.
     /// </summary>
     private static Durability MinLevel(FaultKind kind, SystemDescription system) =>
         NeedsFilter(kind, system) ? Durability.Os : kind.MinLevel;

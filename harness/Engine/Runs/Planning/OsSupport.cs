@@ -25,7 +25,7 @@ internal static class OsSupport
 
     private static OsFeature? FeatureFor(FaultKind kind, RunOptions run)
     {
-        // Fault commands from a description and the simulator need no special OS features.
+        // Simulated faults and the custom fault commands of attached clusters need no special OS features.
         if (run.Kind is ClusterKind.Attach or ClusterKind.Simulated)
         {
             return null;

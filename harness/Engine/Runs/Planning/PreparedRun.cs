@@ -9,7 +9,7 @@ namespace Testbed.Harness.Runs.Planning;
 
 /// <summary>The resolved options, workload and fault plan of a run, before anything is started or written.</summary>
 /// <param name="Options">The options. For an attached cluster they include the settings that the nodes report.</param>
-/// <param name="Notes">Notes for the user on how the options and workload were interpreted.</param>
+/// <param name="Notes">Messages that tell the user how the options and workload were interpreted.</param>
 /// <param name="CodecKernel">The clients' erasure-coding kernel, or null for stores without erasure coding.</param>
 internal sealed record PreparedRun(
     RunOptions Options, WorkloadSpec Workload, FaultPlan Plan, IReadOnlyList<string> Notes, string? CodecKernel)

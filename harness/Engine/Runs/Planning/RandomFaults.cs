@@ -28,12 +28,12 @@ internal static class RandomFaults
     }
 
     /// <summary>
-    /// Draws a schedule in <c>--fault</c> syntax, using only kinds of fault that pass validation for this run.
+    /// Generates a random schedule in <c>--fault</c> syntax, using only the fault types that are valid for this run.
     /// </summary>
     public static IReadOnlyList<string> Draw(ChaosLevel level, RunOptions options, FaultLimits limits)
     {
-        // Skip faults that the durability level need not survive, and faults that erase a node of a store that cannot
-        // rejoin it. Either would excuse every other anomaly in the run.
+        // Skip faults that may legitimately lose data at this durability level, and faults that wipe a node if the
+        // store cannot re-add an empty node. After such a fault, no anomaly could be blamed on the store.
         var (kinds, why) = (new List<FaultKind>(), "");
         foreach (var kind in limits.Described.UnionBy(FaultKinds.All, kind => kind.Name).Where(kind =>
             !kind.IsAction && !(options.Level < kind.SurvivedAt) && (!kind.Empties || options.System.CanRejoin)))

@@ -18,8 +18,9 @@ internal static class RunLength
         new("operationcount", Forms.Count(1, long.MaxValue), "Operations after which the measured time ends.");
 
     /// <summary>
-    /// Returns the options with both limits set and a note that explains them. At a fixed rate, the duration is capped
-    /// at the time that the operations need, so that faults are scheduled within the run.
+    /// Returns the options with the duration and operation limit set, plus a message that explains when the run ends.
+    /// At a fixed rate, the duration is capped at the time that the operations need, so that faults are scheduled
+    /// within the run.
     /// </summary>
     public static RunOptions Resolve(RunOptions options, WorkloadSpec workload)
     {

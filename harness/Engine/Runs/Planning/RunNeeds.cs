@@ -19,7 +19,9 @@ internal static class RunNeeds
 
     private const string Shorten = "use a lower --rate or a shorter --duration";
 
-    /// <summary>Throws <see cref="ClusterStartException"/> with one line if the run cannot fit.</summary>
+    /// <summary>
+    /// Throws <see cref="ClusterStartException"/> if there is not enough memory or disk space for the run.
+    /// </summary>
     public static void Require(RunOptions options, WorkloadSpec workload)
     {
         if (WhyNot(RunSize.Planned(options, workload), options.RoomOf(options.ResultsRoot)) is { } why)

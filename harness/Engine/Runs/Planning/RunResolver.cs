@@ -98,7 +98,7 @@ internal static class RunResolver
         Default(Flags.Rate, double.PositiveInfinity, workload.HasTransactions);
         Default(Flags.Clients, TransactionClients, workload.HasTransactions);
 
-        // On Kubernetes, other workloads can reach the nodes too.
+        // Enable TLS by default on Kubernetes, where other workloads in the cluster can reach the nodes.
         Default(Flags.Tls, true, isOnKubernetes && run.System.HasManagedTls);
         Default(Flags.Duration, UpgradeNanos, run.UpgradeTo is not null);
         Default(Flags.NodeProgram, spec.Get(Flags.UpgradeFrom), spec.Has(Flags.UpgradeFrom));
@@ -109,8 +109,8 @@ internal static class RunResolver
     }
 
     /// <summary>
-    /// Runs a check whose errors do not identify an option. Attributes a failure to each suspect whose removal makes
-    /// the check pass, or to all suspects if there is no such option.
+    /// Runs a validation and, if it fails, determines which options caused the error. It retries without each option in
+    /// <paramref name="suspects"/> and reports those whose removal fixes the error, or all of them if none does.
     /// </summary>
     private static T Blaming<T>(RunOptions run, Func<RunOptions, T> check, Flag[] suspects)
     {

@@ -115,7 +115,8 @@ internal static class RunRules
         ThrowIf(system.MaxNodes == 0,
             $"the description of {name} has no \"start\", so it cannot run in a container; leave --cluster out", Flags.Cluster);
 
-        // Its superuser has no password, so it must not be opened to a network. A user's own description may differ.
+        // The bundled postgres configuration has no superuser password, so it must not be exposed to a network. Custom
+        // store descriptions are not restricted.
         ThrowIf(system is { Name: "postgres", SourceFile: null },
             "the description of postgres accepts only loopback clients, so it cannot run in a container; leave --cluster out",
             Flags.Cluster);
