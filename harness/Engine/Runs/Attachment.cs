@@ -57,10 +57,10 @@ internal static class Attachment
         var system = KnownSystems.Of(strategy);
         var isCoded = system.Facts.Redundancy == Redundancy.ErasureCoding;
         UsageException.ThrowIf(spec.Has(Flags.Code) && !isCoded,
-            $"--code is for an ecc cluster; this one is {strategy}", Flags.Code);
+            $"--code applies only to ecc clusters, but this cluster runs {strategy}", Flags.Code);
         UsageException.ThrowIf(spec.Find(Flags.Code) is { } code && code.DataElements != elements,
-            $"--code: k = {spec.Get(Flags.Code).DataElements}: the cluster says {elements}; leave "
-            + "the option out", Flags.Code);
+            $"--code: k = {spec.Get(Flags.Code).DataElements} does not match the cluster, which reports {elements}; "
+                + "omit the option", Flags.Code);
         var reported = options.Cluster with
         {
             System = strategy == options.Strategy ? options.System : system,
@@ -97,8 +97,8 @@ internal static class Attachment
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
                 throw new AttachException(string.Create(CultureInfo.InvariantCulture,
-                    $"no node of {options.Strategy} is ready at {address} within {AnswerTimeout.TotalSeconds} s; is it up?")
-                    + (probe.FailureAt(address) is { } failure ? $" The probe fails: {failure.Why}" : ""));
+                    $"no {options.Strategy} node became ready at {address} within {AnswerTimeout.TotalSeconds} s; is it up?")
+                        + (probe.FailureAt(address) is { } failure ? $" The probe failed: {failure.Why}" : ""));
             }
         }
 
@@ -128,7 +128,7 @@ internal static class Attachment
             throw new AttachException(
                 await ClusterCertificate.RefusalAsync(address, certificates, cancel).ConfigureAwait(false)
                 ?? string.Create(CultureInfo.InvariantCulture,
-                $"no testbed node answers at {address} within {timeout.TotalSeconds} s; is the cluster up?"));
+                $"no testbed node responded at {address} within {timeout.TotalSeconds} s; is the cluster up?"));
         }
     }
 
@@ -162,8 +162,8 @@ internal static class Attachment
             }
             else if (!system.Options.Contains(option) && typed[option] != option.Default)
             {
-                throw new UsageException($"{option.Name} is for {KnownSystems.OwnerOf(option).Cluster}; "
-                    + $"this one is {system.Name}");
+                throw new UsageException($"{option.Name} applies only to {KnownSystems.OwnerOf(option).Cluster}, "
+                    + $"but this cluster runs {system.Name}");
             }
         }
 
@@ -179,8 +179,8 @@ internal static class Attachment
             var other = statuses[i].Text(name);
             if (other != first)
             {
-                throw new UsageException($"--nodes: not one cluster: {addresses[0]} says {name} {first}, "
-                    + $"{addresses[i]} says {other}");
+                throw new UsageException($"--nodes: the nodes belong to different clusters: {addresses[0]} reports {name} {first}, "
+                    + $"but {addresses[i]} reports {other}");
             }
         }
 
@@ -202,7 +202,7 @@ internal static class Attachment
             || addresses.Count > (grows ? MemberChanges.MaxNodes : min))
         {
             throw new UsageException(string.Create(CultureInfo.InvariantCulture,
-                $"--nodes: the cluster has {(grows ? "at least " : "")}{founders} nodes, ")
+                $"--nodes: the cluster has {(grows ? "at least " : "")}{founders} nodes, but ")
                 + string.Create(CultureInfo.InvariantCulture, $"{addresses.Count} addresses were given"));
         }
     }
@@ -212,7 +212,7 @@ internal static class Attachment
     {
         if (typed is not null && typed != actual)
         {
-            throw new UsageException($"{option} {typed}: the cluster says {actual}; leave the option out",
+            throw new UsageException($"{option} {typed} does not match the cluster, which reports {actual}; omit the option",
                 Flags.Find(option) is { } flag ? [flag] : []);
         }
     }
@@ -233,7 +233,7 @@ internal static class Attachment
             var place = Number(name.TrimStart('n'));
             if (place < 0 || place >= ordered.Length)
             {
-                throw new UsageException($"--nodes: {addresses[i]} calls itself '{name}'");
+                throw new UsageException($"--nodes: {addresses[i]} reports an unexpected node name '{name}'");
             }
 
             if (ordered[place] is { } other)

@@ -78,7 +78,7 @@ internal sealed class CapacityWatch(RunOptions options, LoadGenerator load, RunR
         var size = new RunSize(options, load.Spec, keys, operations + keys);
         if (size.MemoryBytes * MemoryFactor > now.Room.MemoryBytes)
         {
-            return $"the check of a longer history would not fit into {Units.Bytes(now.Room.MemoryBytes)} of memory";
+            return $"checking a longer history would not fit into {Units.Bytes(now.Room.MemoryBytes)} of memory";
         }
 
         if (now.Room.FreeDiskBytes is not { } free)

@@ -19,7 +19,7 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
     private delegate Task<string?> KeyStep(byte[] key);
 
     /// <summary>The message shown when the run leaves its records in the store.</summary>
-    public string Left => $"the run leaves {Keys} in the store; a run with --clean-up deletes its own";
+    public string Left => $"the run leaves {Keys} in the store; use --clean-up to delete a run's keys when it ends";
 
     private string Keys =>
         $"{Units.Count(load.Own.WrittenKeyCount, "key")} with the prefix '{load.Own.Spec.KeyPrefix}'";
@@ -86,8 +86,8 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
         return result.Outcome switch
         {
             Outcome.NotFound => null,
-            Outcome.Ok => "they can still be read after their deletes; check how the client deletes",
-            _ => $"no read confirmed the deletes ({result.Reason ?? NoAnswer})",
+            Outcome.Ok => "they can still be read after being deleted; check the client's delete operation",
+            _ => $"the reads to verify the deletion failed ({result.Reason ?? NoAnswer})",
         };
     }
 }

@@ -55,7 +55,7 @@ internal sealed record CpuUsage(double All, double? Nodes, double Generator)
 
         return Disturbance switch
         {
-            { Spans.Count: > 0 } => "the generator fell behind while the machine was disturbed",
+            { Spans.Count: > 0 } => "the generator fell behind during CPU contention from outside the run",
             { ThrottledPeriods: > 0 } => "the generator fell behind while a CPU quota throttled the run",
             _ => $"the generator fell behind although it and the nodes used only {OfAll(nodes + Instrument)}",
         };

@@ -51,10 +51,10 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
 
             if (garbled is not null || clock.NowNanos >= deadline)
             {
-                var description = options.System.SourceFile is { } file ? Path.GetFileName(file) : "the description";
+                var description = options.System.SourceFile is { } file ? Path.GetFileName(file) : "the store description";
                 return new Cause(CauseKind.RecordsNotReadBack,
                     $"the first records do not read back as written: {Describe(garbled ?? reads[0])}; "
-                    + $"check how the client of {description} reads and writes");
+                    + $"check the client's read and write operations in {description}");
             }
 
             await clock.DelayUntilAsync(clock.NowNanos + PauseNanos, cancel).ConfigureAwait(false);

@@ -50,7 +50,7 @@ internal static class NodeStops
         NodeFailure failure, FaultRecord fault, List<FaultRecord> faults, RunOptions options)
     {
         var harm = fault.Node == failure.Node ? HarmOf(fault, options) : DataHarm.None;
-        var detail = failure.Exit?.ToString() ?? "it runs, but is not ready";
+        var detail = failure.Exit?.ToString() ?? "the process is running but not ready";
         var stop = new Reaction(ReactionKind.Crashed, [LinkPlan.NodeName(failure.Node)], fault.Fault.Kind.Name, detail)
         {
             LastLines = failure.LastLines,

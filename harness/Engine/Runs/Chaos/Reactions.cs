@@ -83,13 +83,13 @@ internal static class Reactions
         string[] served = [.. wrong.Intersect(hit)], spread = [.. wrong.Except(hit)];
         if (spread.Length > 0)
         {
-            reactions.Add(new(ReactionKind.SpreadWrongData, spread, kinds, "corrupt values where no file was damaged"));
+            reactions.Add(new(ReactionKind.SpreadWrongData, spread, kinds, "corrupt values on nodes whose files were not damaged"));
         }
 
         // Not every client knows which node answered.
         if (served.Length > 0 || (wrong.Count == 0 && (check.CorruptReads > 0 || check.WrongData.Count > 0)))
         {
-            reactions.Add(new(ReactionKind.ServedWrongData, served, kinds, "values that nobody wrote"));
+            reactions.Add(new(ReactionKind.ServedWrongData, served, kinds, "values that were never written"));
         }
         else if (reactions.Count == 0 && (found.Replicas?.State == ReplicaState.Differ || counts.SuspectWrites > 0
             || (check.Verdict == VerdictKind.Invalid && found.Judge(options, check).Broken.Count > 0)))

@@ -45,7 +45,7 @@ internal static class FaultSupport
     {
         if (FaultKinds.FailsWrites(fault) && !run.System.HasInProcessFaults)
         {
-            return $"only the syncs of {run.System.Name} can be made to fail, not its writes; use `syncs N`";
+            return $"cannot inject write errors into {run.System.Name}, only fsync errors; use `syncs N`";
         }
 
         return fault.Trigger is { } trigger ? WhyNot(trigger.Kind, run) : null;
@@ -57,12 +57,12 @@ internal static class FaultSupport
         var word = EventKinds.WordOf(kind);
         if (kind == EventKind.NodeStart && run.Kind == ClusterKind.Attach)
         {
-            return $"{word} can be observed only on nodes that the run starts; wait for end-of kill instead";
+            return $"the event '{word}' can be observed only on nodes that the harness starts; use 'end-of kill' instead";
         }
 
         if ((kind == EventKind.LogLine || kind.IsOnFile()) && run.Kind != ClusterKind.Process)
         {
-            return $"the event {word} can be observed only on nodes that run as local processes; leave --cluster out";
+            return $"the event '{word}' can be observed only on nodes that run as local processes; omit --cluster";
         }
 
         return kind.IsOnFile() ? run.Context.Os.WhyNot(OsFeature.SyncWatch) ?? SyncFilter.Refusal : null;
@@ -76,34 +76,34 @@ internal static class FaultSupport
         FaultKind kind, SystemDescription system, ClusterKind cluster, Durability? level = null) => kind switch
         {
             { IsAction: true } when cluster == ClusterKind.Attach || system.MaxNodes == 0 =>
-                $"the action {kind} works only on nodes that the run starts",
+                $"the action '{kind}' works only on nodes that the harness starts",
             { IsAction: true } => null,
             _ when cluster == ClusterKind.Attach => WhyNoCommand(kind, system),
-            { IsDescribed: true } => $"the commands of {kind} are for nodes that are already running; add --cluster attach",
-            _ when system.MaxNodes == 0 => $"the description of {system.Name} has no \"start\", so there are no nodes to inject faults into",
+            { IsDescribed: true } => $"the custom fault '{kind}' applies only to nodes that are already running; add --cluster attach",
+            _ when system.MaxNodes == 0 => $"the store description of {system.Name} has no \"start\", so there are no nodes to inject faults into",
             _ when system.IsEmbedded && (kind.NeedsLinkProxy || kind.ActsOnPackets) =>
                 "an embedded store has no network; use kill, pause or power-off",
             _ when (kind.IsMembership && !system.UsesBundledNode)
                 || (kind == FaultKinds.Clock && !system.HasInProcessFaults) =>
-                $"{kind} is supported only for the built-in stores; harness doctor --system lists the faults of others",
+                $"{kind} is supported only for the built-in stores; run 'harness doctor --system' to list a store's faults",
             _ when NeedsFilter(kind, system) && cluster == ClusterKind.Kubernetes =>
-                $"the syncs of {system.Name} cannot be watched in a Pod; use --cluster process or docker",
+                $"cannot intercept the fsync calls of {system.Name} in a Pod; use --cluster process or docker",
             { IsMembership: true } when !system.ChangesMembers =>
-                $"{system.Name} has fixed membership and no leader; use replace",
+                $"{system.Name} has fixed membership and no leader; use the 'replace' fault",
             _ when NeedsRedirect(kind, system) && cluster != ClusterKind.Process =>
-                $"in containers, the nodes of {system.Name} must reach each other by {{reach}} or {{peers}}; "
-                + "put these into its description, or leave --cluster out",
+                $"network faults in containers require {{reach}} or {{peers}} in the store description of {system.Name}; "
+                    + "add one of these placeholders, or omit --cluster",
             { NeedsLinkProxy: true } when !system.UsesBundledNode && cluster == ClusterKind.Kubernetes =>
-                $"links of {system.Name} can be cut only between processes or containers; use --cluster docker",
+                $"network faults are not supported for {system.Name} on Kubernetes; use --cluster docker",
             _ when cluster != ClusterKind.Simulated && Platforms.TryGetValue(kind, out var platforms)
                 && !platforms.Contains(cluster) => cluster switch
                 {
                     ClusterKind.Process => $"{kind} needs containers; add --cluster docker",
-                    ClusterKind.Docker => $"{kind} needs processes; leave --cluster out",
+                    ClusterKind.Docker => $"{kind} requires local processes; omit --cluster",
                     _ => $"{kind} is not supported for Pods; use --cluster {platforms[^1].Name()}",
                 },
             _ when level < MinLevel(kind, system) && system.DurabilityLevels.Max() < MinLevel(kind, system) =>
-                $"{kind} needs a log on disk; add {LevelsFor(kind, system)} to the levels in the description of {system.Name}",
+                $"{kind} needs a log on disk; add the durability level {LevelsFor(kind, system)} to the store description of {system.Name}",
             _ when level < MinLevel(kind, system) =>
                 $"{kind} needs a log on disk; add --durability {LevelsFor(kind, system)}",
             _ => null,
@@ -128,11 +128,11 @@ internal static class FaultSupport
     {
         { ActsOnPackets: true } => TrafficControl.Missing(run.Kind),
         _ when MountsData(kind, run) && PacketRights.IsEngineElsewhere =>
-            $"{kind} needs an engine that shares this machine's files; leave --cluster out",
+            $"{kind} requires a Docker engine that shares this machine's file system; omit --cluster",
         _ when MountsData(kind, run) && run.NodeDiskBytes is not null =>
-            $"{kind} needs the data on this machine's disk; leave --node-disk and disk-full out",
+            $"{kind} requires node data on the host's disk, so it cannot be combined with --node-disk or disk-full",
         _ when NeedsRedirect(kind, run.System) && run.Kind == ClusterKind.Process && !ConnectRedirect.IsPossible =>
-            $"connections cannot be redirected here, so {kind} needs {{reach}} or {{peers}} in the description; "
+            $"cannot redirect connections on this machine, so {kind} needs {{reach}} or {{peers}} in the store description; "
             + "in a container, add the capability SYS_PTRACE",
         _ when NeedsFilter(kind, run.System) => SyncFilter.Refusal,
         _ => null,
@@ -140,10 +140,10 @@ internal static class FaultSupport
 
     private static string? WhyNoCommand(FaultKind kind, SystemDescription system) =>
         system.FaultCommands.ContainsKey(kind.Name) ? null
-        : system.UsesBundledNode ? "faults cannot be injected into an attached cluster; leave faults out"
+        : system.UsesBundledNode ? "faults cannot be injected into an attached cluster; remove the fault options"
         : system.FaultCommands.Count > 0
-            ? $"the description of {system.Name} has no commands for {kind}, only for {string.Join(", ", system.FaultCommands.Keys)}"
-        : $"faults in an attached cluster need your own commands; add them to the description of {system.Name} as \"faults\"";
+            ? $"the store description of {system.Name} has no commands for {kind}, only for {string.Join(", ", system.FaultCommands.Keys)}"
+        : $"faults in an attached cluster require custom commands; define them under \"faults\" in the store description of {system.Name}";
 
     private static bool NeedsRedirect(FaultKind kind, SystemDescription system) =>
         kind is { NeedsLinkProxy: true, Links.Clients: false } && !system.PeersUseProxy;

@@ -37,8 +37,8 @@ internal sealed record PreparedRun(
         List<string> notes = [.. warnings, .. options.Notes];
         if (options is { CleansUp: true, MayHoldOthersKeys: true, System.CanDelete: false })
         {
-            notes.Add($"--clean-up will leave the records, since the client of {options.Strategy} cannot delete; "
-                + "add client.delete to its description");
+            notes.Add($"--clean-up has no effect because the {options.Strategy} client does not support deletes; "
+                + "add client.delete to the store description");
         }
 
         if (OsSupport.WhyIncomplete(options) is { } incomplete)

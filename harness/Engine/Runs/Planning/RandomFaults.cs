@@ -19,9 +19,9 @@ internal static class RandomFaults
     public static RunOptions Add(ChaosLevel level, RunOptions options)
     {
         UsageException.ThrowIf(!options.Faults.IsEmpty,
-            "--chaos chooses all faults; leave out --kill, --pause and --fault", Flags.Schedule);
+            "--chaos cannot be combined with --kill, --pause or --fault", Flags.Schedule);
         UsageException.ThrowIf(options.UpgradeTo is not null,
-            "--upgrade-to already restarts every node; leave --chaos out", Flags.UpgradeTo, Flags.Chaos);
+            "--upgrade-to already restarts every node; omit --chaos", Flags.UpgradeTo, Flags.Chaos);
         var faults = Draw(level, options, options.FaultLimits);
         var note = $"--chaos {level}: {faults.Count} random faults from seed {options.Seed}";
         return options.With(options.Spec.Derive(Flags.Fault, faults).WithNotes([.. options.Notes, note]));

@@ -15,7 +15,7 @@ internal static class RunLength
 {
     /// <summary>An internal option that is derived from the workload. Users cannot set it directly.</summary>
     public static readonly Flag<long> OperationCount =
-        new("operationcount", Forms.Count(1, long.MaxValue), "Operations after which the measured time ends.");
+        new("operationcount", Forms.Count(1, long.MaxValue), "The number of operations after which the measurement phase ends.");
 
     /// <summary>
     /// Returns the options with the duration and operation limit set, plus a message that explains when the run ends.

@@ -36,20 +36,20 @@ internal static class RunNeeds
         var stored = StoredBytes(size);
         var storedOnDisk = options.Level == Durability.Memory ? 0 : stored;
         var memory = $"this machine has {Units.Bytes(room.MemoryBytes)}";
-        var disk = $"on the disk of {options.ResultsRoot}, where {Units.Bytes(room.FreeDiskBytes ?? 0)} are free; "
-            + "choose another with --results, or";
+        var disk = $"of disk space in {options.ResultsRoot}, but only {Units.Bytes(room.FreeDiskBytes ?? 0)} are free; "
+            + "choose another disk with --results, or";
         var records = Invariant($"{size.Records:N0} records take at least");
         var shrink = size.Records > 2 * size.Workload.InsertCount
             ? Shorten + ", since the workload inserts them" : "use fewer --records or a smaller --value-size";
         if (stored > MaxOfNode * options.Nodes)
         {
             var each = Units.Bytes(stored / options.Nodes);
-            return $"{records} {each} in each node, and a node holds at most 32 GiB; {shrink}";
+            return $"{records} {each} per node, but a node holds at most 32 GiB; {shrink}";
         }
 
         if (stored > room.MemoryBytes)
         {
-            return $"{records} {Units.Bytes(stored)} of memory in all nodes, and {memory}; {shrink}";
+            return $"{records} {Units.Bytes(stored)} of memory across all nodes, but {memory}; {shrink}";
         }
 
         if (storedOnDisk > room.FreeDiskBytes)
@@ -59,10 +59,10 @@ internal static class RunNeeds
 
         if (size.MemoryBytes > room.MemoryBytes)
         {
-            var needed = $"{Units.Bytes(size.MemoryBytes)} of memory, and {memory}";
+            var needed = $"{Units.Bytes(size.MemoryBytes)} of memory, but {memory}";
             return size.Workload.HasTransactions
-                ? Invariant($"the check of {size.Operations:N0} transactions takes about {needed}; {Shorten}")
-                : $"with --fail-fast, {records} {needed}; leave --fail-fast out";
+                ? Invariant($"checking {size.Operations:N0} transactions takes about {needed}; {Shorten}")
+                : $"with --fail-fast, {records} {needed}; omit --fail-fast";
         }
 
         var onDisk = storedOnDisk + size.DiskBytes + ReserveBytes;

@@ -31,37 +31,37 @@ internal static class RunRules
             ThrowIf(n != run.Nodes,
                 $"--nodes {run.Nodes} and --code {n},{k} contradict each other", Flags.Nodes, Flags.Code);
             ThrowIf(system.Facts.Redundancy != Redundancy.ErasureCoding && spec.IsExplicit(Flags.Strategy),
-                "--code is for --strategy ecc; " + (system.UsesBundledNode
+                "--code applies only to --strategy ecc; " + (system.UsesBundledNode
                     ? $"{name} keeps a full copy on every node" : $"{name} has no such option"), Flags.Code);
         }
 
         foreach (var (option, flag) in Flags.OfStores.Where(own => spec.Has(own.Flag)))
         {
             ThrowIf(!system.UsesBundledNode && !system.Options.Contains(option),
-                $"{flag.Name} is for {OwnersOf(option)}; {name} has no such option", flag);
+                $"{flag.Name} applies only to {OwnersOf(option)}; {name} has no such option", flag);
             ThrowIf(isAttached && option.OnAttach == AttachRule.Refused,
-                $"{flag.Name} is for nodes that the run starts; leave it out with --cluster attach", flag);
+                $"{flag.Name} applies only to nodes that the harness starts; omit it with --cluster attach", flag);
             ThrowIf(!isAttached && !system.Options.Contains(option) && spec.Get(flag) != option.Default,
                 option.Refusal, flag);
         }
 
         if (isAttached)
         {
-            Refuse(spec, "is for nodes that the run starts; leave it out with --cluster attach",
+            Refuse(spec, "applies only to nodes that the harness starts; omit it with --cluster attach",
                 Flags.BasePort, Flags.NodeProgram, Flags.Setting, Flags.LyingNode, Flags.Plant);
             return;
         }
 
         if (run.NamedSettings.Keys.Except(system.NamedSettings.Keys).FirstOrDefault() is { } setting)
         {
-            var known = system.NamedSettings.Count == 0 ? "none; add it to the settings of the description"
+            var known = system.NamedSettings.Count == 0 ? "none; add it to \"settings\" in the store description"
                 : string.Join(", ", system.NamedSettings.Keys);
             throw new UsageException($"--setting {TableLayout.Printable(setting)}: unknown setting; {name} defines {known}", Flags.Setting);
         }
 
         if (system.MaxNodes == 0)
         {
-            Refuse(spec, $"is for nodes that the run starts, but the description of {name} has no \"start\"; leave it out",
+            Refuse(spec, $"applies only to nodes that the harness starts, but the store description of {name} has no \"start\"; omit the option",
                 Flags.Nodes, Flags.BasePort, Flags.NodeProgram);
         }
 
@@ -77,22 +77,22 @@ internal static class RunRules
     {
         var (spec, system, name, kind) = (run.Spec, run.System, run.Strategy, run.Kind);
         ThrowIf(system.IsEmbedded && kind != ClusterKind.Process,
-            $"{name} is an embedded store, which runs as a local process; leave --cluster out", Flags.Cluster);
+            $"{name} is an embedded store, which runs as a local process; omit --cluster", Flags.Cluster);
         if (system.IsEmbedded)
         {
             run.Context.Os.Require(OsFeature.EmbeddedStores);
         }
 
         ThrowIf(run.Tls && !system.HasManagedTls,
-            $"--tls is for the built-in stores; set up TLS for {name} in its description", Flags.Tls);
+            $"--tls applies only to the built-in stores; configure TLS for {name} in its store description", Flags.Tls);
         ThrowIf(run.Certificates is not null && !system.HasManagedTls,
-            $"--certificates is for the built-in stores; set up TLS for {name} in its description",
+            $"--certificates applies only to the built-in stores; configure TLS for {name} in its store description",
             Flags.Certificates);
         ThrowIf(run.Certificates is not null && kind != ClusterKind.Attach,
-            "--certificates is for a running cluster (--cluster attach); use --tls to generate new certificates",
+            "--certificates requires --cluster attach; use --tls to generate new certificates",
             Flags.Certificates);
         ThrowIf(run.Tls && kind == ClusterKind.Attach,
-            "--tls is for clusters that the run starts; if the cluster at --nodes uses TLS, use --certificates DIR",
+            "--tls cannot be combined with --cluster attach; if the cluster uses TLS, use --certificates DIR",
             Flags.Tls);
         if (kind != ClusterKind.Kubernetes)
         {
@@ -105,7 +105,7 @@ internal static class RunRules
                 "applies only to containers; add --cluster docker",
                 Flags.NodeCpus, Flags.NodeMemory, Flags.NodeDisk, Flags.NodeImage, Flags.NodeAccess);
             ThrowIf(kind == ClusterKind.Process && system is { MaxNodes: 0, NeedsNodes: true },
-                $"the description of {name} does not say how a node starts: add \"start\", or connect to running nodes "
+                $"the store description of {name} has no start command: add \"start\", or connect to running nodes "
                 + "with --cluster attach --nodes host:port,...");
             return;
         }
@@ -113,21 +113,21 @@ internal static class RunRules
         var image = run.NodeImage ?? system.Image;
         ThrowIf(run.NodeCpus is < 0.01 or > 1024, "--node-cpus must be between 0.01 and 1024", Flags.NodeCpus);
         ThrowIf(system.MaxNodes == 0,
-            $"the description of {name} has no \"start\", so it cannot run in a container; leave --cluster out", Flags.Cluster);
+            $"the store description of {name} has no \"start\", so it cannot run in a container; omit --cluster", Flags.Cluster);
 
         // The bundled postgres configuration has no superuser password, so it must not be exposed to a network. Custom
         // store descriptions are not restricted.
         ThrowIf(system is { Name: "postgres", SourceFile: null },
-            "the description of postgres accepts only loopback clients, so it cannot run in a container; leave --cluster out",
+            "the bundled postgres configuration accepts only loopback clients, so it cannot run in a container; omit --cluster",
             Flags.Cluster);
         ThrowIf(kind == ClusterKind.Kubernetes && !system.IsOneProgram,
-            $"a Pod runs one program, but a node of {name} needs several; use --cluster docker", Flags.Cluster);
+            $"{name} needs several programs per node, which is not supported on Kubernetes; use --cluster docker", Flags.Cluster);
         if (!system.UsesBundledNode)
         {
             ThrowIf(spec.IsMeant(Flags.BasePort),
-                "--base-port is for nodes that are processes; leave it out with containers", Flags.BasePort);
+                "--base-port applies only to local processes; omit it when using containers", Flags.BasePort);
             ThrowIf(image is not null && spec.Has(Flags.NodeProgram),
-                $"--node-program: containers of {name} run the program in {image}; choose another image with --node-image",
+                $"--node-program cannot be used because {name} runs from the image {image}; choose another image with --node-image",
                 Flags.NodeProgram);
         }
 
@@ -137,11 +137,11 @@ internal static class RunRules
                 $"--cluster kubernetes needs an image of {name} that the cluster can pull: add --node-image",
                 Flags.Cluster);
             ThrowIf(spec.Has(Flags.NodeProgram),
-                "--node-program: Pods run the program in their image; build one with: harness image "
+                "--node-program is not supported on Kubernetes; build an image instead with: harness image "
                 + "--node-program PATH", Flags.NodeProgram);
             ThrowIf(run.Generators > 0 && system.SourceFile is not null,
-                $"--generators run in Pods, where {system.SourceFile} and its files are missing; leave "
-                + "--generators out", Flags.Generators);
+                $"load generator Pods cannot access {system.SourceFile} or the files that it references; "
+                    + "omit --generators", Flags.Generators);
         }
     }
 
@@ -149,9 +149,9 @@ internal static class RunRules
     {
         var (spec, from) = (run.Spec, run.Spec.Get(Flags.UpgradeFrom));
         ThrowIf(run.UpgradeTo is not null && run.System.MaxNodes == 0,
-            $"--upgrade-to restarts nodes, but the description of {run.Strategy} has no \"start\"", Flags.UpgradeTo);
+            $"--upgrade-to restarts nodes, but the store description of {run.Strategy} has no \"start\"", Flags.UpgradeTo);
         ThrowIf(from is not null && !File.Exists(from),
-            $"--upgrade-from: there is no file {from}", Flags.UpgradeFrom);
+            $"--upgrade-from: file not found: {from}", Flags.UpgradeFrom);
         var whyNoRestart = run.UpgradeTo is null ? null : OsSupport.WhyNot(FaultKinds.Restart, run);
         ThrowIf(whyNoRestart is not null, $"--upgrade-to: {whyNoRestart}", Flags.UpgradeTo);
         ThrowIf(from is not null && run.UpgradeTo is null,
@@ -163,9 +163,9 @@ internal static class RunRules
         }
 
         ThrowIf(run.Kind != ClusterKind.Process,
-            "--upgrade-to works only on nodes that run as local processes; leave --cluster out",
+            "--upgrade-to works only on nodes that run as local processes; omit --cluster",
             Flags.UpgradeTo, Flags.Cluster);
-        ThrowIf(!run.Faults.IsEmpty, "--upgrade-to already restarts every node; leave other faults out",
+        ThrowIf(!run.Faults.IsEmpty, "--upgrade-to already restarts every node; remove the other faults",
             [Flags.UpgradeTo, .. Flags.Schedule]);
         ThrowIf(run.Tolerance == 0 && !run.AllowOutage,
             $"--upgrade-to stops one node at a time, but {run.ClusterName} needs all its nodes; "
@@ -179,18 +179,18 @@ internal static class RunRules
     {
         CheckTransactions(run, workload);
         ThrowIf(run.RatePerSecond is null && run.Spec.Has(Flags.Arrival),
-            "--arrival needs a rate; with --rate max there is no schedule", Flags.Arrival, Flags.Rate);
+            "--arrival requires a fixed rate and cannot be combined with --rate max", Flags.Arrival, Flags.Rate);
         ThrowIf(run.Generators > 0 && run.FailFast,
-            "--fail-fast needs operations in order, but with --generators they "
-            + "arrive out of order; leave one of the two out", Flags.FailFast, Flags.Generators);
+            "--fail-fast cannot be combined with --generators, because separate generators "
+                + "report operations out of order", Flags.FailFast, Flags.Generators);
         ThrowIf(run is { Generators: > 0, Precondition: > 0 },
-            "--generators would repeat the operations of --precondition; use a longer --warmup instead",
+            "--precondition cannot be combined with --generators; use a longer --warmup instead",
             Flags.Precondition, Flags.Generators);
         ThrowIf(run.Generators > workload.RecordCount,
-            $"--generators {run.Generators}: there are only {workload.RecordCount} records to share",
+            $"--generators {run.Generators}: must not exceed the number of records ({workload.RecordCount})",
             Flags.Generators);
         ThrowIf(run.RatePerSecond is null && run.Generators > run.Clients,
-            $"--generators {run.Generators}: there are only {run.Clients} clients to share", Flags.Generators);
+            $"--generators {run.Generators}: must not exceed the number of clients ({run.Clients})", Flags.Generators);
         ThrowIf(workload.ScanProportion > 0 && !run.System.CanScan,
             $"{workload.Name} has scans, which the client of {run.Strategy} does not support; use another --workload",
             Flags.Workload);
@@ -198,9 +198,9 @@ internal static class RunRules
             $"{run.Strategy} has no compare-and-set; to run {workload.Name} without it, add -p compareandsetproportion=0",
             Flags.Workload);
         ThrowIf(run.PinsClients && run.Nodes == 0,
-            $"--pin-clients needs nodes, but {run.Strategy} has only a client; leave it out", Flags.PinClients);
+            $"--pin-clients requires nodes, but {run.Strategy} defines only a client; omit the option", Flags.PinClients);
         ThrowIf(run.PinsClients && run.Connections > 1,
-            "--pin-clients gives each node a client of its own; leave --connections out",
+            "--pin-clients already creates one client per node; omit --connections",
             Flags.PinClients, Flags.Connections);
     }
 
@@ -208,7 +208,7 @@ internal static class RunRules
     {
         if (run.System.Simulated is not { } simulated)
         {
-            Refuse(run.Spec, $"is for the built-in stores, not for {run.Strategy}", Flags.Plant, Flags.LyingNode);
+            Refuse(run.Spec, $"applies only to the built-in stores, not to {run.Strategy}", Flags.Plant, Flags.LyingNode);
         }
         else if (run.Plant is { } plant && Simulation.PlantNames(simulated) is var names)
         {
@@ -220,7 +220,7 @@ internal static class RunRules
     {
         var text = run.Spec.Get(Flags.LyingNode);
         var namesNodes = run.LyingNodes.Count > 0 && run.LyingNodes.All(node => node < run.Nodes);
-        ThrowIf(text is not null && !namesNodes, $"--test-lying-node: '{text}' is not a node number or all");
+        ThrowIf(text is not null && !namesNodes, $"--test-lying-node must be a node number or 'all'; got '{text}'");
     }
 
     /// <summary>
@@ -255,12 +255,12 @@ internal static class RunRules
         }
 
         ThrowIf(run.Promises.Isolation is null,
-            $"{workload.Name} has transactions, but {run.Strategy} promises no isolation level; specify one, such as "
+            $"{workload.Name} has transactions, but {run.Strategy} declares no isolation level; specify one, such as "
             + "--promises serializable", Flags.Workload, Flags.Promises);
         ThrowIf(run.Generators > 0,
-            "--generators partitions the keys, but a transaction spans several keys; leave --generators out",
+            "--generators partitions the keys, but a transaction spans several keys; omit --generators",
             Flags.Generators, Flags.Workload);
-        ThrowIf(run.FailFast, "--fail-fast: transactions are checked at the end of a run; leave it out",
+        ThrowIf(run.FailFast, "--fail-fast does not support transactions, which are checked only at the end of a run",
             Flags.FailFast, Flags.Workload);
     }
 

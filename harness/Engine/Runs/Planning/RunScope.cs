@@ -55,7 +55,7 @@ internal static class RunScope
 
         if (!facts.IsSharded)
         {
-            lacks[MetricSource.Shards] = $"{facts.Title} is not described as sharded";
+            lacks[MetricSource.Shards] = $"{facts.Title} is not configured as a sharded store";
         }
 
         return lacks;
