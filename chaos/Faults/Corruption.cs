@@ -26,7 +26,7 @@ public sealed record FileDamage(string File, long Offset, int Bit = 0);
 /// <param name="Files">A glob that selects the files to damage. If null, the seed chooses among all files.</param>
 public sealed record Corruption(CorruptionForm Form = CorruptionForm.Bits, double Amount = 1, string? Files = null)
 {
-    internal const string Forms = "one of bits N, truncate SIZE, truncate PERCENT, remove and older";
+    internal const string Forms = "one of 'bits N', 'truncate SIZE', 'truncate PERCENT', 'remove' or 'older'";
 
     private const int MaxBits = 1_000;
     private const double DefaultAgeNanos = 1e9;
@@ -42,7 +42,7 @@ public sealed record Corruption(CorruptionForm Form = CorruptionForm.Bits, doubl
         {
             ("remove", _) => (CorruptionForm.Remove, 1, 1, ""),
             ("older", _) => (CorruptionForm.Older, value is null ? DefaultAgeNanos : FaultAmounts.Time(value),
-                MaxAgeNanos, "a time of at most 30s, such as 2s"),
+                MaxAgeNanos, "a duration of at most 30s, such as 2s"),
             ("bits", _) => (CorruptionForm.Bits, Quantity.TryCount(value!, out var bits) ? bits : null, MaxBits,
                 "a number of bits from 1 to 1000, such as 3"),
             (_, [.., '%']) => (CorruptionForm.TruncatePercent, ShareText.Percent(value), 100,

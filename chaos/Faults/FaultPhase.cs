@@ -43,8 +43,8 @@ public static class FaultPhases
         var nanos = IsOpen(phase) ? OpenNanos
             : phase == FaultPhase.WarmUp ? limits.WarmupNanos : limits.DurationNanos;
         var length = DurationText.Format(nanos);
-        return (nanos, phase == FaultPhase.Measured ? $"the measured {length}"
-            : $"the {(IsOpen(phase) ? "first " : "")}{length} of {NameOf(phase)}");
+        return (nanos, phase == FaultPhase.Measured ? $"the {length} measurement phase"
+            : $"the {(IsOpen(phase) ? $"first {length} of the" : length)} {NameOf(phase)} phase");
     }
 
     /// <summary>Returns true if the phase's duration is not known in advance.</summary>

@@ -38,7 +38,7 @@ public static class FaultPlanCompiler
             Refuse(why is not null, $"{draft.Source}: {why}");
         }
 
-        Refuse(drafts.Count > FaultPlan.MaxFaults, FormattableString.Invariant($"more than {FaultPlan.MaxFaults} faults"));
+        Refuse(drafts.Count > FaultPlan.MaxFaults, FormattableString.Invariant($"a plan cannot have more than {FaultPlan.MaxFaults} faults"));
         foreach (var draft in drafts)
         {
             CheckAlone(draft, limits);
@@ -108,15 +108,15 @@ public static class FaultPlanCompiler
             "any" => FaultTarget.Any,
             "leader" => FaultTarget.Leader,
             "follower" => FaultTarget.Follower,
-            _ => throw new FaultPlanException($"--kill-role '{role}' is not any, leader or follower"),
+            _ => throw new FaultPlanException($"--kill-role must be 'any', 'leader' or 'follower'; got '{role}'"),
         };
         var at = atNanos ?? Round(limits.DurationNanos / 3);
         Refuse(at >= limits.DurationNanos,
-            $"--{kind}-at {DurationText.Format(at)} is not within the measured "
-            + DurationText.Format(limits.DurationNanos));
+            $"--{kind}-at {DurationText.Format(at)} is not within the "
+            + DurationText.Format(limits.DurationNanos) + " measurement phase");
         var heal = neverHealed
             ? limits.DurationNanos : healAtNanos ?? Round(at + ((limits.DurationNanos - at) / 2));
-        Refuse(heal <= at, $"{healOption} {DurationText.Format(heal)} is not after --{kind}-at "
+        Refuse(heal <= at, $"{healOption} {DurationText.Format(heal)} must be later than --{kind}-at "
             + DurationText.Format(at));
         var spacing = Math.Min(SpacingNanos, (heal - at) / count);
         spacing = neverHealed || count == 1
@@ -140,17 +140,17 @@ public static class FaultPlanCompiler
         Refuse(draft.Fault.AtNanos < 0 || draft.Fault.AtNanos >= length,
             $"{draft.Source}: {DurationText.Format(draft.Fault.AtNanos)} is not within {span}");
         Refuse(draft.Fault.HealAtNanos > length,
-            $"{draft.Source}: it would end at {DurationText.Format(draft.Fault.HealAtNanos ?? 0)}, after {span}");
-        Refuse(draft.Fault.HealAtNanos <= draft.Fault.AtNanos, $"{draft.Source}: it would end before it begins");
+            $"{draft.Source}: the fault would end at {DurationText.Format(draft.Fault.HealAtNanos ?? 0)}, after {span}");
+        Refuse(draft.Fault.HealAtNanos <= draft.Fault.AtNanos, $"{draft.Source}: the fault would end before it begins");
         var target = draft.Target;
         var misfit = target.Misfit(draft.Fault.Kind, limits);
         Refuse(misfit is not null, $"{draft.Source}: {misfit}");
         Refuse(target.Kind is TargetKind.Leader or TargetKind.Follower && !limits.HasLeader,
-            $"{draft.Source}: {limits.Strategy} has no leader and no followers; use any or a node number");
+            $"{draft.Source}: {limits.Strategy} has no leader and no followers; use 'any' or a node number");
         Refuse(target.Kind == TargetKind.Node && target.Index >= limits.Nodes, FormattableString.Invariant(
             $"{draft.Source}: there is no node {target.Index}; the cluster has n0 to n{limits.Nodes - 1}"));
         Refuse(limits.IsSimulated && draft.Fault.NeedsRealNodes,
-            $"{draft.Source}: the simulator does not support events or {FaultTarget.AgainstOthers}; use harness run");
+            $"{draft.Source}: the simulator does not support events or '{FaultTarget.AgainstOthers}' targets; use 'harness run'");
         CheckEvent(draft, limits);
     }
 
@@ -158,11 +158,11 @@ public static class FaultPlanCompiler
     {
         var trigger = draft.Fault.Trigger;
         Refuse(trigger?.Kind == EventKind.NewLeader && !limits.HasLeader,
-            $"{draft.Source}: {limits.Strategy} has no leader; wait for another event");
+            $"{draft.Source}: {limits.Strategy} has no leader; use a different trigger event");
         if (trigger is { Kind: EventKind.FaultStart or EventKind.FaultEnd, Pattern: not "*" })
         {
             Refuse(!limits.Described.Concat(FaultKinds.All).Any(kind => kind.Name == trigger.Pattern),
-                $"{draft.Source}: '{trigger.Pattern}' is not a fault kind; use a kind such as kill, or * for any");
+                $"{draft.Source}: '{trigger.Pattern}' is not a fault kind; use a kind such as 'kill', or '*' to match any fault");
         }
     }
 
@@ -175,7 +175,7 @@ public static class FaultPlanCompiler
             var named = met.FindAll(d => d.Target is { Kind: TargetKind.Node });
             var needed = met.Count - named.Count + named.DistinctBy(d => d.Target).Count();
             Refuse(needed > limits.Nodes, FormattableString.Invariant(
-                $"{met.Count} faults at once, but the cluster has only {limits.Nodes} nodes"));
+                $"cannot inject {met.Count} faults at once: the cluster has only {limits.Nodes} nodes"));
         }
 
         if (limits.AllowOutage)

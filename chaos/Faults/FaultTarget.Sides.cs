@@ -133,7 +133,7 @@ public readonly partial record struct FaultTarget
 
         if (IsAgainstOthers)
         {
-            return limits.Nodes < 2 ? "no node is left on the other side" : null;
+            return limits.Nodes < 2 ? "the target must leave at least one node in the other group" : null;
         }
 
         var last = BitOperations.Log2(Side | OtherSide | 1);
@@ -147,7 +147,7 @@ public readonly partial record struct FaultTarget
         var min = limits.IsSimulated ? 0
             : Kind switch { TargetKind.Halves => 2, TargetKind.Bridge => 3, TargetKind.Ring => 4, _ => 0 };
         return limits.Nodes < min ? FormattableString.Invariant($"{this} needs at least {min} nodes")
-            : BitOperations.PopCount(Side) == limits.Nodes ? "no node is left on the other side"
+            : BitOperations.PopCount(Side) == limits.Nodes ? "the target must leave at least one node in the other group"
             : null;
     }
 

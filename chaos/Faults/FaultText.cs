@@ -12,7 +12,7 @@ namespace Testbed.Faults;
 /// </summary>
 public static partial class FaultText
 {
-    internal const string Form = "write KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"";
+    internal const string Form = "expected KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"";
 
     /// <summary>
     /// Parses a node, a role or a group. Rejects <c>any</c>, because a compiled plan names a specific node instead.
@@ -69,7 +69,7 @@ public static partial class FaultText
         var kindText = text[..colon].Trim().ToLowerInvariant();
         var targetText = text[(colon + 1)..at].Trim().ToLowerInvariant();
         var kind = described.FirstOrDefault(each => each.Name == kindText) ?? FaultKinds.Find(kindText)
-            ?? throw Bad(text, $"'{kindText}' is not "
+            ?? throw Bad(text, $"unknown fault '{kindText}'; expected "
                 + string.Concat(described.Where(own => FaultKinds.Find(own.Name) is null).Select(own => $"{own}, "))
                 + FaultKinds.AllNames);
         var target = FaultTarget.Any;
@@ -77,8 +77,8 @@ public static partial class FaultText
         {
             target = TryTarget(targetText, out var known)
                 ? known
-                : throw Bad(text, $"'{targetText}' is not a node number, any, all, leader, follower or same"
-                    + (kind.WordBetween is null ? "" : ", nor a group such as n0,n1|n2,n3,n4, leader|others, halves, bridge or ring"));
+                : throw Bad(text, $"invalid target '{targetText}'; expected a node number, 'any', 'all', 'leader', 'follower' or 'same'"
+                    + (kind.WordBetween is null ? "" : ", or a group such as 'n0,n1|n2,n3,n4', 'leader|others', 'halves', 'bridge' or 'ring'"));
         }
 
         var words = Word().Matches(text[(at + 1)..]).Select(word => word.Value);

@@ -37,9 +37,9 @@ internal sealed class WrittenFault
 
         Require(_until is null || _every is not null, "'until TIME' needs 'every TIME'; use 'for TIME' for a single fault");
         Require(target.Kind != TargetKind.Same || First.Trigger is not null,
-            "the target 'same' needs an event; add one, such as: on new-leader");
+            "the target 'same' needs an event; add one, such as 'on new-leader'");
         Require(target is { IsGroup: false, IsAgainstOthers: false } || !_amounts.ContainsKey(FaultKinds.NodeRate),
-            "node-rate applies to one node or to all nodes; between groups use rate");
+            "'node-rate' cannot be used with a group target; use 'rate' instead");
         First = First with
         {
             Amounts = [.. kind.Arguments.Select(argument => _amounts.GetValueOrDefault(
@@ -89,8 +89,8 @@ internal sealed class WrittenFault
     {
         var takers = FaultKinds.All.SelectMany(
             kind => kind.Arguments.Where(argument => argument.Word == word),
-            (kind, argument) => $"a {kind} takes \"{argument.With(argument.Placeholder)}\"").ToList();
-        return takers.Count == 0 ? null : "only " + string.Join(", ", takers);
+            (kind, argument) => $"{kind} ('{argument.With(argument.Placeholder)}')").ToList();
+        return takers.Count == 0 ? null : $"'{word}' applies only to " + string.Join(", ", takers);
     }
 
     private void Take(string word)
@@ -101,7 +101,7 @@ internal sealed class WrittenFault
                 var value = argument.IsSwitch ? "1" : Value();
                 _amounts[argument] = argument.Reads(value) is { } amount
                     && amount >= argument.Min && amount <= argument.Max
-                    ? amount : throw FaultText.Bad(_text, $"'{value}' is not {argument.Is}{argument.Doubt(value)}");
+                    ? amount : throw FaultText.Bad(_text, $"expected {argument.Is}; got '{value}'{argument.Doubt(value)}");
                 break;
             case "bits" or "truncate" or "remove" or "older" or "files":
                 TakeCorruption(word);
@@ -126,7 +126,7 @@ internal sealed class WrittenFault
                 First = First with
                 {
                     Phase = FaultPhases.Find(name.ToLowerInvariant())
-                        ?? throw FaultText.Bad(_text, $"'{name}' is not load, warm-up or drain"),
+                        ?? throw FaultText.Bad(_text, $"the phase must be 'load', 'warm-up' or 'drain'; got '{name}'"),
                 };
                 break;
             case "if" when Value() == "possible":
@@ -134,7 +134,7 @@ internal sealed class WrittenFault
                 break;
             default:
                 throw FaultText.Bad(_text, WhoTakes(word)
-                    ?? (First.Kind == FaultKinds.Corrupt ? $"'{word}' is not {Corruption.Forms}" : FaultText.Form));
+                    ?? (First.Kind == FaultKinds.Corrupt ? $"expected {Corruption.Forms}; got '{word}'" : FaultText.Form));
         }
     }
 
@@ -142,16 +142,16 @@ internal sealed class WrittenFault
     {
         Require(_words.TryDequeue(out var word), "'on' needs an event: " + EventKinds.Forms);
         var kind = EventKinds.Find(word!.ToLowerInvariant())
-            ?? throw FaultText.Bad(_text, $"'{word}' is not an event: {EventKinds.Forms}");
+            ?? throw FaultText.Bad(_text, $"unknown event '{word}'; expected {EventKinds.Forms}");
         if (!kind.HasSubject())
         {
             return new FaultTrigger(kind);
         }
 
         var pattern = _words.TryDequeue(out var next) ? Unquoted(next) : "";
-        Require(pattern.Length > 0, $"{word} needs an argument; the events are {EventKinds.Forms}");
+        Require(pattern.Length > 0, $"'{word}' needs an argument; the valid events are {EventKinds.Forms}");
         Require(!kind.IsOnFile() || pattern[0] != '/',
-            $"{word} takes a name or a path within the node's data directory, such as *.wal");
+            $"'{word}' requires a file name or a path relative to the node's data directory, such as '*.wal'");
         return new FaultTrigger(kind, pattern);
     }
 
@@ -171,7 +171,7 @@ internal sealed class WrittenFault
         var value = Value();
         var isNumber = int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var nth);
         Require(isNumber && nth is >= 1 and <= FaultTrigger.MaxNth,
-            FormattableString.Invariant($"'{value}' is not a number from 1 to {FaultTrigger.MaxNth}"));
+            FormattableString.Invariant($"'nth' must be a number from 1 to {FaultTrigger.MaxNth}; got '{value}'"));
         return trigger with { Nth = nth };
     }
 
@@ -180,12 +180,12 @@ internal sealed class WrittenFault
 
     private void TakeCorruption(string word)
     {
-        Require(First.Kind == FaultKinds.Corrupt, $"only a {FaultKinds.Corrupt} takes \"{word}\"");
+        Require(First.Kind == FaultKinds.Corrupt, $"'{word}' applies only to '{FaultKinds.Corrupt}' faults");
         if (word == "files")
         {
             _files = Value().Trim('\'', '"');
             Require(_files is not ("" or ['/', ..]) && !_files.Split('/').Contains(".."),
-                "files takes a pattern within the node's data directory, such as *.wal");
+                "'files' requires a pattern within the node's data directory, such as '*.wal'");
             return;
         }
 
@@ -193,13 +193,13 @@ internal sealed class WrittenFault
         var hasValue = word == "older" ? _words.TryPeek(out var next) && !char.IsLetter(next[0]) : word != "remove";
         var value = hasValue ? Value() : null;
         _corruption = Corruption.Read(word, value, out var expected)
-            ?? throw FaultText.Bad(_text, $"'{value}' is not {expected}");
+            ?? throw FaultText.Bad(_text, $"expected {expected}; got '{value}'");
     }
 
     private string Value() => _words.TryDequeue(out var word) ? word : throw FaultText.Bad(_text, FaultText.Form);
 
     private long Duration() => Value() is var word && DurationText.TryParseOrSeconds(word, out var nanos)
-        ? nanos : throw FaultText.Bad(_text, $"'{word}' is not a duration such as 10s or 500ms");
+        ? nanos : throw FaultText.Bad(_text, $"invalid duration '{word}'; use a value such as 10s or 500ms");
 
     private void Require(bool condition, string otherwise)
     {

@@ -10,10 +10,10 @@ public static partial class FaultKinds
     {
         Name = "corrupt",
         Does = "the process is killed and restarts with damaged files: `bits N` (1 by default), `truncate SIZE`, "
-            + "`truncate PERCENT`, `remove` or `older [TIME]`, each for all files or for `files GLOB`",
+            + "`truncate PERCENT`, `remove` or `older [TIME]`; `files GLOB` limits the damage to matching files",
         Means = "SIGKILL, then the files are changed",
-        Evidence = "files and offsets",
-        Undo = "restart: time until it is ready, or why it failed",
+        Evidence = "the damaged files and offsets",
+        Undo = "the node is restarted; its startup time or error is recorded",
         Word = "corrupted",
         Fate = NodeFate.Ends,
         StopsAtOnce = true,

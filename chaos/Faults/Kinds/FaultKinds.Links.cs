@@ -9,26 +9,26 @@ public static partial class FaultKinds
 
     public static FaultKind Partition { get; } = Cut(
         "partition", new LinkReach(Towards: true, From: true),
-        "no bytes pass between the node and the other nodes; clients still reach it",
-        "bytes held back in both directions, none delivered", "bytes flow both ways",
+        "blocks traffic between the node and its peers; clients can still reach the node",
+        "the proxy buffered traffic in both directions and delivered none", "traffic resumes in both directions",
         "cut off from the other nodes", "cut off from each other");
 
     public static FaultKind PartitionIn { get; } = Cut(
         "partition-in", new LinkReach(Towards: true, From: false),
         "blocks traffic from the other nodes to the node; its outgoing traffic still arrives",
-        "incoming bytes held back, none delivered", "bytes flow to the node",
+        "the proxy buffered incoming traffic and delivered none", "incoming traffic resumes",
         "unable to receive from peers");
 
     public static FaultKind PartitionOut { get; } = Cut(
         "partition-out", new LinkReach(Towards: false, From: true),
         "blocks traffic from the node to the other nodes; its incoming traffic still arrives",
-        "outgoing bytes held back, none delivered", "bytes flow from the node",
+        "the proxy buffered outgoing traffic and delivered none", "outgoing traffic resumes",
         "unable to send to peers");
 
     public static FaultKind Isolate { get; } = Cut(
         "isolate", new LinkReach(Towards: true, From: true, Clients: true),
         "blocks all traffic to and from the node, including client traffic",
-        "as `partition`, client links included", "bytes flow both ways",
+        "same as `partition`, including client links", "traffic resumes in both directions",
         "fully isolated");
 
     public static FaultKind Reset { get; } = new()
@@ -37,7 +37,7 @@ public static partial class FaultKinds
         Does = "resets (RST) the node's connections, including those of clients; new connections succeed immediately",
         Means = "link proxy",
         Evidence = "connections that were reset",
-        Undo = "bytes flow over new connections",
+        Undo = "traffic resumes over new connections",
         Word = "with its connections reset",
         WordBetween = "with the connections between them reset",
         Fate = NodeFate.Answers,

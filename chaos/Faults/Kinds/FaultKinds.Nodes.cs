@@ -4,15 +4,15 @@ namespace Testbed.Faults;
 public static partial class FaultKinds
 {
     private const string PageCacheStays =
-        "kill -9 keeps the operating system's page cache: it never tests fsync.";
+        "kill -9 leaves the operating system's page cache intact, so it does not test fsync.";
 
     public static FaultKind Kill { get; } = new()
     {
         Name = "kill",
-        Does = "the process is killed; unwritten data is lost (at level `memory`, all data)",
+        Does = "the process is killed; unwritten data is lost (all data at durability level `memory`)",
         Means = "SIGKILL",
         Evidence = "exit code 137",
-        Undo = "restart: time until it is ready",
+        Undo = "the node is restarted; its startup time is recorded",
         Word = "killed",
         Fate = NodeFate.Ends,
         StopsAtOnce = true,
@@ -25,7 +25,7 @@ public static partial class FaultKinds
         Does = "the process shuts down gracefully",
         Means = "SIGTERM",
         Evidence = "exit code, shutdown time",
-        Undo = "restart: time until it is ready",
+        Undo = "the node is restarted; its startup time is recorded",
         Word = "stopped",
         Fate = NodeFate.Ends,
         Untested = PageCacheStays,
@@ -35,9 +35,9 @@ public static partial class FaultKinds
     {
         Name = "pause",
         Does = "the process is suspended; its connections stay open, but it does not respond",
-        Means = "SIGSTOP (not on Windows) or freezer",
-        Evidence = "process state T, or the engine's report",
-        Undo = "SIGCONT: process state",
+        Means = "SIGSTOP (not on Windows) or the cgroup freezer",
+        Evidence = "process state T, or the container engine reports the pause",
+        Undo = "SIGCONT, confirmed by the process state",
         Word = "paused",
         Fate = NodeFate.Silent,
     };
@@ -48,7 +48,7 @@ public static partial class FaultKinds
         Does = "the process shuts down gracefully and is restarted immediately",
         Means = "SIGTERM",
         Evidence = "exit code, shutdown time",
-        Undo = "restart: time until it is ready",
+        Undo = "the node is restarted; its startup time is recorded",
         Word = "restarted",
         Fate = NodeFate.Ends,
         EndsAtOnce = true,

@@ -19,7 +19,7 @@ public static partial class FaultKinds
     public static FaultKind Throttle { get; } = new()
     {
         Name = "throttle",
-        Does = "the node gets only a share of a CPU (`to CPUS`)",
+        Does = "limits the node's CPU time (`to CPUS`)",
         Means = "CPU quota",
         Evidence = "the kernel throttled the node",
         Undo = "quota lifted",
@@ -34,7 +34,7 @@ public static partial class FaultKinds
         Does = "the memory limit is lowered until the kernel's OOM killer kills the node",
         Means = "memory limit",
         Evidence = "an OOM kill, reported by the container engine or counted by the kernel",
-        Undo = "limit restored, then a restart",
+        Undo = "the limit is restored and the node is restarted",
         Word = "out of memory",
         Fate = NodeFate.Ends,
         RunsOut = true,
@@ -44,10 +44,10 @@ public static partial class FaultKinds
     public static FaultKind DiskFull { get; } = new()
     {
         Name = "disk-full",
-        Does = "the node's disk is filled to the last byte",
+        Does = "the node's disk is filled completely",
         Means = "a volume of limited size",
-        Evidence = "no byte can be written",
-        Undo = "space freed, and a restart if the node exited",
+        Evidence = "writes to the volume fail",
+        Undo = "the space is freed, and the node is restarted if it exited",
         Word = "out of disk",
         Fate = NodeFate.Silent,
         RunsOut = true,

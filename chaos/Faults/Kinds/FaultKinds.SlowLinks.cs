@@ -61,7 +61,7 @@ public static partial class FaultKinds
         Does = "the node's packets are dropped (`loss PERCENT`, 5 by default), duplicated "
             + "(`duplicate PERCENT`) or reordered (`reorder PERCENT`)",
         Means = "the kernel's netem, through `tc`; processes run in their own network namespace",
-        Evidence = "measured versus requested share of dropped and reordered packets",
+        Evidence = "the measured packet loss and reordering rates, compared with the requested rates",
         Undo = "netem removed",
         Word = "with lossy links",
         Fate = NodeFate.Answers,
@@ -74,8 +74,8 @@ public static partial class FaultKinds
         Name = name,
         Does = does,
         Means = "link proxy",
-        Evidence = "measured versus requested delay, bytes held back by the rate limit",
-        Undo = "bytes flow without delay; the delay measured during the fault",
+        Evidence = "the measured and requested delays, and the number of bytes queued by the rate limit",
+        Undo = "the delay is removed; the delay measured during the fault is recorded",
         Word = "with slow links",
         WordBetween = wordBetween,
         Fate = NodeFate.Answers,
@@ -85,7 +85,7 @@ public static partial class FaultKinds
     };
 
     private static FaultArgument LinkTime(string word, string field, string example) =>
-        Time(word, field, example) with { Is = $"a time from 200us to 10s, such as {example}", Min = 200_000 };
+        Time(word, field, example) with { Is = $"a duration from 200us to 10s, such as {example}", Min = 200_000 };
 
     private static FaultArgument Share(string word, double? alone = null) => new()
     {

@@ -10,8 +10,8 @@ public static partial class FaultKinds
 
     // A count large enough to mean that every call fails.
     private const double EveryCall = 1_000_000;
-    private const string NodeAdminClient = "the node itself, over its admin service";
-    private const string SyncFilter = "seccomp, or a built-in node itself";
+    private const string NodeAdminClient = "a request to the node's admin service";
+    private const string SyncFilter = "seccomp, or a built-in node's own fault injection";
 
     /// <summary>The delay of each sync, in nanoseconds.</summary>
     public static FaultArgument SyncDelay { get; } = Time("delay", "sync_ns", "20ms") with { Alone = 20 * Milli };
@@ -34,7 +34,7 @@ public static partial class FaultKinds
     /// <summary>The period before the power loss during which no sync completes, in nanoseconds.</summary>
     public static FaultArgument Losing { get; } = Time("losing", "losing_ns", "200ms") with
     {
-        Is = "a time of at most 30s, such as 200ms", Default = 200 * Milli, Min = 0, Max = 30 * Second,
+        Is = "a duration of at most 30s, such as 200ms", Default = 200 * Milli, Min = 0, Max = 30 * Second,
     };
 
     /// <summary>The percentage of unsynced sectors that reach the disk anyway.</summary>
@@ -51,7 +51,7 @@ public static partial class FaultKinds
         Word = "strict",
         Placeholder = "",
         Field = "strict",
-        Is = "a word without a value",
+        Is = "a flag that takes no value",
         Min = 0,
         Max = 1,
     };
@@ -60,7 +60,7 @@ public static partial class FaultKinds
     public static FaultArgument Ahead { get; } = Time("by", "ahead_ns", "10s") with
     {
         Reads = Signed(FaultAmounts.Time),
-        Is = "a time of at most 720h, such as 10s, or -10s to go back",
+        Is = "an offset of at most 720h, such as 10s, or -10s to set the clock back",
         Alone = 10 * Second,
         Min = -720 * 3600 * Second,
         Max = 720 * 3600 * Second,
@@ -87,7 +87,7 @@ public static partial class FaultKinds
         Reads = ShareText.Share,
         Placeholder = "SHARE",
         Field = "share",
-        Is = "a share of a CPU from 0.05 to 0.9, such as 0.2 or 20%",
+        Is = "a fraction of a CPU from 0.05 to 0.9, such as 0.2 or 20%",
         Default = 0.2,
         Min = 0.05,
         Max = 0.9,
@@ -99,8 +99,8 @@ public static partial class FaultKinds
         Does = "each sync takes `delay TIME` longer (20 ms by default), or syncs per second are limited "
             + "(`rate SYNCS`)",
         Means = SyncFilter,
-        Evidence = "sync latency, compared with the earlier latency and the requested one",
-        Undo = "normal disk speed; number of delayed syncs",
+        Evidence = "sync latency before and during the fault, compared with the requested delay",
+        Undo = "the delay is removed; the number of delayed syncs is recorded",
         Word = "on a slow disk",
         Fate = NodeFate.Answers,
         Arguments = [SyncDelay, SyncRate],
@@ -110,11 +110,11 @@ public static partial class FaultKinds
     public static FaultKind DiskError { get; } = new()
     {
         Name = "disk-error",
-        Does = "syncs fail with EIO from now on, or only N of them (`syncs N`); a built-in node's writes can fail "
+        Does = "all syncs fail with EIO, or only the next N (`syncs N`); on built-in nodes, writes can fail "
             + "too (`writes N`)",
         Means = SyncFilter,
-        Evidence = "failed syncs; whether the node exited, and its last log line",
-        Undo = "SIGKILL if the node is still running, then restart: time until it is ready",
+        Evidence = "the number of failed syncs, whether the node exited, and its last log line",
+        Undo = "the node is killed if still running, then restarted; its startup time is recorded",
         Word = "on a failing disk",
         Fate = NodeFate.Ends,
         Arguments = [FailingWrites, FailingSyncs],
@@ -130,8 +130,8 @@ public static partial class FaultKinds
             + "node is killed and loses all unsynced data, except `tearing PERCENT` of the sectors; with `strict`, "
             + "syncing a file does not persist its directory entry",
         Means = SyncFilter + "; SIGKILL",
-        Evidence = "files and bytes that were never synced and are lost, syncs held, exit code 137",
-        Undo = "restart: time until it is ready",
+        Evidence = "the unsynced files and bytes that were discarded, the number of blocked syncs, and exit code 137",
+        Undo = "the node is restarted; its startup time is recorded",
         Word = "without power",
         Fate = NodeFate.Ends,
         StopsAtOnce = true,
@@ -161,11 +161,11 @@ public static partial class FaultKinds
     public static FaultKind Starve { get; } = new()
     {
         Name = "starve",
-        Does = "the node gets only a share of a CPU (`to SHARE`, 0.2 by default): it is repeatedly suspended "
+        Does = "the node gets only a fraction of a CPU (`to SHARE`, 0.2 by default): it is repeatedly suspended "
             + "and resumed",
         Means = "alternating SIGSTOP and SIGCONT (not on Windows); containers: CPU quota",
-        Evidence = "measured versus requested share of running time; containers: the kernel throttled the node",
-        Undo = "SIGCONT: process state; containers: quota lifted",
+        Evidence = "the measured and requested fraction of time that the process ran; in containers, CPU throttling reported by the kernel",
+        Undo = "SIGCONT, confirmed by the process state; in containers, the CPU quota is removed",
         Word = "starved",
         Fate = NodeFate.Answers,
         Arguments = [ShareLeft],
@@ -185,7 +185,7 @@ public static partial class FaultKinds
         Writes = FaultAmounts.TimeText,
         Placeholder = "TIME",
         Field = field,
-        Is = $"a time from 1ms to 10s, such as {example}",
+        Is = $"a duration from 1ms to 10s, such as {example}",
         Min = Milli,
         Max = 10 * Second,
     };
