@@ -30,18 +30,23 @@ internal sealed class AbsencePlacement
     private readonly record struct Candidate(long From, long To, int Delete, bool Indefinite);
 
     /// <summary>
-    /// The absent reads that no delete can explain, each with the cluster that contradicts it (-1 for the initial
-    /// value).
+    /// The reads that found the key absent although no delete can account for that. <c>Cause</c> is the index of the
+    /// value cluster that proves the key existed, or -1 for the initial value.
     /// </summary>
     public List<(int Read, int Cause)> Unexplained { get; } = [];
 
-    /// <summary>The acknowledged deletes that fall entirely within a cluster's forward zone.</summary>
+    /// <summary>
+    /// The acknowledged deletes that had no effect: the key provably held the same value before, during and after the
+    /// delete.
+    /// </summary>
     public List<(int Delete, int Cluster)> Undone { get; } = [];
 
     /// <summary>The number of deletes with an unknown outcome that are needed to explain a read.</summary>
     public int IndefiniteUsed { get; private set; }
 
-    /// <summary>Resets the state for a new key. Its clusters must be sorted and free of conflicts.</summary>
+    /// <summary>
+    /// Resets the state for a new key. The key's value clusters must be sorted and free of conflicts.
+    /// </summary>
     public void Begin(ValueClusters clusters)
     {
         _clusters = clusters;
@@ -117,7 +122,8 @@ internal sealed class AbsencePlacement
                 _open.Enqueue(next, _candidates[next].To);
             }
 
-            // Discard deletes whose deadline is before this window. The remaining unexplained windows start even later.
+            // Discard deletes that ended before this read's window starts. No later read can use them either, because
+            // the windows that still need a delete start even later.
             while (_open.TryPeek(out _, out var deadline) && deadline < window.From)
             {
                 _open.Dequeue();
@@ -136,8 +142,8 @@ internal sealed class AbsencePlacement
     }
 
     /// <summary>
-    /// Returns the first and last points of the interval that are outside all forward zones. If there are none,
-    /// <c>From</c> is greater than <c>To</c>.
+    /// Returns the first and last times in the interval at which a delete could take effect, that is, outside all
+    /// forward zones. If there is no such time, <c>From</c> is greater than <c>To</c>.
     /// </summary>
     public (long From, long To) FreePart(long from, long to)
     {

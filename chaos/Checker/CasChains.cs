@@ -35,7 +35,7 @@ internal enum ChainFaultKind
 /// </remarks>
 internal sealed class CasChains(ValueClusters clusters)
 {
-    /// <summary>Maximum compare-and-sets shown to link the operations of a counterexample.</summary>
+    /// <summary>The maximum number of intermediate compare-and-sets to include in a counterexample.</summary>
     private const int MaxLinks = 64;
 
     private readonly List<int> _pending = [];
@@ -48,8 +48,8 @@ internal sealed class CasChains(ValueClusters clusters)
     public bool Any { get; set; }
 
     /// <summary>
-    /// Links clusters into chains, contracts the chains and reports violations. Returns the number of writes with an
-    /// unknown outcome that must have taken effect.
+    /// Links the value clusters into compare-and-set chains, merges each chain into one cluster and reports violations.
+    /// Returns the number of writes with an unknown outcome that must have taken effect.
     /// </summary>
     public long Contract(ReadOnlySpan<HistoryOperation> operations, CounterexampleBuilder culprits)
     {
@@ -99,7 +99,7 @@ internal sealed class CasChains(ValueClusters clusters)
     }
 
     /// <summary>
-    /// Adds a block's earliest-ending and latest-starting operations to a counterexample, along with the
+    /// Adds a chain's earliest-ending and latest-starting operations to a counterexample, along with the
     /// compare-and-sets between them.
     /// </summary>
     public void AddLinks(
@@ -271,7 +271,7 @@ internal sealed class CasChains(ValueClusters clusters)
                     operations, new ChainFault(ChainFaultKind.OutOfOrder, cluster.FirstEndBy, latestBy));
             }
 
-            // Report the late operation only once, not again for every following cluster.
+            // Report an out-of-order operation only once, rather than once for each later value in the chain.
             if (broken || cluster.LastStart > latest)
             {
                 (latest, latestBy) = (cluster.LastStart, cluster.LastStartBy);
@@ -286,7 +286,8 @@ internal sealed class CasChains(ValueClusters clusters)
         index >= 0 ? clusters.Find(operations[index].Value) : otherwise;
 
     /// <summary>
-    /// Adds the writes on the chain between two clusters, inclusive, and the evidence that the last write took effect.
+    /// Adds to the counterexample the writes in the chain from value cluster <c>a</c> to <c>b</c>, inclusive, and the
+    /// operations that prove that the last write took effect.
     /// </summary>
     private void AddPath(
         List<HistoryOperation> witness, ReadOnlySpan<HistoryOperation> operations, int a, int b)

@@ -13,7 +13,10 @@ public sealed record CheckOptions
     /// <summary>The initial value of keys not listed in <see cref="InitialValues"/>. Zero means absent.</summary>
     public ulong InitialForAll { get; init; }
 
-    /// <summary>The strings that value identities stand for, needed to check appends. Null if there are none.</summary>
+    /// <summary>
+    /// Maps value IDs to their original strings, which are needed to check appends. Null if the history has no string
+    /// values.
+    /// </summary>
     public HistoryTexts? Texts { get; init; }
 
     /// <summary>True for a cache history, which must not contain appends. See <see cref="CacheRule"/>.</summary>

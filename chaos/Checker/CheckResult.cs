@@ -2,13 +2,13 @@ namespace Testbed.Checker;
 
 public enum Verdict : byte
 {
-    /// <summary>Some order of the operations explains every result.</summary>
+    /// <summary>The history is linearizable.</summary>
     Valid = 0,
 
     /// <summary>The check reached a limit before it could decide.</summary>
     Unknown = 1,
 
-    /// <summary>No order of the operations explains all results.</summary>
+    /// <summary>The history is not linearizable.</summary>
     Invalid = 2,
 }
 
@@ -18,13 +18,13 @@ public struct CheckCounts
     public long Operations { get; set; }
     public long Keys { get; set; }
 
-    /// <summary>Reads that returned a value. They are counted only where misses are allowed.</summary>
+    /// <summary>The number of reads that returned a value. Counted only for cache histories.</summary>
     public long Hits { get; set; }
 
     /// <summary>The number of writes and deletes that succeeded.</summary>
     public long AcknowledgedWrites { get; set; }
 
-    /// <summary>Writes and deletes of unknown outcome.</summary>
+    /// <summary>The number of writes and deletes whose outcome is unknown.</summary>
     public long IndefiniteWrites { get; set; }
 
     /// <summary>The number of writes with an unknown outcome that must have taken effect to explain a read.</summary>
@@ -40,15 +40,15 @@ public struct CheckCounts
     public long LastLossSeenNanos { get; set; }
 
     /// <summary>
-    /// The number of acknowledged writes and deletes that were never observed and were followed by a read of an older
-    /// value, but are not proven lost. A later write hides whether they were lost or only delayed. Always zero in a
-    /// linearizable history.
+    /// The number of acknowledged writes and deletes that may have been lost. No read observed them and a later read
+    /// returned an older value, but the key was then overwritten, so a loss cannot be distinguished from a delay.
+    /// Always zero in a linearizable history.
     /// </summary>
     public long SuspectWrites { get; set; }
 
     /// <summary>
-    /// The number of acknowledged writes, neither lost nor suspect, that no read returned. If the store had dropped
-    /// them, the check would not notice.
+    /// The number of acknowledged writes that no read returned, excluding those counted in <c>LostWrites</c> or
+    /// <c>SuspectWrites</c>. The check cannot detect whether the store dropped these writes.
     /// </summary>
     public long UnreadWrites { get; set; }
 
@@ -58,10 +58,10 @@ public struct CheckCounts
     /// </summary>
     public long StaleReads { get; set; }
 
-    /// <summary>The total number of violations, including those that are not described.</summary>
+    /// <summary>The total number of violations, including those beyond the reporting limit.</summary>
     public long Violations { get; set; }
 
-    /// <summary>Keys that were written more than once, which can hide a loss.</summary>
+    /// <summary>The number of keys that were written more than once. Overwriting a key can hide a lost write.</summary>
     public long RewrittenKeys { get; set; }
 
     public long InvalidKeys { get; set; }
@@ -72,7 +72,9 @@ public struct CheckCounts
     /// </summary>
     public long SearchedKeys { get; set; }
 
-    /// <summary>The number of searched keys that have no valid order. Each counts as one violation.</summary>
+    /// <summary>
+    /// The number of keys for which the exhaustive search found no linearization. Each counts as one violation.
+    /// </summary>
     public long KeysWithoutOrder { get; set; }
 
     public void Add(in CheckCounts other)
@@ -122,7 +124,7 @@ public sealed class KeyTally
     }
 }
 
-/// <summary>The verdict on a history.</summary>
+/// <summary>The result of checking a whole history.</summary>
 /// <param name="Verdict">Invalid if any key is invalid, otherwise unknown if any key is unknown, otherwise
 /// valid.</param>
 public sealed record CheckResult(Verdict Verdict, CheckCounts Counts, IReadOnlyList<Violation> Violations)

@@ -12,11 +12,12 @@ internal sealed class CounterexampleBuilder(
     private List<Violation> _violations = [];
     private int _limit;
 
-    /// <summary>The total number of violations, including those that are not described.</summary>
+    /// <summary>The total number of violations, including those beyond the reporting limit.</summary>
     public long Count { get; private set; }
 
     /// <summary>
-    /// The number of acknowledged deletes, not proven lost, that a read contradicts and no read confirms.
+    /// The number of acknowledged deletes that may have been lost: a later read returned the old value and no read
+    /// found the key absent, but the loss cannot be proven.
     /// </summary>
     public long SuspectDeletes { get; private set; }
 
@@ -27,7 +28,7 @@ internal sealed class CounterexampleBuilder(
         SuspectDeletes = 0;
     }
 
-    /// <summary>Returns the described violations and transfers ownership of the list to the caller.</summary>
+    /// <summary>Returns the collected violations and transfers ownership of the list to the caller.</summary>
     public IReadOnlyList<Violation> Take()
     {
         if (_violations.Count == 0)
@@ -101,7 +102,10 @@ internal sealed class CounterexampleBuilder(
         }
     }
 
-    /// <summary>Reports the absent reads and deletes that <see cref="AbsencePlacement"/> could not explain.</summary>
+    /// <summary>
+    /// Reports the violations that <see cref="AbsencePlacement"/> found: reads that wrongly found the key absent, and
+    /// deletes that had no effect.
+    /// </summary>
     public void Absence(ReadOnlySpan<HistoryOperation> operations, long lastAbsent, int deletes)
     {
         foreach (var (read, cause) in absence.Unexplained)

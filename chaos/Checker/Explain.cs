@@ -6,7 +6,9 @@ namespace Testbed.Checker;
 /// <summary>Creates violations with human-readable explanations.</summary>
 internal sealed class Explain(HistoryTexts? texts)
 {
-    /// <summary>The value that an operation found in the store.</summary>
+    /// <summary>
+    /// Returns the value that an operation observed: the result of a read, or the expected value of a compare-and-set.
+    /// </summary>
     public static ulong ValueSeenBy(in HistoryOperation operation) =>
         operation.Kind == HistoryKind.Cas ? operation.Expected : operation.Value;
 

@@ -23,7 +23,7 @@ public sealed record FileDamage(string File, long Offset, int Bit = 0);
 
 /// <summary>Describes how a <c>corrupt</c> fault damages a node's files.</summary>
 /// <param name="Amount">The amount in bits, bytes, percent or nanoseconds, depending on the form.</param>
-/// <param name="Files">A glob that selects the files to damage. If null, the seed chooses among all files.</param>
+/// <param name="Files">A glob that selects the files to damage. If null, files are chosen at random.</param>
 public sealed record Corruption(CorruptionForm Form = CorruptionForm.Bits, double Amount = 1, string? Files = null)
 {
     internal const string Forms = "one of 'bits N', 'truncate SIZE', 'truncate PERCENT', 'remove' or 'older'";
@@ -109,7 +109,8 @@ public sealed record Corruption(CorruptionForm Form = CorruptionForm.Bits, doubl
         return (files[place], data[run].From + n);
     }
 
-    // Measured from the end of the data, because truncating only preallocated space would have no effect.
+    // Returns the number of bytes to remove. They are counted back from the end of the data rather than the end of the
+    // file, because truncating only preallocated space would have no effect.
     private long CutOf(long end) => Form switch
     {
         CorruptionForm.TruncateBytes => (long)Amount,

@@ -32,9 +32,8 @@ public enum DataHarm : byte
 }
 
 /// <summary>
-/// Describes a kind of fault: its effect on the node, and its wording in plans, the manual and reports.
-/// <see cref="FaultKinds"/> lists all kinds. The real clusters and the simulator each implement the injection
-/// separately.
+/// Describes a kind of fault: its effect on the node, and the text shown for it in plans, the manual and reports.
+/// <see cref="FaultKinds"/> lists all kinds. Real clusters and the simulator implement fault injection separately.
 /// </summary>
 public sealed class FaultKind
 {
@@ -50,7 +49,7 @@ public sealed class FaultKind
     /// <summary>The evidence that the fault took effect.</summary>
     public required string Evidence { get; init; }
 
-    /// <summary>Describes how the fault is healed, and the evidence of that.</summary>
+    /// <summary>Describes how the fault is healed and how recovery is confirmed.</summary>
     public required string Undo { get; init; }
 
     /// <summary>
@@ -86,7 +85,7 @@ public sealed class FaultKind
 
     public DataHarm Harm { get; init; }
 
-    /// <summary>True if the node returns without its data, regardless of the durability level.</summary>
+    /// <summary>True if the node restarts without its data, regardless of the durability level.</summary>
     public bool Empties { get; init; }
 
     /// <summary>True if the fault changes the membership or the leader of a Raft cluster.</summary>
@@ -101,11 +100,12 @@ public sealed class FaultKind
     /// <summary>True if the fault acts on individual packets, which requires kernel support.</summary>
     public bool ActsOnPackets { get; init; }
 
-    /// <summary>True if the fault is not built in, but implemented by commands in a store's description.</summary>
+    /// <summary>True for a custom fault, which is implemented by commands in a store description.</summary>
     public bool IsDescribed { get; init; }
 
     /// <summary>
-    /// True for an action from a store's description, which is a request to a node and not a failure.
+    /// True for a maintenance action, such as a compaction, that a store description defines. An action is scheduled
+    /// like a fault but does not simulate a failure.
     /// </summary>
     public bool IsAction { get; init; }
 

@@ -9,14 +9,16 @@ public static partial class FaultKinds
     public static IReadOnlyList<FaultKind> All =>
         field ??= [.. OnNodes, .. OnResources, .. Within, .. OnLinks, .. OnMembers, Corrupt];
 
-    /// <summary>All names, for messages: <c>kill, stop, ... or replace</c>.</summary>
+    /// <summary>The list of all fault names for error messages: <c>kill, stop, ... or corrupt</c>.</summary>
     public static string AllNames =>
         string.Join(", ", All.SkipLast(1).Select(k => k.Name)) + " or " + All[^1].Name;
 
     /// <summary>Returns the kind with the given name, or null if there is none.</summary>
     public static FaultKind? Find(string name) => All.FirstOrDefault(k => k.Name == name);
 
-    /// <summary>Creates a kind defined by a store's description. It targets one node and takes no arguments.</summary>
+    /// <summary>
+    /// Creates a custom fault kind defined in a store description. It targets one node and takes no arguments.
+    /// </summary>
     public static FaultKind Described(string name, bool takesAway) => new()
     {
         Name = name, Does = "", Means = "", Evidence = "", Undo = "", Word = Find(name)?.Word ?? $"under {name}",
@@ -33,9 +35,10 @@ public static partial class FaultKinds
     };
 
     /// <summary>
-    /// Returns the time from which the node was certainly unavailable, or null if the fault was never applied. A node
-    /// that exits or hangs may respond until the effect is observed, whereas a partition is active long before it can
-    /// be confirmed.
+    /// Returns the time from which the node was certainly unavailable, or null if the fault was never applied. For a
+    /// fault that kills or suspends the node, this is when the effect was observed, because the node may respond until
+    /// then. For other faults it is when the fault was applied, because a partition takes effect long before it can be
+    /// confirmed.
     /// </summary>
     /// <param name="appliedNanos">The time at which the fault was applied.</param>
     /// <param name="observedNanos">The time at which its effect was observed.</param>

@@ -18,7 +18,7 @@ public enum FaultPhase : sbyte
 /// <summary>The names of the phases in plans, and the time window for faults in each phase.</summary>
 public static class FaultPhases
 {
-    // The fault window for the load and drain phases, which have no fixed duration.
+    // The load and drain phases have no fixed duration, so their faults must be scheduled within this limit.
     private const long OpenNanos = 60_000_000_000;
 
     private static readonly (FaultPhase Phase, string Name)[] Names =
@@ -37,7 +37,10 @@ public static class FaultPhases
         return place < 0 ? null : Names[place].Phase;
     }
 
-    /// <summary>Returns the length of a phase's fault window, and a description of it for messages.</summary>
+    /// <summary>
+    /// Returns the length of the period in which a phase's faults can be scheduled, and a phrase that describes that
+    /// period in error messages.
+    /// </summary>
     public static (long Nanos, string Words) SpanOf(FaultPhase phase, FaultLimits limits)
     {
         var nanos = IsOpen(phase) ? OpenNanos

@@ -13,7 +13,7 @@ public sealed class FaultPlanException(string message) : Exception(message);
 /// </summary>
 public sealed record FaultPlan
 {
-    /// <summary>Name and version of the JSON form.</summary>
+    /// <summary>The name and version of the JSON schema.</summary>
     public const string Schema = "testbed.faults/1";
 
     public const int MaxFaults = 10_000;

@@ -1,8 +1,6 @@
 namespace Testbed.Faults;
 
-/// <summary>
-/// Compiles the requested faults into a plan, rejecting requests that are impossible or would prove nothing.
-/// </summary>
+/// <summary>Validates the requested faults and compiles them into a plan.</summary>
 public static class FaultPlanCompiler
 {
     private const long SpacingNanos = 1_000_000_000;
@@ -46,7 +44,8 @@ public static class FaultPlanCompiler
 
         DrawGroups(drafts, limits, random);
 
-        // Whether triggered faults overlap is not known before the run, unless they wait for the same event.
+        // Group the faults by trigger. Overlaps can only be detected in advance between faults that have the same
+        // trigger, or no trigger.
         var atOnce = drafts.Where(draft => !draft.Fault.Kind.IsAction)
             .GroupBy(draft => draft.Fault.Trigger is { } trigger ? (trigger, draft.Fault.AtNanos) : default)
             .Select(group => group.ToList()).ToList();
@@ -83,8 +82,8 @@ public static class FaultPlanCompiler
 
     /// <summary>
     /// Adds a series of faults at most 1 s apart, healed in the same order and with the same spacing. By default,
-    /// healing starts halfway between the first fault and the end. With the default start, this divides the measured
-    /// time into thirds: before, during and after the faults.
+    /// healing starts halfway between the first fault and the end of the measurement phase. With the default start
+    /// time, this divides the phase into thirds: before, during and after the faults.
     /// </summary>
     private static void AddSeries(
         List<Draft> drafts, FaultLimits limits, FaultKind kind, int count, string role, long? atNanos,
@@ -170,7 +169,8 @@ public static class FaultPlanCompiler
     {
         foreach (var draft in drafts)
         {
-            // Two faults may share an explicitly named node. Faults between groups do not occupy any node.
+            // Count the nodes that the concurrent faults need. Faults that name the same node count once, and faults on
+            // the links between groups do not count.
             var met = drafts.FindAll(d => d.Covers(draft.Fault.AtNanos) && d.Fault.OccupiesNode);
             var named = met.FindAll(d => d.Target is { Kind: TargetKind.Node });
             var needed = met.Count - named.Count + named.DistinctBy(d => d.Target).Count();
@@ -207,7 +207,7 @@ public static class FaultPlanCompiler
                     d => d.Target == FaultTarget.Node(n) && d.Excludes(draft)))
                 .ToList();
             Refuse(free.Count == 0, $"{draft.Source}: every node already has a fault at that time");
-            // Prefer nodes that no fault targets yet, because a second fault on the same node reveals less.
+            // Prefer nodes that no other fault targets, so that the plan covers more of the cluster.
             var fresh = free.Where(n => !drafts.Exists(d => d.Target == FaultTarget.Node(n))).ToList();
             var from = fresh.Count > 0 ? fresh : free;
             draft.Target = FaultTarget.Node(from[random.Below(from.Count)]);
@@ -263,7 +263,7 @@ public static class FaultPlanCompiler
 
         public bool Covers(long time) => Fault.AtNanos <= time && time < (Fault.HealAtNanos ?? long.MaxValue);
 
-        /// <summary>Returns true if both faults occupy a node and their times are known to overlap.</summary>
+        /// <summary>Returns true if both faults target individual nodes and are known to overlap in time.</summary>
         public bool Excludes(Draft other) =>
             Fault.OccupiesNode && other.Fault.OccupiesNode && Fault.Trigger == other.Fault.Trigger && Overlaps(other);
 

@@ -5,13 +5,13 @@ public enum FaultState : byte
     /// <summary>The fault is due and is being applied.</summary>
     Requested = 0,
 
-    /// <summary>The fault is active, as confirmed by evidence.</summary>
+    /// <summary>The fault is active, and its effect has been confirmed.</summary>
     Applied = 1,
 
-    /// <summary>The fault was applied and then healed, as confirmed by evidence.</summary>
+    /// <summary>The fault was applied and then healed, and the recovery has been confirmed.</summary>
     Healed = 2,
 
-    /// <summary>The fault could not be applied, so the run proves nothing about it.</summary>
+    /// <summary>The fault could not be applied, so the run did not test it.</summary>
     NotApplied = 3,
 
     /// <summary>The fault was applied but could not be healed.</summary>

@@ -8,25 +8,29 @@ public sealed record FaultRequest
     public int Kill { get; init; }
 
     /// <summary>
-    /// The role of the nodes to kill: <c>any</c> (chosen by the seed), <c>leader</c> or <c>follower</c>.
+    /// The role of the nodes to kill: <c>any</c> (chosen at random), <c>leader</c> or <c>follower</c>.
     /// </summary>
     public string KillRole { get; init; } = "any";
 
-    /// <summary>The time of the first kill. Defaults to one third of the measured time.</summary>
+    /// <summary>The time of the first kill. Defaults to one third of the way through the measurement phase.</summary>
     public long? KillAtNanos { get; init; }
 
-    /// <summary>The time of the first restart. Defaults to halfway between the first kill and the end.</summary>
+    /// <summary>
+    /// The time of the first restart. Defaults to halfway between the first kill and the end of the measurement phase.
+    /// </summary>
     public long? RestartAtNanos { get; init; }
 
-    /// <summary>Killed nodes stay down until the measured time ends.</summary>
+    /// <summary>True if killed nodes stay down until the measurement phase ends.</summary>
     public bool NoRestart { get; init; }
 
     public int Pause { get; init; }
 
-    /// <summary>The time of the first pause. Defaults to one third of the measured time.</summary>
+    /// <summary>The time of the first pause. Defaults to one third of the way through the measurement phase.</summary>
     public long? PauseAtNanos { get; init; }
 
-    /// <summary>The time of the first resume. Defaults to halfway between the first pause and the end.</summary>
+    /// <summary>
+    /// The time of the first resume. Defaults to halfway between the first pause and the end of the measurement phase.
+    /// </summary>
     public long? ResumeAtNanos { get; init; }
 
     /// <summary>Individual faults in the syntax of <see cref="FaultText"/>.</summary>
@@ -45,7 +49,9 @@ public sealed record FaultLimits
     /// <summary>Returns the reason the cluster does not support a fault kind, or null if it does.</summary>
     public Func<FaultKind, string?> WhyNot { get; init; } = _ => null;
 
-    /// <summary>The fault kinds defined by the store's description. They take precedence over built-in kinds.</summary>
+    /// <summary>
+    /// The custom fault kinds defined in the store description. They take precedence over built-in kinds.
+    /// </summary>
     public IReadOnlyList<FaultKind> Described { get; init; } = [];
 
     public required int Nodes { get; init; }
@@ -55,7 +61,7 @@ public sealed record FaultLimits
 
     public required long DurationNanos { get; init; }
 
-    /// <summary>The duration of the warm-up that precedes the measured time.</summary>
+    /// <summary>The duration of the warm-up that precedes the measurement phase.</summary>
     public long WarmupNanos { get; init; }
 
     /// <summary>Allows more than <see cref="Tolerance"/> nodes to be down at once.</summary>

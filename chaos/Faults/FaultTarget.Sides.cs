@@ -13,10 +13,10 @@ public readonly partial record struct FaultTarget
 
     private const int MaxNodes = 64;
 
-    /// <summary>A bit mask of the nodes on the first side.</summary>
+    /// <summary>A bit mask of the nodes in the first group.</summary>
     private ulong Side { get; init; }
 
-    /// <summary>A bit mask of the nodes on the second side. Zero means all remaining nodes.</summary>
+    /// <summary>A bit mask of the nodes in the second group. Zero means all remaining nodes.</summary>
     private ulong OtherSide { get; init; }
 
     /// <summary>
@@ -43,7 +43,7 @@ public readonly partial record struct FaultTarget
         return (Has(Side, one) && IsOpposite(other)) || (Has(Side, other) && IsOpposite(one));
     }
 
-    /// <summary>Returns true if the node is on the first side.</summary>
+    /// <summary>Returns true if the node is in the first of the target's two groups.</summary>
     public bool IsOnSide(int node) => Has(Side, node);
 
     /// <summary>
@@ -143,7 +143,7 @@ public readonly partial record struct FaultTarget
                 $"there is no node {last}; the cluster has n0 to n{limits.Nodes - 1}");
         }
 
-        // The size of a simulated cluster is chosen later.
+        // Skip the minimum size check for a simulated cluster, because its size is chosen later.
         var min = limits.IsSimulated ? 0
             : Kind switch { TargetKind.Halves => 2, TargetKind.Bridge => 3, TargetKind.Ring => 4, _ => 0 };
         return limits.Nodes < min ? FormattableString.Invariant($"{this} needs at least {min} nodes")

@@ -8,11 +8,12 @@ public enum TargetKind : byte
     /// <summary>The node that is the leader when the fault is applied.</summary>
     Leader,
 
-    /// <summary>A node that is a follower when the fault is applied, chosen by the plan's seed.</summary>
+    /// <summary>A randomly chosen node that is a follower when the fault is applied.</summary>
     Follower,
 
     /// <summary>
-    /// Every node. For a real cluster, this is expanded into one fault per node, each with its own evidence.
+    /// Every node. For a real cluster, this target is expanded into one fault per node, and each fault is confirmed
+    /// separately.
     /// </summary>
     All,
 
@@ -25,7 +26,7 @@ public enum TargetKind : byte
     /// <summary>The links between two groups of nodes.</summary>
     Sides,
 
-    /// <summary>The links between two halves of the cluster, chosen by the plan's seed.</summary>
+    /// <summary>The links between two randomly chosen halves of the cluster.</summary>
     Halves,
 
     /// <summary>The links between two halves of the cluster, with one node that still reaches both.</summary>

@@ -6,9 +6,9 @@ namespace Testbed.Faults;
 /// <summary>
 /// Parses and formats the <c>--fault</c> syntax: <c>KIND:TARGET@AT [for DURATION] [WORD NUMBER]</c>, such as
 /// <c>pause:leader@10s for 5s</c>. KIND is one of <see cref="FaultKinds"/>. TARGET is a node (<c>2</c> or <c>n2</c>),
-/// any, all, leader or follower. AT is relative to the start of the measured time. Without a duration, a fault lasts
-/// until the measured time ends, except that a restart is as short as possible. <see cref="WrittenFault"/> and the
-/// kind's arguments define the remaining clauses.
+/// any, all, leader or follower. AT is relative to the start of the measurement phase. Without a duration, a fault
+/// lasts until the phase ends, except for instantaneous faults such as a restart. <see cref="WrittenFault"/> parses the
+/// remaining clauses.
 /// </summary>
 public static partial class FaultText
 {

@@ -1,6 +1,6 @@
 namespace Testbed.Faults;
 
-/// <summary>The event that triggers a fault. The fault starts waiting for it at its planned time.</summary>
+/// <summary>The event that triggers a fault. Events before the fault's scheduled time are ignored.</summary>
 /// <param name="Pattern">The kind of the other fault, a substring of the log line, or the file's name or path. A *
 /// matches any text.</param>
 public sealed record FaultTrigger(EventKind Kind, string Pattern = "")

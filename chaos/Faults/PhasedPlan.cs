@@ -9,7 +9,7 @@ internal static class PhasedPlan
     /// <summary>Splits a request into one request per phase, in chronological order.</summary>
     public static IReadOnlyList<FaultRequest> Split(FaultRequest request, FaultLimits limits)
     {
-        // All options other than --fault apply to the measured phase.
+        // All options other than --fault apply to the measurement phase.
         var others = request with { Faults = FaultRequest.None.Faults };
         var texts = request.Faults.ToLookup(text => FaultText.Parse(text, limits.Described).First.Phase);
         var phases = texts.Select(phase => phase.Key)

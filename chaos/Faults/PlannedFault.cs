@@ -16,8 +16,8 @@ public sealed record PlannedFault
     public FaultPhase Phase { get; init; }
 
     /// <summary>
-    /// True if the run remains valid even when the fault has no effect. Random faults set this, because in a long
-    /// schedule some fault is bound to be due when it cannot be applied.
+    /// True if the run remains valid even when the fault has no effect. This is set for random faults, because a long
+    /// random schedule usually contains some faults that cannot be applied at their scheduled time.
     /// </summary>
     public bool IfPossible { get; init; }
 
@@ -34,7 +34,8 @@ public sealed record PlannedFault
     public Corruption? Corruption { get; init; }
 
     /// <summary>
-    /// True if the fault excludes most other faults on its node. Actions and faults between groups do not.
+    /// True if the fault prevents most other faults from targeting the same node while it is active. False for
+    /// maintenance actions and for faults on the links between groups.
     /// </summary>
     public bool OccupiesNode => !Kind.IsAction && Target is { IsGroup: false, IsAgainstOthers: false };
 
@@ -59,11 +60,14 @@ public sealed record PlannedFault
     /// <summary>The time until the fault must be healed. Set only during injection; null means no limit.</summary>
     public long? RemainingNanos { get; init; }
 
-    /// <summary>Shortens a wait for evidence so that it ends before the fault is due to be healed.</summary>
-    /// <param name="minimum">The time before which no evidence can exist, such as the delay of a slow link.</param>
+    /// <summary>
+    /// Returns the timeout for confirming that the fault took effect, shortened if necessary so that it expires before
+    /// the fault is due to be healed.
+    /// </summary>
+    /// <param name="minimum">The minimum time needed to observe the effect, such as the delay of a slow link.</param>
     public TimeSpan EvidenceTimeout(TimeSpan usual, TimeSpan minimum = default)
     {
-        // The rest of the time is for the last poll and for recording the evidence.
+        // Reserve 10% of the remaining time for the last poll and for recording the result.
         const double UsableShare = 0.9;
         var usableNanos = RemainingNanos * UsableShare ?? double.PositiveInfinity;
         var nanos = Math.Min(usual.TotalNanoseconds, Math.Max(usableNanos, minimum.TotalNanoseconds));

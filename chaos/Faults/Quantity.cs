@@ -49,7 +49,8 @@ public static partial class Quantity
     }
 
     /// <summary>
-    /// Parses operations per second. A point is always a decimal point, because scripts print rates as 250.000.
+    /// Parses a rate in operations per second. A '.' is always treated as a decimal point, never as a thousands
+    /// separator, because scripts print rates such as 250.000.
     /// </summary>
     public static bool TryRate(string text, out double rate)
     {

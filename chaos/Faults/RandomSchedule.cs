@@ -18,7 +18,7 @@ public static class RandomSchedule
     private const long MaxRecoveryNanos = 10_000_000_000;
 
     /// <summary>
-    /// Returns the faults in chronological order, or an empty list if the measured time is too short. The same
+    /// Returns the faults in chronological order, or an empty list if the measurement phase is too short. The same
     /// arguments give the same faults on any machine.
     /// </summary>
     /// <param name="kinds">The fault kinds to choose from.</param>
@@ -69,7 +69,7 @@ public static class RandomSchedule
 
         if (limits.HasLeader)
         {
-            // A follower target is resolved to a free follower when the fault is applied.
+            // When the fault is applied, a follower target resolves to a follower that has no other active fault.
             return under.Exists(f => f.Target == FaultTarget.Leader) || random.Below(2) == 0
                 ? FaultTarget.Follower : FaultTarget.Leader;
         }

@@ -25,7 +25,9 @@ public static class ShareText
     public static string PercentText(double percent) =>
         ((decimal)percent).ToString(CultureInfo.InvariantCulture) + "%";
 
-    /// <summary>Returns the percentages that a bare number could mean.</summary>
+    /// <summary>
+    /// Returns the possible interpretations of a number without a % sign. For example, 0.2 could mean 0.2% or 20%.
+    /// </summary>
     public static IReadOnlyList<string> Meanings(string text)
     {
         var sign = text.StartsWith('-') ? "-" : "";

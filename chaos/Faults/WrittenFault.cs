@@ -9,7 +9,7 @@ namespace Testbed.Faults;
 /// </summary>
 internal sealed class WrittenFault
 {
-    // The shortest repeat interval. Confirming most faults already takes longer than this.
+    // The minimum interval between repetitions of a fault. Most faults take longer than this to confirm.
     private const long ShortestNanos = 100_000_000;
 
     private readonly string _text;
