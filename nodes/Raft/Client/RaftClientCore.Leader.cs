@@ -8,7 +8,7 @@ public sealed partial class RaftClientCore
 {
     private const int NoTarget = -1;
 
-    /// <summary>Bounds of the interval between two rounds of leader queries.</summary>
+    /// <summary>The minimum and maximum interval between rounds of leader queries.</summary>
     private const long SearchMinMicros = 5_000, SearchMaxMicros = 50_000;
 
     /// <summary>The presumed leader, which receives new operations, or <c>NoTarget</c>.</summary>
@@ -22,7 +22,10 @@ public sealed partial class RaftClientCore
     /// <summary>True if the target has been silent for too long. It gets no new operations until it responds.</summary>
     private bool _suspected;
 
-    /// <summary>The time of the target's last message, or of the request that ended its idle period.</summary>
+    /// <summary>
+    /// The start of the presumed leader's current silence: the time of its last message, or of the first request sent
+    /// to it after an idle period.
+    /// </summary>
     private long _heardMicros;
 
     private int _hops;
@@ -32,7 +35,9 @@ public sealed partial class RaftClientCore
 
     private bool Searching => _target == NoTarget || _suspected;
 
-    /// <summary>The time at which the target becomes suspected, if it has outstanding requests.</summary>
+    /// <summary>
+    /// The time at which the presumed leader is suspected to have failed if its requests remain unanswered.
+    /// </summary>
     private long SuspicionDue =>
         _nodes[_target].Outstanding > 0 ? _heardMicros + _options.SuspicionMicros : long.MaxValue;
 

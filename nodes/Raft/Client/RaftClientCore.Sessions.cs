@@ -60,8 +60,8 @@ public sealed partial class RaftClientCore
             return;
         }
 
-        // An open-session request has no deadline. It is retried because the node may have dropped it and then become
-        // leader again.
+        // An open-session request has no deadline, so retry it after a timeout. The node may have dropped the request
+        // when it lost leadership, and then been re-elected.
         StopOpening();
         (_opening, _openingAt, _openingMicros) = ((++_sends << SlotBits) | SessionSlot, _target, _now);
         Expect(_target);

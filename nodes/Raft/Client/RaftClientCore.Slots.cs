@@ -8,7 +8,7 @@ public sealed partial class RaftClientCore
 {
     private const int MaxRefusals = 16;
 
-    /// <summary>Bounds of the backoff after a Busy reply. The backoff doubles with each further Busy reply.</summary>
+    /// <summary>The minimum and maximum backoff after a Busy reply. The backoff doubles with each Busy reply.</summary>
     private const long BusyMinMicros = 1_000, BusyMaxMicros = 64_000;
 
     /// <summary>
@@ -81,7 +81,8 @@ public sealed partial class RaftClientCore
     }
 
     /// <summary>
-    /// Returns the node to read from: the leader, or each node in turn with the planted FollowerRead bug.
+    /// Returns the node to read from. This is the leader, unless the deliberate <c>FollowerRead</c> bug is enabled,
+    /// which spreads reads over all nodes.
     /// </summary>
     private int ReadFrom()
     {

@@ -26,8 +26,9 @@ public sealed partial class RaftClientCore : IClientCore
     private readonly Node[] _nodes;
 
     /// <summary>
-    /// The queues of unsent operations, linked through the slots. Writes that already have a sequence number go first.
-    /// Otherwise a new write could block the queue while waiting for the window space that they occupy.
+    /// The queues of unsent operations, linked through the slots. Retried writes go to the front, because they already
+    /// hold sequence numbers in the session window. If they queued behind a new write that is waiting for space in that
+    /// window, neither could proceed.
     /// </summary>
     private Line _reads = new();
     private Line _writes = new();

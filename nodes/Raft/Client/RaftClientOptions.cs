@@ -23,11 +23,11 @@ public sealed record RaftClientOptions
     /// </summary>
     public long SuspicionMicros { get; init; } = 300_000;
 
-    /// <summary>Test only: planted bugs.</summary>
+    /// <summary>The deliberate bugs to enable. For tests only.</summary>
     internal RaftMutants Mutants { get; init; }
 
     /// <summary>
-    /// Test only: returns a copy with the named bug planted, or with none if the name is null. See
+    /// Returns a copy with the named deliberate bug enabled, or with no bug if the name is null. For tests only; see
     /// docs/guides/simulation.md.
     /// </summary>
     public RaftClientOptions WithPlant(string? name) => this with { Mutants = RaftPlants.Parse(name) };

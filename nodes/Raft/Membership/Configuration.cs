@@ -17,7 +17,8 @@ internal readonly record struct Configuration
     public PeerSet Learners { get; init; }
 
     /// <summary>
-    /// Demoted voters. They still vote in the outgoing half, and become learners when the joint configuration ends.
+    /// The voters that are being demoted. They still vote in the old configuration, and become learners when the joint
+    /// configuration ends.
     /// </summary>
     public PeerSet LearnersNext { get; init; }
 
@@ -28,7 +29,7 @@ internal readonly record struct Configuration
 
     public bool IsJoint => !Outgoing.IsEmpty;
 
-    /// <summary>The voters of both halves.</summary>
+    /// <summary>The union of the incoming and outgoing voters.</summary>
     public PeerSet Voters => Incoming | Outgoing;
 
     public PeerSet Members => Voters | Learners;
@@ -47,7 +48,8 @@ internal readonly record struct Configuration
 
     /// <summary>
     /// Checks invariant R11: every quorum of this configuration intersects every quorum of the next. This holds if at
-    /// most one voter changes, or if one configuration is joint and has the other as a half.
+    /// most one voter changes, or if the change enters or leaves a joint configuration that includes the other
+    /// configuration's voter set.
     /// </summary>
     public void CheckNext(in Configuration next)
     {

@@ -49,8 +49,8 @@ internal static class ConfigurationChanger
     }
 
     /// <summary>
-    /// Enters a joint configuration (section 6). The current voters become the outgoing half, and the changes are
-    /// applied to the incoming half.
+    /// Enters a joint configuration (Raft paper, section 6). The current voters become the outgoing voter set, and the
+    /// changes are applied to the incoming voter set.
     /// </summary>
     public static ChangeError EnterJoint(
         Roster now, bool autoLeave, ReadOnlySpan<MemberChange> changes, out Roster next)

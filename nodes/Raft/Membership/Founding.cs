@@ -3,17 +3,19 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// The bootstrap protocol, in which nodes without state agree to found a new cluster. Each process broadcasts a random
-/// nonce. Once it has every node's nonce, it promises that set of founders; it makes only one promise per nonce. The
-/// cluster is founded when all nodes have promised the same set. A restarted process has a new nonce, so it cannot
-/// complete a set that contains its old one, and no node votes twice after losing its state. To resolve conflicts, a
-/// process makes no promise while it sees a conflicting one, and picks a new nonce if its own promise stays
-/// contradicted for too long.
+/// The bootstrap protocol, in which nodes without state agree to create a new cluster. Each process broadcasts a random
+/// nonce. Once it has every node's nonce, it votes for that set of processes as the initial members. This bootstrap
+/// vote (<c>Promise</c>) is cast at most once per nonce. The cluster is created when all nodes have voted for the same
+/// set. A restarted process has a new nonce, so it cannot join a set that contains its old nonce, and therefore no node
+/// votes twice in a Raft term after losing its state. To resolve conflicts, a process withholds its bootstrap vote
+/// while it sees a conflicting one, and picks a new nonce if its own vote remains in conflict for too long.
 /// </summary>
 /// <param name="nonce">A seed that is unique to this process.</param>
-/// <param name="right">Whether this process may found a cluster, as far as its host knows.</param>
-/// <param name="timeoutMicros">The time after which a contradicted promise is abandoned.</param>
-/// <param name="majorityFounds">A planted bug.</param>
+/// <param name="right">Whether this process may bootstrap a cluster, based on what the host knows of earlier
+/// processes.</param>
+/// <param name="timeoutMicros">The time after which a conflicting bootstrap vote is abandoned.</param>
+/// <param name="majorityFounds">Enables a deliberate bug in which a majority is enough to complete the
+/// bootstrap.</param>
 internal sealed class Founding(
     int self, int nodes, ulong nonce, FoundingRight right, long timeoutMicros, bool majorityFounds = false)
 {
@@ -22,8 +24,8 @@ internal sealed class Founding(
     private readonly long[] _heardMicros = new long[nodes];
 
     /// <summary>
-    /// Marks the nodes whose current process has said that it may not found a cluster. Any earlier process of such a
-    /// node has exited.
+    /// Marks the nodes whose current process has reported that it is not eligible to bootstrap a cluster. Such a report
+    /// also implies that the node's earlier processes have exited.
     /// </summary>
     private readonly bool[] _standsAside = new bool[nodes];
 
@@ -32,22 +34,24 @@ internal sealed class Founding(
     private FoundingRight _right = self < nodes ? right : FoundingRight.No;
     private int _draws;
 
-    /// <summary>The time since which other nodes have contradicted the promise, or 0 if they do not.</summary>
+    /// <summary>
+    /// The time at which a conflict with our bootstrap vote was first seen, or 0 if there is no conflict.
+    /// </summary>
     private long _contradictedMicros;
 
-    /// <summary>Identifies this process while it asks to join. Never 0.</summary>
+    /// <summary>The random value that identifies this process in Join messages. It is never 0.</summary>
     public ulong Nonce { get; private set; } = Draw(nonce, 0);
 
     /// <summary>
-    /// The digest of the set of founders that this process has promised, or 0 if it has made no promise. It is kept
-    /// after founding to identify the founders.
+    /// This process's bootstrap vote: a hash of the initial members' nonces, or 0 if it has not voted. The value is
+    /// kept after bootstrap to identify the initial members.
     /// </summary>
     public ulong Promise { get; private set; }
 
-    /// <summary>True once all nodes have promised the same set of founders.</summary>
+    /// <summary>True once all nodes have agreed on the same set of initial members.</summary>
     public bool IsComplete { get; private set; }
 
-    /// <summary>True if this process may promise to found a cluster.</summary>
+    /// <summary>True if this process is eligible to bootstrap a cluster.</summary>
     public bool MayFound => _right == FoundingRight.Yes;
 
     /// <summary>The Join message that this process broadcasts.</summary>
@@ -59,7 +63,8 @@ internal sealed class Founding(
     /// </summary>
     public bool Hear(int from, in RaftMessage join, long nowMicros)
     {
-        // A process that has given up the right to found must still track whether its earlier promise can be kept.
+        // A process that is no longer eligible to bootstrap must still detect conflicts with a vote it has already
+        // cast.
         if (from >= nodes || (_right == FoundingRight.No && Promise == 0))
         {
             return false;
@@ -75,9 +80,10 @@ internal sealed class Founding(
         (_nonces[from], _promises[from]) = (join.Nonce, join.Promise);
         if (_right == FoundingRight.Unknown && Unbound() > (nodes - 1) / 2)
         {
-            // A majority of founders never voted, and never will, in any earlier cluster that we may have forgotten, so
-            // that cluster had no leader. Nodes that have promised do not count: they may be founders without knowing
-            // it, and vote later.
+            // This node may have belonged to an earlier cluster before losing its state. However, a majority of the
+            // initial members never voted in such a cluster and never will, so it cannot have had a leader, and
+            // bootstrapping is safe. Nodes that have cast a bootstrap vote are not counted: they may yet learn that
+            // they are members of that cluster, and vote in it.
             _right = FoundingRight.Yes;
         }
 
@@ -85,13 +91,15 @@ internal sealed class Founding(
     }
 
     /// <summary>
-    /// Returns true if the given process founded the cluster together with this one, even if it does not know that yet.
+    /// Returns true if the given process is an initial member of the cluster that this process bootstrapped. The given
+    /// process may not yet know that the bootstrap succeeded.
     /// </summary>
     public bool IsFounder(int node, ulong processNonce) =>
         IsComplete && node < _promised.Length && _promised[node] == processNonce;
 
     /// <summary>
-    /// Handles a Welcome message from a node of a founded cluster. Returns true if this process is one of the founders.
+    /// Handles a Welcome message from a member of an existing cluster. Returns true if this process is one of that
+    /// cluster's initial members.
     /// </summary>
     public bool HearFounded(in RaftMessage welcome)
     {
@@ -100,9 +108,10 @@ internal sealed class Founding(
     }
 
     /// <summary>
-    /// Stops making promises, because other nodes have founded a cluster. An existing promise normally stays valid,
-    /// since the sender may have joined later. If the sender is a founder, the promise is dropped: the sender's set is
-    /// complete without this process, and the sender takes no part in a later set.
+    /// Makes this process ineligible to bootstrap after another node reports that a cluster exists. A bootstrap vote
+    /// that was already cast normally stays valid, because the reporting node may have joined later and may not know
+    /// the initial members. If the reporting node is itself an initial member, the vote is dropped: that node
+    /// bootstrapped without this process and will not take part in another bootstrap.
     /// </summary>
     public void Renounce(bool isFounders)
     {
@@ -114,8 +123,8 @@ internal sealed class Founding(
     }
 
     /// <summary>
-    /// Restarts the bootstrap after the new cluster failed before its first election. A founder discards its promise
-    /// and nonce, as in a restart, and all nodes may promise again.
+    /// Restarts the bootstrap after the new cluster failed before its first election. An initial member discards its
+    /// bootstrap vote and nonce, as if it had restarted, and all nodes may vote again.
     /// </summary>
     public void BeginAnew()
     {
@@ -128,9 +137,9 @@ internal sealed class Founding(
     }
 
     /// <summary>
-    /// Abandons a promise that has been contradicted for too long. Such a promise cannot be kept, because some process
-    /// has restarted, and dropping it is equivalent to a restart. Every other node must first have sent a recent Join;
-    /// otherwise one of them could still report that it has received all promises.
+    /// Abandons a bootstrap vote that has been in conflict for too long. The conflict means that some process has
+    /// restarted, so the vote cannot succeed, and dropping it is as safe as a restart. Every other node must first have
+    /// sent a recent Join; otherwise one of them could still report that the bootstrap succeeded.
     /// </summary>
     public void Tick(long nowMicros)
     {
@@ -151,8 +160,8 @@ internal sealed class Founding(
     }
 
     /// <summary>
-    /// Makes a promise if possible and checks whether founding is complete, which is immediate in a single-node
-    /// cluster. Returns true if the state changed.
+    /// Casts the bootstrap vote if possible, and checks whether the bootstrap is complete. A single-node cluster
+    /// completes immediately. Returns true if the state changed.
     /// </summary>
     public bool Consider()
     {
@@ -190,7 +199,7 @@ internal sealed class Founding(
     private bool IsContradicted => !_nonces.AsSpan().SequenceEqual(_promised)
         || _promises.AsSpan().ContainsAnyExcept(0UL, Promise) || _standsAside.AsSpan().Contains(true);
 
-    /// <summary>Counts the other nodes that may found a cluster and have made no promise.</summary>
+    /// <summary>Counts the other nodes that are eligible to bootstrap and have not cast a bootstrap vote.</summary>
     private int Unbound() => Others.Count(node => _nonces[node] != 0 && !_standsAside[node] && _promises[node] == 0);
 
     private static ulong Draw(ulong nonce, int draws)
@@ -204,17 +213,18 @@ internal sealed class Founding(
         ulong.Max(1, _nonces.Aggregate(0UL, (digest, one) => new SplitMix64(digest ^ one).Next()));
 }
 
-/// <summary>Whether a process may found a cluster with others.</summary>
+/// <summary>Specifies whether a process is eligible to bootstrap a new cluster.</summary>
 internal enum FoundingRight : byte
 {
-    /// <summary>An earlier process of the node has voted, or the node is no founder.</summary>
+    /// <summary>Not eligible: the node voted before it restarted, or it is not an initial member.</summary>
     No,
 
     /// <summary>
-    /// It is unknown whether an earlier process voted. Messages from other nodes may prove that it does not matter.
+    /// It is unknown whether the node voted before it restarted. It becomes eligible if messages from other nodes prove
+    /// that no leader was ever elected.
     /// </summary>
     Unknown,
 
-    /// <summary>No earlier process of the node has ever voted.</summary>
+    /// <summary>Eligible: the node has never voted in an election.</summary>
     Yes,
 }

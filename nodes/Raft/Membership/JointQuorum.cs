@@ -1,8 +1,8 @@
 namespace Testbed.Raft.Membership;
 
 /// <summary>
-/// A quorum that needs a majority of both the new and the old voters (section 6). Either half may be empty, and the
-/// halves may overlap.
+/// A quorum that needs a majority of both the new and the old voters (Raft paper, section 6). Either voter set may be
+/// empty, and the sets may overlap.
 /// </summary>
 internal readonly record struct JointQuorum(MajorityQuorum Incoming, MajorityQuorum Outgoing)
 {
@@ -11,7 +11,7 @@ internal readonly record struct JointQuorum(MajorityQuorum Incoming, MajorityQuo
         ulong.Min(Incoming.CommittedIndex(acknowledged), Outgoing.CommittedIndex(acknowledged));
 
     /// <summary>
-    /// Tallies a vote. It is won if it is won in both halves, and lost as soon as it is lost in either.
+    /// Tallies an election. Winning requires a majority in both voter sets; losing in either set loses the election.
     /// </summary>
     public VoteResult Result(PeerSet granted, PeerSet refused)
     {

@@ -1,8 +1,8 @@
 namespace Testbed.Raft.Membership;
 
 /// <summary>
-/// A set of voters that decides by majority. An empty set approves everything, so a joint quorum with an empty half
-/// behaves like its other half.
+/// A set of voters that decides by majority. An empty set approves everything, so a joint quorum with one empty voter
+/// set reduces to a simple majority of the other set.
 /// </summary>
 internal readonly record struct MajorityQuorum(PeerSet Voters)
 {

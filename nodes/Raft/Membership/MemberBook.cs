@@ -10,7 +10,7 @@ internal sealed class MemberBook
 {
     private readonly Page[] _pages = new Page[Limits.Nodes];
 
-    /// <summary>Creates the metadata of a new cluster. The founders have incarnation 1 and may rejoin.</summary>
+    /// <summary>Creates the metadata of a new cluster. The initial members have incarnation 1 and may rejoin.</summary>
     public MemberBook(int founders)
     {
         for (var node = 0; node < founders; node++)
@@ -25,20 +25,23 @@ internal sealed class MemberBook
     /// </summary>
     public uint Highest(NodeId node) => _pages[node.Index].Highest;
 
-    /// <summary>The nonce of the process that <see cref="Highest"/> was given to; 0 for founders.</summary>
+    /// <summary>
+    /// Returns the nonce of the process that holds the node's highest incarnation, or 0 for an initial member.
+    /// </summary>
     public ulong Nonce(NodeId node) => _pages[node.Index].Nonce;
 
-    /// <summary>Returns true if a process of this node that has no state is admitted automatically.</summary>
+    /// <summary>Returns true if the node is admitted automatically when it asks to join with empty state.</summary>
     public bool MayJoin(NodeId node) => _pages[node.Index].MayJoin;
 
     /// <summary>
-    /// Returns the address of an added node. It is empty for founders, whose addresses are configured on every node.
+    /// Returns the address of a node that was added after bootstrap. It is empty for initial members, whose addresses
+    /// are configured on every node.
     /// </summary>
     public ReadOnlyMemory<byte> Address(NodeId node) => _pages[node.Index].Address;
 
     /// <summary>
-    /// Returns false if the cluster must have had a different number of founders. Every founder has an entry from the
-    /// start, and only founders have incarnation 1.
+    /// Returns true if this metadata is consistent with the given initial cluster size. Every initial member must have
+    /// an entry, and no other node may have incarnation 1.
     /// </summary>
     public bool MayBeOf(int founders)
     {
@@ -95,7 +98,7 @@ internal sealed class MemberBook
         }
     }
 
-    /// <summary>Reads the format of <see cref="Write"/>. The caller must check the reader for errors.</summary>
+    /// <summary>Deserializes the output of <see cref="Write"/>. The caller must check the reader for errors.</summary>
     public static MemberBook Read(ref WireReader reader)
     {
         var book = new MemberBook(0);

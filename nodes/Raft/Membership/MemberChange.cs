@@ -72,9 +72,9 @@ internal enum ChangeError : byte
     /// <summary>The old and new majorities might not intersect, so the change needs a joint configuration.</summary>
     NeedsJoint,
 
-    /// <summary>The kind of change is not one this node knows.</summary>
+    /// <summary>The change type is not recognized.</summary>
     UnknownKind,
 
-    /// <summary>More members than slots.</summary>
+    /// <summary>The change would exceed the maximum number of members.</summary>
     TooManyMembers,
 }

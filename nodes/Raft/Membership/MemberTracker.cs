@@ -39,7 +39,9 @@ internal sealed class MemberTracker(int windowMessages, long windowBytes, NodeId
         SetIncarnation(incarnation);
     }
 
-    /// <summary>Discards a founder's identity that was never used.</summary>
+    /// <summary>
+    /// Resets the incarnation and membership after a bootstrap that failed before the first election.
+    /// </summary>
     public void GiveUpPart()
     {
         Incarnation = 0;
@@ -62,7 +64,8 @@ internal sealed class MemberTracker(int windowMessages, long windowBytes, NodeId
     }
 
     /// <summary>
-    /// Installs the initial configuration, in which all founders vote. It is implicit and has no log entry.
+    /// Installs the initial configuration, in which all initial members are voters. It is implicit and has no log
+    /// entry.
     /// </summary>
     public void Found(int nodes)
     {
@@ -99,7 +102,7 @@ internal sealed class MemberTracker(int windowMessages, long windowBytes, NodeId
         Enter(roster, next);
     }
 
-    /// <summary>The highest index that the quorums have acknowledged.</summary>
+    /// <summary>Returns the highest index that a quorum of voters has acknowledged.</summary>
     public ulong CommittedIndex(bool ignoresOutgoing = false)
     {
         var configuration = Roster.Configuration;

@@ -5,7 +5,7 @@ namespace Testbed.Raft.Membership;
 /// <summary>The node metadata that a configuration entry stores in the <see cref="MemberBook"/>.</summary>
 /// <param name="Nonce">The nonce of the process that receives the node's newest incarnation, or 0 if there is
 /// none.</param>
-/// <param name="MayJoin">Whether a process of the node that has no state is admitted automatically.</param>
+/// <param name="MayJoin">Whether the node is admitted automatically when it asks to join with empty state.</param>
 /// <param name="Address">The node's address as <c>host:port</c>. If empty, the address is unchanged.</param>
 internal readonly record struct NodeNote(
     NodeId Node, ulong Nonce, bool MayJoin, ReadOnlyMemory<byte> Address);

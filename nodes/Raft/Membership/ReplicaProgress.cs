@@ -18,7 +18,7 @@ internal enum ReplicationState : byte
 /// <summary>The leader's view of one member's log. Only the leader updates it.</summary>
 internal struct ReplicaProgress(int windowMessages, long windowBytes)
 {
-    /// <summary>Appends sent and not acknowledged; empty unless replicating.</summary>
+    /// <summary>The unacknowledged append messages. The window is used only in the Replicate state.</summary>
     public InflightWindow Window = new(windowMessages, windowBytes);
 
     /// <summary>

@@ -44,7 +44,9 @@ internal sealed class Roster
     public int SlotOf(MemberId member) =>
         member == MemberId.None ? -1 : _members.AsSpan().IndexOf(member);
 
-    /// <summary>Returns the slot of the node's incarnation that is an incoming voter, or -1 if there is none.</summary>
+    /// <summary>
+    /// Returns the slot of the given node in the incoming voter set, or -1 if the node is not in that set.
+    /// </summary>
     public int VoterOn(NodeId node)
     {
         foreach (var slot in Configuration.Incoming)

@@ -27,7 +27,7 @@ internal ref struct RosterDraft
         (_learners, _learnersNext) = (from.Learners, from.LearnersNext);
     }
 
-    /// <summary>Enters a joint configuration by copying the current voters to the outgoing half.</summary>
+    /// <summary>Enters a joint configuration by copying the current voters to the outgoing voter set.</summary>
     public void Join() => _outgoing = _incoming;
 
     /// <summary>Leaves the joint configuration and removes the members that were only outgoing voters.</summary>
@@ -94,7 +94,7 @@ internal ref struct RosterDraft
     }
 
     /// <summary>
-    /// Makes a member a voter or a learner. A demoted voter that still votes in the outgoing half is staged in
+    /// Makes a member a voter or a learner. A demoted voter that is still in the outgoing voter set is staged in
     /// <c>_learnersNext</c>, so that it never has two roles at once (invariant R10).
     /// </summary>
     private void Place(PeerSet one, bool votes)

@@ -3,22 +3,24 @@ using Testbed.Wire;
 namespace Testbed.Raft.Membership;
 
 /// <summary>
-/// One node's view of the set of voters. The host saves the serialized note for the node's next process, so it starts
-/// with a version. A note with an unknown version is treated as missing.
+/// A record of the voter set as one node knows it. The host persists this record across restarts, so the serialized
+/// form starts with a format version. A record with an unknown version is treated as missing.
 /// </summary>
-/// <param name="AsOf">The log index up to which the note reflects all membership changes.</param>
+/// <param name="AsOf">The log index up to which this record reflects all membership changes.</param>
 /// <param name="Logged">The index of the last membership change in the node's log, which may be uncommitted.</param>
 /// <param name="Incoming">The voters. In a joint configuration, the new voters.</param>
 /// <param name="Outgoing">The old voters of a joint configuration.</param>
-/// <param name="HasBegun">False for a founder that was still in term 0, and so has neither voted nor acknowledged an
-/// entry.</param>
+/// <param name="HasBegun">False if the node was an initial member still in term 0, and so had neither voted nor
+/// acknowledged an entry.</param>
 internal sealed record VoterNote(
     ulong AsOf, ulong Logged, MemberId[] Incoming, MemberId[] Outgoing, bool HasBegun = true)
 {
     private const byte Version = 1;
     private const int MemberBytes = 5;
 
-    /// <summary>Creates the note of a process that has so far only promised to found a cluster.</summary>
+    /// <summary>
+    /// Creates the record for a process that has agreed to bootstrap a cluster but has not yet acted as a member.
+    /// </summary>
     public static VoterNote OfFounders(int nodes) => new(
         0, 0, [.. Enumerable.Range(0, nodes).Select(node => new MemberId(new NodeId((byte)node), 1))], [],
         HasBegun: false);
@@ -36,7 +38,7 @@ internal sealed record VoterNote(
         return bytes;
     }
 
-    /// <summary>Parses a note. Returns null if it is malformed or has an unknown version.</summary>
+    /// <summary>Parses a serialized record. Returns null if it is malformed or has an unknown version.</summary>
     public static VoterNote? Read(ReadOnlyMemory<byte> bytes)
     {
         var reader = new WireReader(bytes);

@@ -12,7 +12,7 @@ internal sealed class Applier(
     public void Apply(ICoreOutput output)
     {
         // A committed membership change must be applied before any later entry is acknowledged, even beyond the batch
-        // limit. Otherwise the voter note could be two changes out of date (invariant R16).
+        // limit. Otherwise the persisted voter set could be two changes out of date (invariant R16).
         for (var bytes = 0; raft.Applied < raft.Commit
             && (bytes < options.ApplyBytes || raft.Applied < raft.LastConfiguration);)
         {

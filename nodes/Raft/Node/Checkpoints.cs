@@ -15,7 +15,8 @@ internal sealed class Checkpoints(
     private const int MarkBytes = 64 * 1024;
 
     /// <summary>
-    /// The minimum number of marks between checkpoints. It matters when the checkpoint threshold is small.
+    /// The minimum number of entries in the sparse index <c>_marks</c> per checkpoint interval. This keeps the index
+    /// fine-grained when the checkpoint threshold is small.
     /// </summary>
     private const int FewestMarks = 32;
 
@@ -47,8 +48,9 @@ internal sealed class Checkpoints(
     public bool IsUnderWay => _source is not null;
 
     /// <summary>
-    /// False while the disk has a backlog of chunks. However, a checkpoint always writes at least a quarter as many
-    /// bytes as are logged meanwhile; otherwise the log could grow to many times the store's size.
+    /// True if the next checkpoint chunk may be written. Writing pauses while the disk has a backlog, unless the
+    /// checkpoint has written less than a quarter of the bytes logged since it began. Without that minimum rate, the
+    /// log could grow to many times the store's size.
     /// </summary>
     private bool MayGoOn => !backlog.IsLong || 4 * (BytesWritten - _writtenBefore) < _loggedBytes;
 
@@ -63,7 +65,8 @@ internal sealed class Checkpoints(
     public void FoundSnapshot() => _loggedBytes = 0;
 
     /// <summary>
-    /// Notes that the entries up to <c>lastIndex</c> were written in records starting at <c>sequence</c>.
+    /// Updates the sparse index after the entries up to <c>lastIndex</c> were written in records starting at
+    /// <c>sequence</c>.
     /// </summary>
     public void Mark(long sequence, ulong lastIndex)
     {

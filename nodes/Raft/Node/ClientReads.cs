@@ -87,7 +87,8 @@ internal sealed class ClientReads(
     /// </summary>
     public void EndLease()
     {
-        // The lease may not have seen this term yet. Without Follow, it would restart as soon as it saw the term.
+        // Update the lease's term first. Otherwise the next call to Follow could see a new term and re-enable the
+        // lease.
         _lease?.Follow(raft.Term, raft.Role == RaftRole.Leader);
         _lease?.End();
     }
@@ -107,9 +108,9 @@ internal sealed class ClientReads(
     }
 
     /// <summary>
-    /// Returns true if a new read round should start. A round costs far more than a read, so a new round must cover at
-    /// least half as many reads as the rounds in flight. Under low load no read waits, and under high load reads share
-    /// rounds.
+    /// Returns true if a new ReadIndex round should start. A round costs far more than a read, so reads are batched
+    /// until they number at least half of the reads already in flight. Under low load no read is delayed, and under
+    /// high load many reads share a round.
     /// </summary>
     private bool IsRoundDue()
     {

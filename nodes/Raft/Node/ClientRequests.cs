@@ -50,7 +50,8 @@ internal sealed class ClientRequests(
         }
         else if (raft.IsLost)
         {
-            // Reject in the same way as the other strategy: Busy, meaning no effect, with the reason as the value.
+            // Reply as the erasure-coded strategy does: the status is Busy (the request had no effect), and the value
+            // holds the reason.
             replies.Refuse(from, KvReply.Plain(request.CorrelationId, KvStatus.Busy) with { Value = s_lost }, output);
         }
         else if (raft.Role != RaftRole.Leader)

@@ -35,7 +35,8 @@ internal sealed class ClientWrites(
             return;
         }
 
-        // Admit a write of any size if nothing is uncommitted. Admit none during a leadership transfer.
+        // Reject writes during a leadership transfer, or if they would exceed the limit on uncommitted bytes. The limit
+        // does not apply when all entries are committed, so that a single large write can proceed.
         var uncommitted = raft.UncommittedBytes;
         if (raft.Transfer.IsUnderWay || (uncommitted > 0
             && uncommitted + request.Value.Length + request.Expected.Length > options.UncommittedBytes))

@@ -21,8 +21,9 @@ internal sealed class NodeReport(
     private long _leaderChanges;
 
     /// <summary>
-    /// True if this node is an up-to-date voter and the configuration is not joint. During a replacement, the outgoing
-    /// half still includes the dead incarnation, so the cluster cannot yet tolerate another node losing its state.
+    /// True if this node is an up-to-date voter and the configuration is not joint. While a member is being replaced,
+    /// the outgoing voter set still includes the dead member, so the cluster cannot yet tolerate another node losing
+    /// its state.
     /// </summary>
     private bool HasCaughtUp => IsVoter && !raft.Roster.Configuration.IsJoint
         && raft.KnownCommit - raft.Applied <= CaughtUpEntries;
@@ -67,8 +68,7 @@ internal sealed class NodeReport(
         sink.Gauge("lost", raft.IsLost ? 1 : 0);
         if (raft.IsLost && !IsVoter)
         {
-            // The other strategy reports the same word. A voter still has its state, so it does not report itself as
-            // lost.
+            // Report "lost", as erasure-coded nodes do. Voters still have their data, so they do not report this state.
             sink.Text("standing", "lost");
         }
 

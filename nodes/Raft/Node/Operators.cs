@@ -96,8 +96,8 @@ internal sealed class Operators(RaftProtocol raft, ClientReads reads, Replies re
     }
 
     /// <summary>
-    /// Builds a node note that preserves the nonce, so that the process with the newest incarnation is not assigned a
-    /// second one.
+    /// Builds a metadata update for a node. The nonce is preserved so that the node's current process is not assigned a
+    /// second incarnation.
     /// </summary>
     private NodeNote Note(NodeId node, bool mayJoin, ReadOnlyMemory<byte> address) =>
         new(node, raft.Book.Nonce(node), mayJoin, address);

@@ -39,8 +39,8 @@ public sealed class RaftNodeCore : INodeCore
     private readonly SnapshotBacklog _backlog = new();
 
     /// <summary>
-    /// True if this node was the leader at the last role check. It becomes false once the pending requests have been
-    /// told of the loss of leadership.
+    /// True if this node was the leader at the last role check. It is cleared after waiting clients have been notified
+    /// that leadership was lost.
     /// </summary>
     private bool _leading;
 
@@ -83,7 +83,7 @@ public sealed class RaftNodeCore : INodeCore
             options, _raft, _machine, replies, _writes, _reads, _sender, _receiver, _checkpoints, _traffic);
     }
 
-    /// <summary>The protocol, for tests that look at its state.</summary>
+    /// <summary>The protocol state, exposed for tests.</summary>
     internal RaftProtocol Protocol => _raft;
 
     /// <summary>The number of snapshots installed from other nodes, for tests.</summary>
@@ -93,12 +93,12 @@ public sealed class RaftNodeCore : INodeCore
 
     internal ClientReads Reads => _reads;
 
-    /// <summary>Store and sessions, for tests.</summary>
+    /// <summary>The state machine (store and sessions), exposed for tests.</summary>
     internal StateMachine Machine => _machine;
 
     /// <summary>
-    /// True if this process has an incarnation or has promised to found a cluster. In the latter case, its voter note
-    /// shows that it never voted.
+    /// True if this process has joined a cluster or has agreed to bootstrap one. In the latter case, <c>PartNote</c>
+    /// records that it has not yet voted in an election.
     /// </summary>
     public bool HasPart => _raft.Incarnation > 0 || _raft.FoundersPromise != 0;
 

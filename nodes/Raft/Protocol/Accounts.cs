@@ -4,8 +4,8 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// Exchanges accounts with other nodes to detect whether the cluster is LOST. An account is a node's report of its
-/// current incarnation and of the voters that it knows.
+/// Exchanges status reports (<c>Account</c> messages) with other nodes to detect whether the cluster is LOST. Each
+/// report contains the sender's current incarnation and its latest known voter set.
 /// </summary>
 internal sealed class Accounts(
     RaftOptions options, ProtocolTime time, MemberTracker members, ReplicaLog log, Election election,
@@ -14,7 +14,7 @@ internal sealed class Accounts(
     private readonly LossWatch _loss = new(options.Nonce >> 1, options.IsPlanted(RaftMutants.SilenceIsLoss));
 
     /// <summary>
-    /// The voter note saved by an earlier process. It is used until this process has a configuration.
+    /// The voter set that was persisted before this node restarted. It is used until this process has a configuration.
     /// </summary>
     private VoterNote? _former = VoterNote.Read(options.FormerNote);
     private VoterNote? _note;
@@ -27,7 +27,7 @@ internal sealed class Accounts(
     /// </summary>
     public bool IsLost => _loss.IsLost && election.Leader == RaftProtocol.None;
 
-    /// <summary>The voters known to this process or to its predecessor. Null if neither knows any.</summary>
+    /// <summary>The latest known voter set, which may date from before a restart, or null if none is known.</summary>
     public VoterNote? Note
     {
         get
@@ -55,20 +55,21 @@ internal sealed class Accounts(
     }
 
     /// <summary>
-    /// True if bootstrap must restart: too many founders died before the first election for it ever to succeed, and
-    /// this node has not yet acted as a member.
+    /// True if bootstrap must restart: so many initial members died before the first election that no leader can be
+    /// elected, and this node has not yet acted as a member.
     /// </summary>
     public bool MustBeginAnew => _loss.HasNeverBegun && !HasBegun;
 
     /// <summary>
-    /// False for a founder at durability level "memory" that is still in term 0, so no other node can have relied on
-    /// it. A cluster has no leader until a majority of its founders have left term 0.
+    /// True if other nodes may have relied on this node's state. It is false only for an initial member at durability
+    /// level "memory" that is still in term 0. No leader can exist until a majority of the initial members have left
+    /// term 0.
     /// </summary>
     private bool HasBegun => !options.Volatile || members.Incarnation > 1 || election.Term > 0;
 
     /// <summary>
-    /// False while this process has an unresolved founding promise. It may be about to become a founder, so it must not
-    /// report that the founder's incarnation is dead.
+    /// True if this process knows whether it is a member. While its bootstrap vote is unresolved it may still become an
+    /// initial member, so it must not send a report that would imply that this member is dead.
     /// </summary>
     private bool IsCertain => members.Incarnation > 0 || founding.Promise == 0;
 
@@ -76,8 +77,8 @@ internal sealed class Accounts(
     public void Start() => _askedMicros = time.Now;
 
     /// <summary>
-    /// Periodically requests an account from every node while there is no leader. The query is sent as a Join message,
-    /// which members and nodes that cannot reply yet treat as an empty join request.
+    /// Periodically requests a status report from every node while there is no leader. The query is encoded as a Join
+    /// message without a nonce, so a node that does not answer it treats it as an empty join request.
     /// </summary>
     public void Ask()
     {
@@ -105,7 +106,7 @@ internal sealed class Accounts(
         }
     }
 
-    /// <summary>Replies to a query with this node's incarnation and voter note.</summary>
+    /// <summary>Replies to a status query with this node's incarnation and latest known voter set.</summary>
     public void Give(int to, ulong question)
     {
         if (IsCertain)
@@ -118,13 +119,15 @@ internal sealed class Accounts(
         }
     }
 
-    /// <summary>Discards the accounts of any earlier cluster when this process becomes a founder.</summary>
+    /// <summary>Discards conclusions about any earlier cluster after this process bootstraps a new one.</summary>
     public void BeginPart() => _loss.Forget();
 
-    /// <summary>Resets the voter note when this process discards an unused founder identity.</summary>
+    /// <summary>
+    /// Resets the voter set to the initial members after a bootstrap that failed before the first election.
+    /// </summary>
     public void GiveUpPart() => _former = VoterNote.OfFounders(options.Nodes);
 
-    /// <summary>Records another node's account.</summary>
+    /// <summary>Records another node's status report.</summary>
     public void Hear(int from, in RaftMessage account) =>
         _loss.Hear(from, account.Question, account.From, VoterNote.Read(account.Payload));
 }

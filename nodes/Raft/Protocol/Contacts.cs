@@ -12,7 +12,9 @@ internal sealed class Contacts(RaftOptions options, ProtocolTime time, MemberTra
     /// <summary>A bit set of the nodes whose connection broke and has not been restored.</summary>
     private uint _cutOff;
 
-    /// <summary>Sets a member's last contact to now, either on a message or to grant a grace period.</summary>
+    /// <summary>
+    /// Sets a member's last contact time to now. Called when a message arrives, or to give the member a grace period.
+    /// </summary>
     public void Heard(int slot) => _heardMicros[slot] = time.Now;
 
     /// <summary>Returns true if the member has responded within the minimum election timeout.</summary>

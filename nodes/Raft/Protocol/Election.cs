@@ -16,12 +16,14 @@ internal sealed class Election
     /// </summary>
     private const int Hurries = 12;
 
-    /// <summary>Bounds of the delay before each fast pre-vote.</summary>
+    /// <summary>
+    /// The minimum and maximum delay before a fast pre-vote, which does not wait for the election timeout.
+    /// </summary>
     private const long HurriedMinMicros = 10_000, HurriedMaxMicros = 50_000;
 
     /// <summary>
-    /// The number of election steps that a slow process can delay: the request, the reply, and a disk write on each
-    /// side.
+    /// The number of election steps that a slow process can delay: the vote request, the reply, and one disk write each
+    /// on the candidate and the voter.
     /// </summary>
     private const int ElectionSteps = 4;
 
@@ -59,7 +61,7 @@ internal sealed class Election
     /// <summary>True if the current timeout was started by granting our vote to a candidate.</summary>
     private bool _helps;
 
-    /// <summary>This voter's promise not to vote while the leader's read lease may be valid.</summary>
+    /// <summary>Prevents this node from voting while the leader's read lease may be valid.</summary>
     private VotePromise _promise;
 
     /// <summary>Tracks the disk write of our vote. A candidate's own vote counts only once it is durable.</summary>
@@ -140,8 +142,9 @@ internal sealed class Election
     }
 
     /// <summary>
-    /// Starts the election timer after recovery. The first timeout is short, because a pre-vote is harmless. The lease
-    /// promise must survive a restart, so it is renewed unless the node is in term 0 and thus never had a leader.
+    /// Starts the election timer after recovery. The first timeout is short, because a pre-vote is harmless. A leader
+    /// may still hold a read lease from before the restart, so voting is blocked for one lease period, unless the node
+    /// is in term 0 and thus never had a leader.
     /// </summary>
     public void Start()
     {
@@ -152,13 +155,13 @@ internal sealed class Election
         Hurry();
     }
 
-    /// <summary>Passes the current time to the lease promise.</summary>
+    /// <summary>Updates the timer that blocks voting during the leader's read lease.</summary>
     public void Tick() => _promise.Tick(_time.Now);
 
     /// <summary>
-    /// Extends the timers after this process stalled for more than a heartbeat interval. Only one interval of the stall
-    /// counts as leader silence. Without a leader more of it counts; otherwise one failed election could take many
-    /// seconds.
+    /// Extends the election timers after this process has stalled for more than a heartbeat interval. Normally only one
+    /// heartbeat interval of the stall counts toward the timeout. When there is no leader, a larger part counts;
+    /// otherwise a single failed election could last many seconds.
     /// </summary>
     public void DiscountStall(long gapMicros)
     {
@@ -194,7 +197,8 @@ internal sealed class Election
             return false;
         }
 
-        // The other nodes need about as long to persist their votes. On fast disks this is far less than the timeout.
+        // Allow the other nodes time to persist their votes, assuming that their disks are about as fast as ours. On
+        // fast disks this allowance is far below the election timeout.
         DiskMicros = long.Min(2 * took, DiskTimeoutFactor * _options.ElectionTimeoutMicros);
         _deadline = long.Max(_deadline, _time.Now + DiskMicros);
         return Role == RaftRole.Candidate && TakeVote(_members.Self, granted: true);
@@ -226,7 +230,7 @@ internal sealed class Election
         }
     }
 
-    /// <summary>Resets the role when this node discards a founder identity that it never used.</summary>
+    /// <summary>Returns to the follower role after a bootstrap that failed before the first election.</summary>
     public void GiveUpPart()
     {
         Invariant.Holds(Term == 0 && _log.Entries.LastIndex == 0, "R8 one vote per term");
@@ -316,9 +320,8 @@ internal sealed class Election
     }
 
     /// <summary>
-    /// Advances the commit index from a vote reply. The committed entries may have removed the replying voter, which
-    /// refuses its vote because its log is longer. Unless we learn that the removal is committed, we would need that
-    /// vote forever.
+    /// Advances the commit index from a vote reply. This avoids a deadlock: a removed voter with a longer log keeps
+    /// refusing its vote, and this node keeps needing that vote until it learns that the removal is committed.
     /// </summary>
     public void LearnCommit(in RaftMessage reply)
     {

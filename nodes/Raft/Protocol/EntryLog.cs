@@ -25,15 +25,15 @@ internal sealed class EntryLog(int chunkBytes = 256 * 1024)
     /// </summary>
     public ulong BaseIndex { get; private set; }
 
-    /// <summary>Term at <see cref="BaseIndex"/>.</summary>
+    /// <summary>The term of the entry at <see cref="BaseIndex"/>.</summary>
     public ulong BaseTerm { get; private set; }
 
-    /// <summary>Index of the last entry; <see cref="BaseIndex"/> when none is held.</summary>
+    /// <summary>The index of the last entry, or <see cref="BaseIndex"/> if the log is empty.</summary>
     public ulong LastIndex => BaseIndex + (ulong)_slots.Count;
 
     public ulong LastTerm => _slots.Count == 0 ? BaseTerm : _slots[_slots.Count - 1].Term;
 
-    /// <summary>Bytes of all entries held.</summary>
+    /// <summary>The total size of the entries in memory, in bytes.</summary>
     public long Bytes => End(LastIndex) - _baseEnd;
 
     /// <summary>The memory allocated for entries and their metadata in bytes, including free chunks.</summary>

@@ -4,8 +4,8 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// Implements both sides of the join protocol. A process without an incarnation broadcasts Join messages until it
-/// either founds a cluster with the other nodes or is admitted as a learner by the leader.
+/// Implements the join protocol for both new nodes and existing members. A process without an incarnation broadcasts
+/// Join messages until it either bootstraps a cluster with the other nodes or is admitted as a learner by the leader.
 /// </summary>
 internal sealed class Joining(
     RaftOptions options, ProtocolTime time, MemberTracker members, Election election, Reconfiguration changes,
@@ -71,8 +71,8 @@ internal sealed class Joining(
     }
 
     /// <summary>
-    /// Handles a member's reply to our Join. The reply confirms us as a founder, assigns an incarnation, or says that a
-    /// cluster already exists.
+    /// Handles a member's reply to our Join. The reply confirms this process as an initial member, assigns it a new
+    /// incarnation, or reports that a cluster already exists.
     /// </summary>
     public void OnWelcome(in RaftMessage welcome)
     {
@@ -100,8 +100,8 @@ internal sealed class Joining(
     }
 
     /// <summary>
-    /// Restarts the bootstrap after the cluster failed before its first election. A surviving founder discards its
-    /// unused identity, and all nodes found a new cluster.
+    /// Restarts the bootstrap after the cluster failed before its first election. Surviving members discard their
+    /// unused incarnation, and all nodes bootstrap a new cluster.
     /// </summary>
     public void BeginAnew()
     {
@@ -130,7 +130,8 @@ internal sealed class Joining(
     }
 
     /// <summary>
-    /// Handles a Join message as a member: confirms a fellow founder or, as leader, admits the process.
+    /// Handles a Join message on a node that is already a member. If the sender is an initial member, confirms that the
+    /// bootstrap succeeded. Otherwise the leader admits the sender as a learner.
     /// </summary>
     private void Help(NodeId node, in RaftMessage join)
     {
@@ -160,8 +161,7 @@ internal sealed class Joining(
         }
         else if (join.MayFound)
         {
-            // Tell the process that a cluster exists, so that it does not found a second one with other empty
-            // processes.
+            // Tell the sender that a cluster exists, so that it does not bootstrap a second one with other empty nodes.
             mail.Send(
                 node.Index,
                 new RaftMessage { Kind = RaftMessageKind.Welcome, Term = election.Term, Nonce = join.Nonce });
@@ -169,8 +169,8 @@ internal sealed class Joining(
     }
 
     /// <summary>
-    /// Returns true once all of the node's Join messages have come from this process for half a heartbeat interval. A
-    /// dead process's requests may arrive late in a burst, and must not displace the live process.
+    /// Returns true once the node's Join messages have carried the same nonce for half a heartbeat interval. The delay
+    /// prevents a late burst of requests from a dead process from displacing the live process.
     /// </summary>
     private bool AsksStill(NodeId node, ulong nonce)
     {
@@ -184,10 +184,11 @@ internal sealed class Joining(
     }
 
     /// <summary>
-    /// Proposes the process as a learner with a new incarnation, which is always above the founders' incarnation of 1.
-    /// If the previous incarnation is a learner, the same change removes it. If it is a voter, it stays until the
-    /// learner has caught up, because it is part of the quorums. A process that was removed and is added again keeps
-    /// its incarnation: the request may be old, and the process may already be using that incarnation.
+    /// Proposes adding the process as a learner with a new incarnation, which is at least 2 because initial members use
+    /// 1. If the node's previous incarnation is a learner, the same change removes it. A previous incarnation that is a
+    /// voter counts toward quorums, so it stays until the new learner has caught up. A process that was removed and is
+    /// added again keeps its incarnation: the request may be old, and the process may already be using that
+    /// incarnation.
     /// </summary>
     private void Admit(NodeId node, MemberId former, ulong nonce)
     {

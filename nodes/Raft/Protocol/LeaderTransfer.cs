@@ -10,7 +10,9 @@ internal sealed class LeaderTransfer(
     RaftOptions options, ProtocolTime time, MemberTracker members, ReplicaLog log, Election election,
     Contacts contacts, Mail mail)
 {
-    /// <summary>The successor's slot, or None.</summary>
+    /// <summary>
+    /// The slot of the member that is to become leader, or <c>None</c> if no transfer is in progress.
+    /// </summary>
     private int _to = RaftProtocol.None;
     private long _deadline;
     private bool _isAsked;

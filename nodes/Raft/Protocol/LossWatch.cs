@@ -24,7 +24,8 @@ internal sealed class LossWatch(ulong firstQuestion, bool silenceIsLoss = false)
     private ulong _since = firstQuestion;
 
     /// <summary>
-    /// The last query sent before we found that the current voters can no longer form a quorum, or 0 if they still may.
+    /// The number of the last query sent before the loss of quorum was detected, or 0 if a quorum may still be
+    /// possible.
     /// </summary>
     private ulong _halted;
 
@@ -32,15 +33,15 @@ internal sealed class LossWatch(ulong firstQuestion, bool silenceIsLoss = false)
     public bool IsLost { get; private set; }
 
     /// <summary>
-    /// True if no quorum can form, but so many founders stayed in term 0 that no leader can have been elected. Nothing
-    /// was ever acknowledged, so a new cluster may be founded.
+    /// True if no quorum can form, but so many initial members stayed in term 0 that no leader can have been elected.
+    /// No write was ever acknowledged, so it is safe to bootstrap a new cluster.
     /// </summary>
     public bool HasNeverBegun { get; private set; }
 
     /// <summary>Returns the number for a new query to all nodes.</summary>
     public ulong Ask() => ++_asked;
 
-    /// <summary>Discards all conclusions because this process has a new identity.</summary>
+    /// <summary>Resets loss detection after this process joins a new cluster.</summary>
     public void Forget()
     {
         _newest = null;
@@ -76,15 +77,16 @@ internal sealed class LossWatch(ulong firstQuestion, bool silenceIsLoss = false)
         }
     }
 
-    // HasBegun also makes a note newer: a node that reported no incarnation may since have become a founder.
+    // A record with HasBegun set supersedes one without it, because a node that reported no incarnation may since have
+    // completed the bootstrap.
     private static bool IsNewer(VoterNote one, VoterNote other) =>
         one.AsOf > other.AsOf || (one.HasBegun && !other.HasBegun);
 
     /// <summary>Invalidates the replies to all queries sent so far.</summary>
     private void Doubt() => (_since, _halted, IsLost, HasNeverBegun) = (_asked, 0, false, false);
 
-    // The next change drops the outgoing half of a joint configuration, and later quorums do not need its voters.
-    // Losing a majority of that half therefore matters only if that change cannot have been committed.
+    // The next membership change drops the outgoing voters of a joint configuration, and later quorums do not need
+    // them. Losing a majority of the outgoing voters is therefore fatal only if that change cannot have been committed.
     private bool IsHalfLost(MemberId[] voters, bool stays)
     {
         if (voters.Length == 0)
@@ -97,8 +99,8 @@ internal sealed class LossWatch(ulong firstQuestion, bool silenceIsLoss = false)
         {
             ref readonly var account = ref _accounts[voter.Node.Index];
 
-            // If a later incarnation of the node votes in the incoming half, this incarnation never saw the next
-            // change.
+            // If the incoming voters include a later incarnation of this node, then this outgoing voter was already
+            // dead and cannot have received the next membership change.
             var isReplaced = !stays && Array.Exists(_newest!.Incoming,
                 life => life.Node == voter.Node && life.Incarnation > voter.Incarnation);
             var isOver = isReplaced || (account.Question > _since

@@ -17,10 +17,10 @@ namespace Testbed.Raft;
 /// constructed before it. This class dispatches events and coordinates those that involve several components.</remarks>
 internal sealed class RaftProtocol
 {
-    /// <summary>The index that means no node.</summary>
+    /// <summary>The sentinel index for "no node".</summary>
     public const int None = -1;
 
-    /// <summary>The number of election timeouts after which a contradicted founding promise is abandoned.</summary>
+    /// <summary>The number of election timeouts after which a conflicting bootstrap vote is abandoned.</summary>
     private const int FoundingTimeoutFactor = 2;
 
     /// <summary>A tick that is late by no more than this counts as timer jitter, not as a stall.</summary>
@@ -120,10 +120,10 @@ internal sealed class RaftProtocol
 
     public VoterNote? Note => _accounts.Note;
 
-    /// <summary>A planted bug: the vote is not written.</summary>
+    /// <summary>True if the deliberate bug that skips persisting the vote is enabled.</summary>
     public bool ForgetsVotes => _options.IsPlanted(RaftMutants.VoteNotPersisted);
 
-    /// <summary>The configured number of founding nodes.</summary>
+    /// <summary>The configured number of initial members.</summary>
     public int Founders => _options.Nodes;
 
     public bool MayFound => _founding.MayFound;
@@ -166,7 +166,7 @@ internal sealed class RaftProtocol
         _joining.Start();
     }
 
-    /// <summary>Advances time: election timeouts, heartbeats, check-quorum.</summary>
+    /// <summary>Advances the clock and handles election timeouts, heartbeats and check-quorum.</summary>
     public void Tick(long nowMicros)
     {
         ForgiveStall(nowMicros - _time.Now);
@@ -410,8 +410,8 @@ internal sealed class RaftProtocol
     {
         if (gapMicros > _options.HeartbeatMicros + TickSlackMicros)
         {
-            // One heartbeat of every gap counts: otherwise a process that only runs in short slices would
-            // never start an election.
+            // Count one heartbeat interval of each stall as elapsed time. Otherwise a process that runs only in short
+            // bursts would never start an election.
             Election.DiscountStall(gapMicros);
             gapMicros -= _options.HeartbeatMicros;
             _log.DiscountStall(gapMicros);

@@ -1,6 +1,8 @@
 namespace Testbed.Raft;
 
-/// <summary>The roles of section 5.1, with the pre-vote of the thesis, section 9.6.</summary>
+/// <summary>
+/// The Raft server roles (Raft paper, section 5.1), plus the pre-candidate role (Ongaro's thesis, 9.6).
+/// </summary>
 internal enum RaftRole : byte
 {
     /// <summary>Responds to leaders and candidates.</summary>

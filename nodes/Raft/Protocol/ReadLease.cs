@@ -66,9 +66,9 @@ internal sealed class ReadLease(long electionTimeoutMicros, int clockDriftPercen
 }
 
 /// <summary>
-/// The voter's side of a read lease: a promise not to vote or campaign for an election timeout after hearing from a
-/// leader. It also applies after a restart, since the node may have heard from a leader just before. Unlike the leader
-/// hint, it survives a broken connection.
+/// Protects the leader's read lease by blocking this node from voting or campaigning for one election timeout after it
+/// hears from a leader. Voting is also blocked after a restart, since the node may have heard from a leader just
+/// before. Unlike the leader hint, the block is not cleared by a broken connection.
 /// </summary>
 internal struct VotePromise
 {
@@ -76,12 +76,14 @@ internal struct VotePromise
     private long _untilMicros;
 
     /// <summary>
-    /// True if a leader's message arrived since the last tick. The promise runs from the next tick, because after a
-    /// stall the cached time may be older than the message.
+    /// True if a leader's message arrived since the last tick. The no-vote period is measured from the next tick,
+    /// because after a stall the cached time may be older than the message.
     /// </summary>
     private bool _isHeard;
 
-    /// <summary>Starts the first promise. A duration of 0 disables promises.</summary>
+    /// <summary>
+    /// Sets the length of the no-vote period and starts the first one. A length of 0 never blocks voting.
+    /// </summary>
     public void Start(long micros, long nowMicros) =>
         (_micros, _untilMicros, _isHeard) = (micros, nowMicros + micros, false);
 
@@ -96,9 +98,11 @@ internal struct VotePromise
         }
     }
 
-    /// <summary>True while no vote may be given.</summary>
+    /// <summary>Returns true while this node must not vote.</summary>
     public readonly bool Holds(long nowMicros) => _isHeard || nowMicros < _untilMicros;
 
-    /// <summary>Returns the time at which the promise expires unless another message from the leader arrives.</summary>
+    /// <summary>
+    /// Returns the time at which this node may vote again, unless it hears from the leader before then.
+    /// </summary>
     public readonly long Ends(long nowMicros) => _isHeard ? nowMicros + _micros : _untilMicros;
 }

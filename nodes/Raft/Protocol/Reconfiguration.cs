@@ -20,7 +20,9 @@ internal sealed class Reconfiguration(
     /// </summary>
     private ulong _pending;
 
-    /// <summary>The read round after which a removed leader steps down, or 0 if there is none.</summary>
+    /// <summary>
+    /// The heartbeat round that a quorum must confirm before a removed leader steps down, or 0 if none was started.
+    /// </summary>
     private ulong _leaveRound;
 
     /// <summary>
@@ -41,8 +43,8 @@ internal sealed class Reconfiguration(
     public bool IsUnderWay => members.Roster.Configuration.IsJoint || _pending > log.Applied;
 
     /// <summary>
-    /// False while a crash would revert this node to the previous configuration. It would then need the old members'
-    /// votes, so removed nodes must not be decommissioned yet.
+    /// True if the current configuration would survive a crash. Until then a restart could restore the previous
+    /// configuration and require the old members' votes, so removed nodes must not be decommissioned yet.
     /// </summary>
     public bool IsDurable => _record == 0;
 
@@ -82,8 +84,8 @@ internal sealed class Reconfiguration(
     }
 
     /// <summary>
-    /// Returns false if the change would leave too few responsive voters for a quorum, so that it could not even be
-    /// undone. Leader only.
+    /// Returns false if the change would leave too few responsive voters for a quorum. The cluster could then commit
+    /// nothing, not even a change that reverts this one. Call only on the leader.
     /// </summary>
     public bool WouldDecide(in ConfigurationChange change) =>
         ConfigurationChanger.Apply(members.Roster, change, out var next) != ChangeError.None

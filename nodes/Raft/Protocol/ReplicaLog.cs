@@ -39,7 +39,8 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
     public ulong KnownCommit { get; private set; }
 
     /// <summary>
-    /// False during the recovery of a log whose prefix was released, until its checkpoint has been read.
+    /// True if the state that precedes the first log entry is known. It is false during recovery of a compacted log,
+    /// until the checkpoint has been read.
     /// </summary>
     public bool IsAnchored { get; private set; } = true;
 
@@ -48,11 +49,11 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
     /// </summary>
     public ulong LastConfiguration { get; private set; }
 
-    /// <summary>Entry bytes that are not committed yet.</summary>
+    /// <summary>The total size of the uncommitted entries, in bytes.</summary>
     public long UncommittedBytes =>
         Entries.BytesBetween(ulong.Max(Commit, Entries.BaseIndex), Entries.LastIndex);
 
-    /// <summary>Entry bytes that are not applied yet.</summary>
+    /// <summary>The total size of the unapplied entries, in bytes.</summary>
     public long UnappliedBytes =>
         Entries.BytesBetween(ulong.Max(Applied, Entries.BaseIndex), Entries.LastIndex);
 
@@ -244,8 +245,8 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
     }
 
     /// <summary>
-    /// Restarts the stuck-disk timer. If votes needed more than an election timeout to persist, entries will too and
-    /// another leader would do no better, so the timeout is extended.
+    /// Restarts the stuck-disk timer. The timeout is extended if persisting votes took longer than an election timeout,
+    /// because log writes will be equally slow and electing another leader would not help.
     /// </summary>
     public void WatchDisk(long voteMicros) => (_diskProgressMicros, _diskTimeoutMicros) =
         (time.Now, long.Max(options.ElectionTimeoutMicros, voteMicros));
