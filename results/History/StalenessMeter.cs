@@ -65,7 +65,7 @@ internal sealed class StalenessMeter(IReadOnlyList<PhaseSpan> phases)
             window.Value.MaxAge, window.Value.Lost))];
 
     /// <summary>
-    /// Returns a total row and one row per node, for each phase and then for the whole measured time.
+    /// Returns a total row and one row per node, for each phase and then for all measured phases combined.
     /// </summary>
     public IReadOnlyList<StalenessRow> Rows()
     {

@@ -7,7 +7,9 @@ namespace Testbed.Results;
 /// <summary>Parses the steps of list-append transactions and builds the history for the checker.</summary>
 internal sealed class TransactionLines(HistoryValues values)
 {
-    /// <summary>A sentinel used instead of a list length. It marks an append step, and one value follows.</summary>
+    /// <summary>
+    /// A sentinel stored in place of a list length to mark an append step. The appended value follows it.
+    /// </summary>
     public const int Append = -1;
 
     private const string Form = """'value' must be a list of steps such as ["append",1,2] and ["r",1,[2]]""";
@@ -22,7 +24,10 @@ internal sealed class TransactionLines(HistoryValues values)
     /// </summary>
     public List<long> Steps { get; private set; } = [];
 
-    /// <summary>Fills <see cref="Steps"/> from the value of a line; throws <see cref="FormatException"/>.</summary>
+    /// <summary>
+    /// Parses an event's 'value' field into <see cref="Steps"/>. Throws <see cref="FormatException"/> if it is
+    /// malformed.
+    /// </summary>
     public void Read(ReadOnlySpan<byte> json, HistoryEventType type)
     {
         Steps.Clear();

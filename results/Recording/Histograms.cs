@@ -7,7 +7,7 @@ namespace Testbed.Results;
 /// </summary>
 internal static class Histograms
 {
-    /// <summary>One hour.</summary>
+    /// <summary>The highest trackable value: one hour.</summary>
     public const long HighestNanos = 3_600_000_000_000;
 
     public const int Digits = 3;
@@ -15,8 +15,8 @@ internal static class Histograms
     public static LongHistogram Create() => new(1, HighestNanos, Digits);
 
     /// <summary>
-    /// Returns a percentile in microseconds. Uses the nearest-rank method, as windows do, because the library may round
-    /// the rank down.
+    /// Returns a percentile in microseconds. Uses the nearest-rank method, for consistency with windows.csv, because
+    /// HdrHistogram may round the rank down.
     /// </summary>
     public static double? MicrosAt(LongHistogram? histogram, double percentile) => MicrosOfRank(
         histogram, LatencyPoint.Rank(histogram?.TotalCount ?? 0, (int)Math.Round(percentile * 10)));

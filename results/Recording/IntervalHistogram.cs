@@ -9,12 +9,16 @@ namespace Testbed.Results;
 /// </summary>
 internal sealed class IntervalHistogram() : LongHistogram(1, Histograms.HighestNanos, Histograms.Digits)
 {
-    /// <summary>Reused, since a few arrays of this size cause a full garbage collection.</summary>
+    /// <summary>
+    /// A reusable buffer. Allocating even a few arrays of this size triggers a full garbage collection.
+    /// </summary>
     private long[] _counts = [];
 
     public long MaxValue => TotalCount == 0 ? 0 : GetValueAtPercentile(100);
 
-    /// <summary>The counts, which may end with zeros. They are valid until the next call.</summary>
+    /// <summary>
+    /// Returns the bucket counts, possibly with trailing zeros. The result is valid until the next call.
+    /// </summary>
     public IRecordedData ToRecordedData()
     {
         var length = 1;
@@ -34,7 +38,7 @@ internal sealed class IntervalHistogram() : LongHistogram(1, Histograms.HighestN
 
     private sealed record RecordedCounts(long[] Counts) : IRecordedData
     {
-        /// <summary>Marks the V2 encoding.</summary>
+        /// <summary>The magic number of HdrHistogram's V2 encoding.</summary>
         public int Cookie => 0x1c849303 | 0x10;
 
         public int NormalizingIndexOffset => 0;

@@ -2,7 +2,7 @@ using HdrHistogram;
 
 namespace Testbed.Results;
 
-/// <summary>Counts and histograms of one (phase, type, outcome).</summary>
+/// <summary>The counts and histograms for one combination of phase, operation type and outcome.</summary>
 internal sealed class PhaseCell
 {
     public long Count;

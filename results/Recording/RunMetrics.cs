@@ -3,7 +3,7 @@ namespace Testbed.Results;
 /// <summary>The recorder's aggregated results, from which the summary is built.</summary>
 public sealed record RunMetrics
 {
-    /// <summary>Phases in order.</summary>
+    /// <summary>The phases of the run, in chronological order.</summary>
     public required IReadOnlyList<PhaseSpan> Phases { get; init; }
 
     /// <summary>The total duration of the measured phases.</summary>
@@ -35,7 +35,7 @@ public sealed record RunMetrics
     /// <summary>The count of each failure reason across all phases, most frequent first.</summary>
     public required IReadOnlyList<KeyValuePair<string, long>> Reasons { get; init; }
 
-    /// <summary>Times that were negative or above one hour and were clamped.</summary>
+    /// <summary>The number of durations that were clamped because they were negative or longer than one hour.</summary>
     public required long Clamped { get; init; }
 
     /// <summary>

@@ -11,7 +11,7 @@ namespace Testbed.Results;
 /// Operations that complete even later get additional rows at the end of the file.</remarks>
 public sealed class RunRecorder : IDisposable
 {
-    /// <summary>Age at which a window is written.</summary>
+    /// <summary>How long a window is kept in memory before it is written to disk.</summary>
     public const long HoldNanos = 5_000_000_000;
 
     private const int MaxTimesInMemory = 1_000_000;
@@ -120,7 +120,7 @@ public sealed class RunRecorder : IDisposable
 
     /// <summary>
     /// Writes all elapsed windows immediately, which is safe while no operation is in flight. Calling this after the
-    /// load phase keeps that work, and its JIT compilation, out of the measured time.
+    /// load phase keeps the writing, and its JIT compilation, out of the measurement phase.
     /// </summary>
     public void WriteEndedWindows()
     {
@@ -299,7 +299,7 @@ public sealed class RunRecorder : IDisposable
                 continue;
             }
 
-            // The lookup is by name, so do it only once per cell when possible.
+            // Looking up a phase by name is slow, so do it once per cell if the window is within a single phase.
             var only = whole ? _phases.Cell(first, i) : null;
             var isTimed = Window.OutcomeOf(i) != Outcome.Shed;
             foreach (var sample in cell)
@@ -341,7 +341,7 @@ public sealed class RunRecorder : IDisposable
         _log.Add(window);
     }
 
-    /// <summary>Exact p50, p99 and maximum (nearest rank) in microseconds.</summary>
+    /// <summary>Returns the exact (nearest-rank) p50, p99 and maximum, in microseconds.</summary>
     private (double P50, double P99, double Max) Ranks(List<WindowSample> cell, bool latency)
     {
         if (_scratch.Length < cell.Count)

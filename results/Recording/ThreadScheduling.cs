@@ -13,8 +13,8 @@ public static class ThreadScheduling
 
     /// <summary>
     /// Stops the calling thread from preempting others when it wakes. On Linux 6.12 and later, its long time slice also
-    /// lets any other thread preempt it. The thread keeps its CPU share: if it starved, it would block the history and
-    /// thus the load, and every garbage collection would wait for it.
+    /// lets any other thread preempt it. The thread keeps its CPU share, because a starved thread would block history
+    /// writing, and thus the load generator, and would delay every garbage collection.
     /// </summary>
     public static void GiveWay()
     {

@@ -55,7 +55,10 @@ internal sealed class Window
     }
 }
 
-/// <summary>The windows not yet written, and those reopened by operations that ended too late.</summary>
+/// <summary>
+/// Holds the windows that have not been written yet, and windows reopened for operations that completed after their
+/// window was written.
+/// </summary>
 internal sealed class OpenWindows
 {
     private readonly SortedDictionary<long, Window> _open = [];

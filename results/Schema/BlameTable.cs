@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Testbed.Results;
 
-/// <summary>The party that is responsible for a cause.</summary>
+/// <summary>The component responsible for a problem in a run: the store, the machine or the test setup.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<Blame>))]
 public enum Blame
 {
@@ -12,7 +12,7 @@ public enum Blame
     [JsonStringEnumMemberName("machine")]
     Machine,
 
-    /// <summary>The harness, the client, the description or the options.</summary>
+    /// <summary>The test setup: the harness, the client, the store description or the command-line options.</summary>
     [JsonStringEnumMemberName("test")]
     Test,
 }
@@ -37,7 +37,7 @@ public static class BlameTable
         [CauseKind.CorruptRead] = new(Blame.Store),
         [CauseKind.PromiseBroken] = new(Blame.Store),
 
-        // Ctrl-C may reach the nodes too.
+        // Ctrl-C may also be delivered to the node processes, so an interrupt can explain a node's exit.
         [CauseKind.Crashed] = new(Blame.Store) { ExplainedBy = [CauseKind.Interrupted] },
         [CauseKind.RefusedToStart] = new(Blame.Store) { ExplainedBy = [CauseKind.Interrupted] },
         [CauseKind.NodeEnded] = new(Blame.Store) { ExplainedBy = [CauseKind.Interrupted] },
@@ -78,7 +78,7 @@ public static class BlameTable
 
     public static Blame Of(CauseKind kind) => Rows[kind].Blame;
 
-    /// <summary>The causes that no other cause of the run explains.</summary>
+    /// <summary>Returns the run's root causes, omitting any cause that is a consequence of another.</summary>
     public static IEnumerable<Cause> RootCauses(this Summary run)
     {
         var kinds = run.Causes.Select(cause => cause.Kind).ToHashSet();
@@ -101,8 +101,8 @@ public static class BlameTable
         return deciding.Count > 0 && deciding.All(cause => Rows[cause.Kind].IsTransient) && !run.HasStoreFailed();
     }
 
-    /// <param name="IsTransient">True if the cause may or may not recur in an identical run, regardless of the
-    /// store.</param>
+    /// <param name="IsTransient">True if the problem is intermittent and independent of the store, so that a retry may
+    /// succeed.</param>
     private sealed record Row(Blame Blame, bool IsTransient = false)
     {
         /// <summary>If the run also has one of these causes, this cause is a consequence, not a root cause.</summary>

@@ -2,9 +2,11 @@ using System.Text.Json.Serialization;
 
 namespace Testbed.Results;
 
-/// <summary>The failure budget: how many more nodes could have failed during the measured time.</summary>
-/// <param name="UntilOutage">The further node failures that were tolerable without an outage.</param>
-/// <param name="UntilLoss">The further node failures that were tolerable without data loss.</param>
+/// <summary>
+/// The failure budget: how many more node failures the cluster could have tolerated during the measurement phase.
+/// </summary>
+/// <param name="UntilOutage">The number of additional nodes that could fail without causing an outage.</param>
+/// <param name="UntilLoss">The number of additional nodes that could fail without causing data loss.</param>
 public sealed record BudgetMetrics(BudgetSpan UntilOutage, BudgetSpan UntilLoss)
 {
     /// <summary>Computes the metrics for an interval. Returns null if it contains no sample.</summary>
@@ -17,8 +19,8 @@ public sealed record BudgetMetrics(BudgetSpan UntilOutage, BudgetSpan UntilLoss)
     }
 
     /// <summary>
-    /// Summarizes one column, treating each sample as valid until the next. A period below the maximum counts in full,
-    /// even if a rebuild continues past the measured time.
+    /// Summarizes one column of budget.csv, treating each sample as valid until the next. A period of reduced budget is
+    /// counted to its end, even if a rebuild continues past the measurement phase.
     /// </summary>
     private static BudgetSpan SpanOf(List<BudgetRow> rows, Func<BudgetRow, int> nodes, long untilNanos)
     {

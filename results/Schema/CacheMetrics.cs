@@ -8,7 +8,7 @@ public sealed record CacheMetrics(long Hits, long Misses)
     /// <summary>The fraction of reads that were hits, or null if no read completed.</summary>
     public double? HitRatio => Hits + Misses == 0 ? null : (double)Hits / (Hits + Misses);
 
-    /// <summary>One entry for each fault that began during the measured time.</summary>
+    /// <summary>The hit ratio's recovery after each fault that began during the measurement phase.</summary>
     public IReadOnlyList<CacheRecovery> Recoveries { get => field ?? []; init; }
 
     public static CacheMetrics Of(IEnumerable<OperationSummary> operations, string phase = PhaseNames.Measured)

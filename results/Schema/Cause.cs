@@ -18,7 +18,7 @@ public enum CauseKind
     /// <summary>A node crashed under a fault that had not damaged its files.</summary>
     Crashed,
 
-    /// <summary>A node did not start after a fault that its files must survive.</summary>
+    /// <summary>A node failed to restart after a fault that should have left its files usable.</summary>
     RefusedToStart,
 
     /// <summary>Another program took the port of a node.</summary>
@@ -29,7 +29,7 @@ public enum CauseKind
     RecordsNotLoaded,
 
     /// <summary>
-    /// None of the first records was read back as written, which suggests an error in the store's description.
+    /// None of the first records loaded could be read back correctly, which suggests an error in the store description.
     /// </summary>
     RecordsNotReadBack,
 
@@ -68,22 +68,24 @@ public enum CauseKind
     /// <summary>So many operations were outstanding that part of the load was not sent.</summary>
     LoadShed,
 
-    /// <summary>The run is VOID, and was made by a release that did not record causes.</summary>
+    /// <summary>
+    /// The run is VOID for an unknown reason, because the release that produced it did not record causes.
+    /// </summary>
     NotRecorded,
 
     /// <summary>The final read of some keys got no response, although all faults were healed.</summary>
     KeysUnanswered,
 
-    /// <summary>A kind of operation never succeeded in the measured time.</summary>
+    /// <summary>An operation type never succeeded during the measurement phase.</summary>
     NeverSucceeded,
 
-    /// <summary>The checker could not decide the history.</summary>
+    /// <summary>The checker could not determine whether the history is valid.</summary>
     CheckUndecided,
 
-    /// <summary>The store makes a promise that could not be checked.</summary>
+    /// <summary>One of the store's declared guarantees could not be checked.</summary>
     PromiseNotJudged,
 
-    /// <summary>The history has anomalies, but none of them breaks a promise.</summary>
+    /// <summary>The history has anomalies, but none violates the store's declared guarantees.</summary>
     AllowedAnomaly,
     ThresholdMissed,
 
@@ -93,11 +95,12 @@ public enum CauseKind
     /// <summary>The cluster declared its data lost, and <c>--allow-outage</c> was given.</summary>
     AllowedDataLoss,
 
-    /// <summary>A kind of operation never succeeded, and <c>--allow-outage</c> was given.</summary>
+    /// <summary>An operation type never succeeded, and <c>--allow-outage</c> was given.</summary>
     AllowedOutage,
 
     /// <summary>
-    /// The history is valid, but another promise, or the recovery from a fault, could not be checked.
+    /// The history is valid, but one of the store's other guarantees, or its recovery from a fault, could not be
+    /// checked.
     /// </summary>
     PartlyJudged,
 
@@ -109,7 +112,7 @@ public enum CauseKind
 /// <param name="Detail">A human-readable explanation, phrased as a clause.</param>
 public sealed record Cause(CauseKind Kind, string Detail)
 {
-    /// <summary>The promise that was broken or not judged.</summary>
+    /// <summary>The guarantee that was violated or could not be checked.</summary>
     [JsonConverter(typeof(PromiseJson))]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Promise? Promise { get; init; }
@@ -126,7 +129,7 @@ public sealed record Cause(CauseKind Kind, string Detail)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Fault { get; init; }
 
-    /// <summary>The threshold that was missed, as it was written.</summary>
+    /// <summary>The expression of the threshold that was not met, as the user wrote it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Threshold { get; init; }
 

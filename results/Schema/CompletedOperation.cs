@@ -10,7 +10,10 @@ public readonly record struct CompletedOperation
     public required OperationType Type { get; init; }
     public required Outcome Outcome { get; init; }
 
-    /// <summary>True for the write after a cache miss. It adds no goodput, or misses would count twice.</summary>
+    /// <summary>
+    /// True if this write fills the cache after a miss. Such writes are excluded from goodput, so that a miss does not
+    /// count as two operations.
+    /// </summary>
     public bool IsFill { get; init; }
 
     /// <summary>

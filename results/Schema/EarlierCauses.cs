@@ -52,7 +52,7 @@ internal static class EarlierCauses
         causes.AddRange((run.Reactions ?? []).Where(reaction => reaction.IsUnfair).Select(stop => stop.ToCause()));
         if (causes.Count == 0)
         {
-            // Linearizability was the only promise in 0.1.0.
+            // Release 0.1.0 checked only linearizability.
             causes.Add(new Cause(CauseKind.PromiseBroken, run.VerdictReason) { Promise = Promise.Linearizable });
         }
 

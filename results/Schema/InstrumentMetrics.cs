@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Testbed.Results;
 
-/// <summary>The harness's own overhead during the measured time.</summary>
+/// <summary>The harness's own overhead during the measurement phase.</summary>
 /// <param name="CpuMicrosPerOperation">The CPU time of the harness, its generators and client programs.</param>
 /// <param name="ProxyCpuMicrosPerOperation">The CPU time of the link proxy, or null if there was no proxy or it was not
 /// measured.</param>
@@ -11,7 +11,7 @@ namespace Testbed.Results;
 public sealed record InstrumentMetrics(
     double CpuMicrosPerOperation, double? ProxyCpuMicrosPerOperation, string? Warning);
 
-/// <summary>The CPU usage of other programs and the host, averaged over the measured time.</summary>
+/// <summary>CPU steal time and CPU usage by other processes, averaged over the measurement phase.</summary>
 /// <param name="OtherCpus">The CPUs used by other programs, or null if not measured.</param>
 /// <param name="Spans">The periods in which this usage disturbed the run.</param>
 public sealed record DisturbanceMetrics(
@@ -24,5 +24,5 @@ public sealed record DisturbanceMetrics(
     public long? ThrottledPeriods { get; init; }
 }
 
-/// <summary>A sequence of consecutive disturbed windows, with their average CPU usage.</summary>
+/// <summary>A continuous period of CPU contention from outside the run, with the average CPU capacity lost.</summary>
 public sealed record DisturbedSpan(long FromNs, long UntilNs, double? OtherCpus, double StolenCpus);

@@ -22,7 +22,7 @@ public sealed record AnomalyEntry(
     IReadOnlyList<TransactionEntry> Transactions, IReadOnlyList<DependencyEntry> Cycle,
     IReadOnlyList<string> Explanation, IReadOnlyList<string> Faults);
 
-/// <param name="Type">ok, fail or info, as in the history.</param>
+/// <param name="Type">The type of the completion event: "ok", "fail" or "info".</param>
 /// <param name="When">The time of the transaction as text, on the time axis that reports use.</param>
 /// <param name="Steps">The reads and appends. Only appends are listed unless the transaction is known to have
 /// committed.</param>

@@ -19,9 +19,9 @@ public enum JudgedResult
     Broken,
 }
 
-/// <summary>The result for one promise, planned fault or replica of a run.</summary>
-/// <param name="Name">The promise, the id of the fault, or the node.</param>
-/// <param name="Because">The reason why the subject was broken or not judged. Empty if it held.</param>
+/// <summary>The result of checking one guarantee, planned fault or replica in a run.</summary>
+/// <param name="Name">The name of the guarantee, the ID of the fault, or the name of the node.</param>
+/// <param name="Because">The reason why the check failed or could not be made. Empty if the check passed.</param>
 public sealed record Judgement(JudgedSubject Subject, string Name, JudgedResult Result, string Because);
 
 internal sealed class SubjectConverter()

@@ -69,15 +69,15 @@ public enum MetricUnit : byte
 }
 
 /// <summary>
-/// Describes a column of <c>nodes.csv</c> that is reported as a metric. The sampler, summaries, comparisons and report
-/// pages all work from this description alone.
+/// Defines a metric based on a column of <c>nodes.csv</c>. This one definition drives sampling, summaries, comparisons
+/// and report pages.
 /// </summary>
 /// <param name="Of">Gets the metric's value from a sample, or null if the node did not report it.</param>
 public sealed record NodeMetric(string Name, Func<NodeRow, double?> Of, MetricUnit Unit)
 {
     /// <summary>
-    /// True if the value only increases during a process's lifetime. A counter is summarized by its increase over the
-    /// measured time, and any other metric by its maximum.
+    /// True if the value only increases during a process's lifetime. A counter is summarized by its increase during the
+    /// measurement phase, and any other metric by its maximum.
     /// </summary>
     public bool IsCounter { get; init; }
 
@@ -98,7 +98,7 @@ public sealed record NodeMetric(string Name, Func<NodeRow, double?> Of, MetricUn
     /// <summary>The metric's name in comparisons, or null if it is not compared.</summary>
     public string? Compared { get; init; }
 
-    /// <summary>True if the summary records an aggregate of the metric over the measured time.</summary>
+    /// <summary>True if the summary includes this metric, aggregated over the measurement phase.</summary>
     public bool IsSummarised => Header is not null || Compared is not null;
 
     /// <summary>The name of the aggregated metric in the summary.</summary>

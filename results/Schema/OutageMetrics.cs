@@ -17,7 +17,7 @@ public sealed record SpanMetrics(string Operation, long Offered, long Ok, double
 /// <summary>The longest read outage and the longest write outage of any single key.</summary>
 public sealed record KeyOutageMetrics(long ReadNs, long WriteNs);
 
-/// <summary>The fraction of keys that were available, computed for each second of the measured time.</summary>
+/// <summary>The fraction of keys that were available, computed for each second of the measurement phase.</summary>
 /// <param name="Seconds">The seconds in which at least one key was unavailable.</param>
 public sealed record KeyAvailability(double MeanShare, double LowestShare, IReadOnlyList<KeySecond> Seconds);
 

@@ -22,7 +22,9 @@ public sealed record PlanDeviation(long PlannedAtNs, long? PlannedForNs, long? A
 
     private long LengthToleranceNs => Math.Max(MinLengthToleranceNs, (PlannedForNs ?? 0) / 10);
 
-    /// <summary>Returns null if the fault started and ended within the tolerances.</summary>
+    /// <summary>
+    /// Returns a fault's deviation from its schedule, or null if its start and duration were within tolerance.
+    /// </summary>
     public static PlanDeviation? Find(long plannedAtNs, long? plannedUntilNs, long appliedNs, long? untilNs)
     {
         var deviation = new PlanDeviation(plannedAtNs, plannedUntilNs - plannedAtNs, untilNs - appliedNs);

@@ -12,7 +12,9 @@ namespace Testbed.Results;
 public sealed record PromiseFinding(
     [property: JsonConverter(typeof(PromiseJson))] Promise Promise, bool IsPromised, bool? Held, string Found)
 {
-    /// <summary>True if the store makes the promise, but it does not apply to a run of this workload or size.</summary>
+    /// <summary>
+    /// True if the store declares this guarantee, but it does not apply to the run's workload or size.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOutOfScope { get; init; }
 

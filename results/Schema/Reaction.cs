@@ -14,7 +14,7 @@ public enum ReactionKind
     LostWrites,
     ServedWrongData,
 
-    /// <summary>Wrong data were seen on a node that was not damaged.</summary>
+    /// <summary>Corrupt data spread to a node that the fault had not damaged.</summary>
     SpreadWrongData,
 }
 
@@ -25,8 +25,8 @@ public enum ReactionKind
 public sealed record Reaction(ReactionKind Kind, IReadOnlyList<string> Nodes, string Fault, string Detail = "")
 {
     /// <summary>
-    /// True if the fault does not justify the node's stopping, which makes the run invalid. Wrong responses are checked
-    /// against the promises instead.
+    /// True if the node stopped although it should have survived the fault, which makes the run invalid. Incorrect
+    /// responses are checked separately, against the store's guarantees.
     /// </summary>
     public bool IsUnfair { get; init; }
 

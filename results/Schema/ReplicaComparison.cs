@@ -46,7 +46,7 @@ public enum ReplicaGapKind
     Silent,
 }
 
-/// <summary>A node that was not compared, or not on all keys.</summary>
+/// <summary>A node that was partly or entirely excluded from the replica comparison.</summary>
 /// <param name="Keys">The number of keys for which a silent node did not respond.</param>
 public sealed record ReplicaGap(string Node, ReplicaGapKind Kind, long Keys = 0)
 {
@@ -77,7 +77,7 @@ public sealed record ReplicaComparison(ReplicaState State)
     /// <summary>The reasons why nodes were not fully compared. Empty in runs from earlier releases.</summary>
     public IReadOnlyList<ReplicaGap> Gaps { get => field ?? []; init; }
 
-    /// <summary>Every member of the cluster answered for every key.</summary>
+    /// <summary>True if every cluster member responded for every key.</summary>
     [JsonIgnore]
     public bool IsComplete => Gaps.All(gap => gap.Kind == ReplicaGapKind.NoMember) && Unasked.Count == Gaps.Count;
 

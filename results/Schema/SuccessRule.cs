@@ -10,7 +10,8 @@ namespace Testbed.Results;
 public static class SuccessRule
 {
     /// <summary>
-    /// Explains why these operations prove nothing. Returns null if every attempted type succeeded at least once.
+    /// Returns a message that names the operation types that never succeeded, which makes a run inconclusive. Returns
+    /// null if every attempted type succeeded at least once.
     /// </summary>
     /// <param name="kinds">The singular name of each operation type, with its attempts and successes.</param>
     public static string? WhyNoProof(IEnumerable<(string Name, long Tried, long Succeeded)> kinds)
@@ -27,17 +28,20 @@ public static class SuccessRule
     }
 
     /// <summary>
-    /// Explains why a run's measured time proves nothing. Returns null if every attempted type succeeded at least once.
+    /// Returns a message that names the operation types that never succeeded during the measurement phase. Returns null
+    /// if every attempted type succeeded at least once.
     /// </summary>
     public static string? WhyNoProof(IEnumerable<OperationSummary> operations) =>
         WhyNoProof(Measured(operations).Select(o => (o.Operation, o.Offered, Successes(o))));
 
-    /// <summary>The kinds of operation that were tried in the measured time, and never succeeded.</summary>
+    /// <summary>
+    /// Returns the operation types that were attempted during the measurement phase but never succeeded.
+    /// </summary>
     public static IEnumerable<string> NeverSucceeded(IEnumerable<OperationSummary> operations) =>
         Measured(operations).Where(o => o.Offered > 0 && Successes(o) == 0).Select(o => o.Operation);
 
     /// <summary>
-    /// Describes the failures of each operation type in the measured time. Returns null if there were none.
+    /// Describes the failures of each operation type during the measurement phase. Returns null if there were none.
     /// </summary>
     public static string? Failures(IEnumerable<OperationSummary> operations) =>
         string.Join(", ", Measured(operations).Where(o => o.Answered < o.Offered).Select(o => string.Create(

@@ -25,7 +25,9 @@ public sealed record Summary
     /// <summary>The causes of the verdict, most severe first. Empty for an unqualified VALID.</summary>
     public IReadOnlyList<Cause> Causes { get => field ?? EarlierCauses.Of(this); init; }
 
-    /// <summary>The result for each promise, planned fault and replica. Empty in runs from earlier releases.</summary>
+    /// <summary>
+    /// The check result for each guarantee, planned fault and replica. Empty in runs from earlier releases.
+    /// </summary>
     public IReadOnlyList<Judgement> Judgements { get => field ?? []; init; }
 
     /// <summary>The thresholds that the run had to meet, with their results.</summary>
@@ -44,21 +46,23 @@ public sealed record Summary
     /// </summary>
     public IReadOnlyList<DowntimeMetrics>? Downtime { get; init; }
 
-    /// <summary>Schedule lag p99 in ns; null for closed loop.</summary>
+    /// <summary>The p99 schedule lag in nanoseconds, or null for a closed-loop run.</summary>
     public long? ScheduleLagP99Ns { get; init; }
 
     /// <summary>The fraction of offered operations that were sent. Null for a closed loop.</summary>
     public double? AttemptedShare { get; init; }
 
     /// <summary>
-    /// The fraction of transactions offered in the measured time that aborted. Null if the run has no transactions.
+    /// The fraction of transactions in the measurement phase that aborted. Null if the run has no transactions.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public double? AbortRate => Operations.Where(o => o.Phase == PhaseNames.Measured).ToList() is var measured
         && measured.Exists(o => OperationNames.Find(o.Operation) == OperationType.Append)
             ? (double)measured.Sum(o => o.Aborted) / Math.Max(1, measured.Sum(o => o.Offered)) : null;
 
-    /// <summary>Cache hits and misses. Null unless the run uses a cache workload or the cache promise.</summary>
+    /// <summary>
+    /// Cache hits and misses. Null unless the run uses a cache workload or is checked with cache semantics.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public CacheMetrics? Cache { get; init; }
 
@@ -225,8 +229,8 @@ public sealed record ReadBackMetrics(long AnsweredKeys, long UnansweredKeys)
 }
 
 /// <summary>
-/// The checker's counts. <c>IndefiniteWrites</c> counts writes with an unknown outcome, and <c>IndefiniteSeen</c> those
-/// of them that a read returned.
+/// The checker's counts. <c>IndefiniteWrites</c> is the number of writes with an unknown outcome, and
+/// <c>IndefiniteSeen</c> is the number of those writes that a read later observed.
 /// </summary>
 public sealed record CheckMetrics(
     string Result, long Operations, long Keys, long AcknowledgedWrites, long LostWrites, long StaleReads,
@@ -234,20 +238,21 @@ public sealed record CheckMetrics(
     string? Counterexample)
 {
     /// <summary>
-    /// Acknowledged writes that no read returned and after which an older value was read. They are not counted as lost.
+    /// The number of acknowledged writes that were never observed and were followed by a read of an older value. These
+    /// writes are not counted as lost.
     /// </summary>
     public long? SuspectWrites { get; init; }
 
     /// <summary>
-    /// Other acknowledged writes that no read returned, so their loss would go undetected. Runs from 0.1.0 have neither
-    /// this count nor <c>SuspectWrites</c>.
+    /// The number of acknowledged writes, excluding <c>SuspectWrites</c>, that no read observed, so their loss would go
+    /// undetected. Release 0.1.0 recorded neither count.
     /// </summary>
     public long? UnreadWrites { get; init; }
 
-    /// <summary>Keys that were written more than once; null in runs of earlier releases.</summary>
+    /// <summary>The number of keys written more than once. Null in runs from earlier releases.</summary>
     public long? RewrittenKeys { get; init; }
 
-    /// <summary>The number of hits checked under the cache promise. Null if misses were checked too.</summary>
+    /// <summary>The number of cache hits checked. Null unless the history was checked with cache semantics.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Hits { get; init; }
 
@@ -260,7 +265,7 @@ public sealed record CheckMetrics(
 }
 
 /// <summary>
-/// Bytes stored on all nodes at the end of the run, and bytes transferred during the measured time.
+/// Bytes stored on all nodes at the end of the run, and bytes transferred during the measurement phase.
 /// <c>SentPerOperation</c> includes both clients and nodes: in ECC the client distributes the data, whereas in Raft the
 /// leader does, so counting only nodes would favor ECC. A value is null if the nodes do not report it.
 /// </summary>
@@ -315,7 +320,9 @@ public sealed record FaultMetrics(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? WriteStallNs { get; init; }
 
-    /// <summary>Null if the fault kept to its plan, and in results from before 0.5.0.</summary>
+    /// <summary>
+    /// The fault's deviation from its schedule. Null if it ran as scheduled, and in runs before 0.5.0.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlanDeviation? Deviation { get; init; }
 }
@@ -331,14 +338,15 @@ public sealed record RebuildMetrics(
     long RebuiltBytes, long ReadBytes, double? ReadPerRebuilt);
 
 /// <summary>
-/// Describes a cluster that declares itself LOST because more nodes are empty than it tolerates. The final read then
-/// tries each key once. Refused keys are definitely lost, and answered keys are checked as usual. <c>LostWrites</c>
-/// counts all acknowledged writes if no key was answered; otherwise the number is unknown and is recorded as 0.
+/// Describes a cluster that declared itself LOST because more nodes lost their data than it can tolerate. The final
+/// read then tries each key once. Keys whose read is rejected are definitely lost, and the others are checked as usual.
+/// If no key could be read, <c>LostWrites</c> counts all acknowledged writes; otherwise the number is unknown and is
+/// recorded as 0.
 /// </summary>
 public sealed record LossMetrics(
     int EmptyNodes, int Tolerance, long RefusedKeys, long AnsweredKeys, long LostWrites = 0);
 
-/// <summary>One node's totals over the measured time.</summary>
+/// <summary>One node's totals for the measurement phase.</summary>
 public sealed record NodeTotals(
     string Node, double? CpuSeconds, long? MaxRssBytes, long? NetworkRxBytes, long? NetworkTxBytes,
     long? DiskWriteBytes, int Restarts, bool CaughtUp, string State)
@@ -355,7 +363,9 @@ public sealed record NodeTotals(
     [JsonIgnore]
     public bool IsDown => State == NodeRow.Down;
 
-    /// <summary>Metrics that have no field of their own, by <see cref="NodeMetric.SummaryName"/>.</summary>
+    /// <summary>
+    /// Additional metrics without a dedicated property, keyed by <see cref="NodeMetric.SummaryName"/>.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, double>? More { get; init; }
 

@@ -3,11 +3,13 @@ using System.Text.Json.Serialization;
 namespace Testbed.Results;
 
 /// <summary>How often the nodes synced, renamed or removed a file.</summary>
-/// <param name="Event">sync, rename or removal.</param>
+/// <param name="Event">The event type: "sync", "rename" or "removal".</param>
 /// <param name="Path">The path relative to the data directory, with each number replaced by *.</param>
 public sealed record FileEventCount(string Event, string Path, long Count);
 
-/// <summary>The syncs of all nodes during the measured time, excluding syncs during node startup.</summary>
+/// <summary>
+/// File sync statistics for all nodes during the measurement phase, excluding syncs during node startup.
+/// </summary>
 /// <param name="Timed">The number of syncs whose latency was sampled.</param>
 /// <param name="Uncounted">A mechanism by which the store makes data durable without a sync call, such as
 /// <c>O_SYNC</c>.</param>

@@ -4,7 +4,7 @@ using Testbed.Checker;
 
 namespace Testbed.Results;
 
-/// <summary>How a store keeps a value on several nodes.</summary>
+/// <summary>The method that a store uses to store a value redundantly across nodes.</summary>
 public enum Redundancy
 {
     /// <summary>Each node holds a copy.</summary>
@@ -21,12 +21,13 @@ public sealed record SystemFacts
     public bool IsLinearizable { get; init; }
 
     /// <summary>
-    /// The system's promises. They are not stored in the manifest, because the summary records which were checked.
+    /// The system's declared guarantees. They are not stored in the manifest, because the summary records which were
+    /// checked.
     /// </summary>
     [JsonIgnore]
     public Promises Promises { get => field ?? (IsLinearizable ? Promises.Linearizable : Promises.Nothing); init; }
 
-    /// <summary>Whether nodes hold copies or elements of a code.</summary>
+    /// <summary>Whether the system uses replication or erasure coding.</summary>
     [JsonPropertyName("is_coded")]
     [JsonConverter(typeof(RedundancyJson))]
     public Redundancy Redundancy { get; init; }
@@ -40,7 +41,7 @@ public sealed record SystemFacts
     /// <summary>True if the nodes do not report bytes stored and sent, so those metrics are empty.</summary>
     public bool HidesStored { get; init; }
 
-    /// <summary>Each node holds only some of the keys.</summary>
+    /// <summary>True if each node stores only a subset of the keys.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsSharded { get; init; }
 

@@ -8,11 +8,12 @@ public sealed record VerdictFile
 {
     public string Schema { get; init; } = "testbed.verdict/1";
 
-    /// <summary>valid, invalid or unknown.</summary>
+    /// <summary>The checker's result: "valid", "invalid" or "unknown".</summary>
     public required string Result { get; init; }
 
     /// <summary>
-    /// The verdict according to the promises, set by <c>harness check</c>. <c>Result</c> covers only linearizability.
+    /// The verdict with respect to the store's declared guarantees, set by <c>harness check</c>. In contrast,
+    /// <c>Result</c> covers only linearizability.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public VerdictKind? Verdict { get; init; }
@@ -23,7 +24,7 @@ public sealed record VerdictFile
 
     public required CheckMetrics Counts { get; init; }
 
-    /// <summary>Keys that are not linearizable.</summary>
+    /// <summary>The number of keys whose history is not linearizable.</summary>
     public required long InvalidKeys { get; init; }
 
     /// <summary>The number of keys for which the search exhausted its budget.</summary>
