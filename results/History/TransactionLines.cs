@@ -34,7 +34,7 @@ internal sealed class TransactionLines(HistoryValues values)
         var reader = new Utf8JsonReader(json, new JsonReaderOptions { AllowTrailingCommas = true });
         if (json is not [(byte)'[', ..] || !reader.Read())
         {
-            throw new FormatException(Form + "; other histories need another --model");
+            throw new FormatException(Form + "; for a non-transactional history, use a different --model");
         }
 
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
@@ -48,14 +48,14 @@ internal sealed class TransactionLines(HistoryValues values)
             var name = reader.GetString()!.Trim().TrimStart(':').ToLowerInvariant();
             if (name is not ("append" or "r" or "read"))
             {
-                throw new FormatException($"a step is '{name}', but the list-append model has only append and r");
+                throw new FormatException($"a list-append step must be 'append' or 'r'; got '{name}'");
             }
 
-            Steps.Add(Element(ref reader, json, "a step needs a key"));
+            Steps.Add(Element(ref reader, json, "a transaction step is missing its key"));
             if (name == "append")
             {
                 Steps.Add(Append);
-                Steps.Add(Element(ref reader, json, "an append needs a value"));
+                Steps.Add(Element(ref reader, json, "an 'append' step is missing its value"));
                 reader.Read();
             }
             else

@@ -55,7 +55,7 @@ public sealed record ReplicaGap(string Node, ReplicaGapKind Kind, long Keys = 0)
         ReplicaGapKind.Down => $"{Node} is down",
         ReplicaGapKind.NoMember => $"{Node} is not a member",
         ReplicaGapKind.CatchingUp => $"{Node} is still catching up",
-        _ => Invariant($"{Node} gave no answer for {Keys:N0} of the keys"),
+        _ => Invariant($"{Node} did not respond for {Keys:N0} of the keys"),
     };
 }
 
