@@ -4,7 +4,8 @@ using Testbed.Faults;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// Raises an event for each line that a node logs. These events cannot block the node, which has already moved on.
+/// Raises an event for each line that a node logs. Unlike file events, log events are observed after the fact and
+/// cannot block the node.
 /// </summary>
 internal static class LogEvents
 {

@@ -10,7 +10,8 @@ namespace Testbed.Harness.Clusters;
 /// transient errors until the leader accepts them. Throws <see cref="NodeControlException"/> on failure.
 /// </summary>
 /// <param name="addresses">Returns the host:port of each node. Called again for every attempt.</param>
-/// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
+/// <param name="certificates">The directory that contains the cluster's TLS certificate, or null if TLS is
+/// disabled.</param>
 internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, string? certificates = null)
     : IDisposable
 {
@@ -79,7 +80,9 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         return new MemberReplaced(node, former, status.Voter(node));
     }
 
-    /// <summary>Returns the node's newest voting incarnation, or 0 if the node is not a voter.</summary>
+    /// <summary>
+    /// Returns the highest incarnation number under which the node is a voter, or 0 if it is not a voter.
+    /// </summary>
     public async Task<long> VoterAsync(int node, CancellationToken cancel) =>
         (await LeaderAsync(cancel).ConfigureAwait(false))?.Voter(node) ?? 0;
 

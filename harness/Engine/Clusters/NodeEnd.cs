@@ -29,10 +29,12 @@ internal sealed record NodeEnd(int? Code) : FaultEvidence
     /// <summary>True if the node's machine was lost. This is not a crash, and the cluster restarts the node.</summary>
     public bool IsLost { get; init; }
 
-    /// <summary>The host's explanation of the exit, if any, as a clause to follow the node's name.</summary>
+    /// <summary>
+    /// The reason for the exit according to the host, if any. Messages prefix this text with the node's name.
+    /// </summary>
     public string? Cause { get; init; }
 
-    /// <summary>A clause that explains how the harness may have caused this exit, or null if it did not.</summary>
+    /// <summary>Explains how the harness may have caused this exit. Null if the harness was not involved.</summary>
     public string? Interference { get; init; }
 
     /// <summary>
@@ -42,7 +44,7 @@ internal sealed record NodeEnd(int? Code) : FaultEvidence
         && !IsKilledOnWindows && !OutOfMemory && !IsLost && !IsPortTaken && Interference is null;
 
     /// <summary>
-    /// True if the cause is unknown, as with a daemon, whose exit code goes to another parent process.
+    /// True if the reason for the exit is unknown. This happens with daemons, whose exit code the harness cannot read.
     /// </summary>
     public bool IsUnexplained => Code is null && Cause is null && Interference is null;
 

@@ -22,7 +22,7 @@ internal enum NodeActivity
 /// <param name="What">A sentence that describes the failure.</param>
 internal sealed record NodeFailure(int Node, string What)
 {
-    /// <summary>The node's exit, or null if the node is still running.</summary>
+    /// <summary>The node's exit status, or null if the node is still running.</summary>
     public NodeEnd? Exit { get; init; }
 
     public NodeActivity During { get; init; }
@@ -34,12 +34,12 @@ internal sealed record NodeFailure(int Node, string What)
     /// </summary>
     public bool IsCrash { get; init; }
 
-    /// <summary>True if the fault injection mechanism failed, such as the link proxy.</summary>
+    /// <summary>True if the component that failed is used for fault injection, such as the link proxy.</summary>
     public bool IsOfInjection { get; init; }
 
     public bool IsStoresOwn => Exit is { IsOwn: true } || (AtStart && Exit is null or { IsUnexplained: true });
 
-    /// <summary>The cause to record in the verdict, unless the failure is a reaction to a fault.</summary>
+    /// <summary>The cause to record in the verdict if no injected fault explains the failure.</summary>
     public CauseKind Kind => Exit switch
     {
         null when IsOfInjection => CauseKind.FaultNotAsPlanned,

@@ -97,7 +97,9 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
         return new NodeStatus(new Dictionary<string, string>(this) { ["caught_up"] = isReady ? "1" : "0" });
     }
 
-    /// <summary>Returns the node's newest voting incarnation, or 0 if the node is not a voter.</summary>
+    /// <summary>
+    /// Returns the highest incarnation number under which the node is a voter, or 0 if it is not a voter.
+    /// </summary>
     public long Voter(int node) => IncarnationIn("voters", node);
 
     public bool IsMember(int node) =>

@@ -76,7 +76,8 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
                 await ClusterCertificate.ConnectAsync(address, certificates, timeout.Token)
                     .ConfigureAwait(false));
 
-            // A container engine accepts connections on a published port before the proxy is listening.
+            // Send a command to verify the connection, because a container engine accepts connections on a published
+            // port before the proxy is listening.
             await control.AskAsync("links", cancel).ConfigureAwait(false);
             return control;
         }

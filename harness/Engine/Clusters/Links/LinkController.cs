@@ -34,7 +34,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     /// <summary>True if the proxy was started with <see cref="LinkPlan.MirrorPorts"/>.</summary>
     public bool MirrorsPorts { get; init; }
 
-    /// <summary>Returns true if a fault currently stalls either direction between two parties.</summary>
+    /// <summary>Returns true if an active fault blocks traffic in either direction between two endpoints.</summary>
     public bool IsCut(string one, string other) => _inForce.Values.Any(rules => rules.Effect.Stalls
         && (rules.Links.All.Contains(new(one, other)) || rules.Links.All.Contains(new(other, one))));
 
@@ -43,7 +43,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     {
         if (MirrorsPorts)
         {
-            // If the proxy has exited, its host reports that.
+            // Ignore errors here. If the proxy has exited, the node host reports the failure.
             Task refresh = control.AskAsync("refresh", cancel);
             await refresh.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -73,7 +73,8 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     }
 
     /// <summary>
-    /// Heals a fault, and waits until traffic flows in both directions, or in one if the other is idle.
+    /// Heals a fault and waits until traffic flows again. One direction is enough if nothing is being sent in the
+    /// other.
     /// </summary>
     public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
@@ -106,8 +107,8 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     }
 
     /// <summary>
-    /// Waits for an interval in which no bytes are forwarded and every direction has blocked traffic. At the timeout
-    /// one direction is enough, because the other may be idle.
+    /// Waits until a partition takes effect: no bytes are forwarded for a while, and traffic is being blocked in every
+    /// direction. Once the timeout expires, blocked traffic in one direction is enough, because the other may be idle.
     /// </summary>
     private Task<FaultEvidence> CutAsync(LinkSet links, PlannedFault fault, CancellationToken cancel)
     {
@@ -134,18 +135,23 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
             cancel);
     }
 
-    /// <summary>Waits until traffic shows the requested delay and, if there is a rate limit, has been queued.</summary>
+    /// <summary>
+    /// Waits until the proxy reports the requested delay. If the fault has a rate limit, also waits until some traffic
+    /// has been queued.
+    /// </summary>
     private async Task<FaultEvidence> SlowAsync(
         LinkSet links, LinkEffect effect, PlannedFault fault, CancellationToken cancel)
     {
         var asked = fault.Asked;
         var delay = TimeSpan.FromMilliseconds(effect.DelayMillis + effect.JitterMillis);
 
-        // This interval spans both counter readings, so a slow response cannot inflate the rate.
+        // Start timing before the first counter reading, so that a slow proxy response cannot inflate the measured
+        // rate.
         var counted = Stopwatch.StartNew();
         var before = await AskAsync("counters", cancel).ConfigureAwait(false);
 
-        // The first bytes of a new connection need three delays, two of them for the handshake.
+        // Wait at least three times the delay: a new connection is delayed twice during the handshake and once more for
+        // its first data.
         return await UntilAsync(
             fault.EvidenceTimeout(Timeout + delay, minimum: (delay * 3.25) + Poll),
             async (took, isLate) =>
@@ -174,7 +180,8 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
             within => $"no traffic on the links of {links.Name} was delayed or throttled within {within}; requested: {asked}",
             cancel).ConfigureAwait(false);
 
-        // About one chunk in four gets at least half of the jitter, so a few chunks are enough to reach this.
+        // Require the delay plus half the jitter. About one chunk in four is delayed that long, so a few chunks are
+        // enough.
         bool IsSlow(PairDelays delays) =>
             delays.Pieces > 0 && delays.MaxMillis >= effect.DelayMillis + (effect.JitterMillis / 2);
     }
@@ -190,7 +197,8 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         within => $"{links.Name} had no connection to reset for {within}",
         cancel);
 
-    /// <param name="look">Checks for evidence. Receives the elapsed time and whether this is the last attempt.</param>
+    /// <param name="look">Returns evidence that the change took effect, or null if there is none yet. Its arguments are
+    /// the elapsed time and whether this is the last attempt.</param>
     private static async Task<FaultEvidence> UntilAsync(
         TimeSpan timeout, Func<TimeSpan, bool, Task<FaultEvidence?>> look, Func<string, string> failure,
         CancellationToken cancel)
@@ -209,7 +217,9 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     private async Task<ProxyCounters> AskAsync(string command, CancellationToken cancel) =>
         new(await control.AskAsync(command, cancel).ConfigureAwait(false));
 
-    /// <summary>Removes the fault's rules. Returns a stopwatch that was started at that moment.</summary>
+    /// <summary>
+    /// Removes the fault's rules from the proxy. Returns a stopwatch that measures the time since their removal.
+    /// </summary>
     private async Task<Stopwatch> LiftAsync(PlannedFault fault)
     {
         var lastScan = Bypasses?.EndAsync(fault) ?? Task.CompletedTask;

@@ -8,8 +8,8 @@ namespace Testbed.Harness.Clusters.Links;
 /// <param name="DelayMillis">The added delay.</param>
 /// <param name="JitterMillis">The maximum random deviation from the delay, in either direction.</param>
 /// <param name="BytesPerSecond">The link's bandwidth limit, or 0 for no limit.</param>
-/// <param name="Egress">The source's total outgoing limit in bytes per second, or 0 for no limit.</param>
-/// <param name="Ingress">The sink's total incoming limit in bytes per second, or 0 for no limit.</param>
+/// <param name="Egress">The sender's total outgoing bandwidth limit in bytes per second, or 0 for no limit.</param>
+/// <param name="Ingress">The receiver's total incoming bandwidth limit in bytes per second, or 0 for no limit.</param>
 internal readonly record struct LinkEffect(
     bool Stalls, double DelayMillis = 0, double JitterMillis = 0, double BytesPerSecond = 0, double Egress = 0,
     double Ingress = 0)

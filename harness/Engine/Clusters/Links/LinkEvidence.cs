@@ -8,7 +8,10 @@ internal abstract record LinkEvidence : FaultEvidence
 {
     private const double Kilo = 1000;
 
-    /// <summary>Joins the clauses for the two directions, omitting any that is null.</summary>
+    /// <summary>
+    /// Formats the statistics for incoming and outgoing traffic. A direction is omitted if <c>clause</c> returns null
+    /// for it.
+    /// </summary>
     protected static string Directions<T>(string name, T towards, T from, Func<T, string?> clause) => string.Join(
         ", ", new[] { (Way: "towards", Said: clause(towards)), (Way: "from", Said: clause(from)) }
             .Where(each => each.Said is not null).Select(each => $"{each.Said} {each.Way} {name}"));
@@ -33,7 +36,9 @@ internal sealed record LinksSlow(string Name, PairDelays Towards, PairDelays Fro
     /// <summary>Bytes per second on the busiest link, or null if there is no per-link limit.</summary>
     public double? LinkRate { get; init; }
 
-    /// <summary>Bytes per second in the node's busier direction, or null if there is no per-node limit.</summary>
+    /// <summary>
+    /// The node's incoming or outgoing bytes per second, whichever is higher. Null if there is no per-node limit.
+    /// </summary>
     public double? NodeRate { get; init; }
 
     protected override FormattableString Words =>
@@ -52,13 +57,15 @@ internal sealed record LinksReset(string Name, long Count) : LinkEvidence
     protected override FormattableString Words => $"{Connections(Count)} of {Name} reset";
 }
 
-/// <param name="Links">The healed links, excluding any that another fault still cuts.</param>
-/// <param name="Waited">The traffic held back at the end of a cut, or null for other faults.</param>
+/// <param name="Links">The healed links, excluding any that are still blocked by another fault.</param>
+/// <param name="Waited">The traffic that was queued in the proxy when the partition ended, or null for other
+/// faults.</param>
 /// <param name="Delays">The delays measured while the links were slow, or null for other faults.</param>
 internal sealed record LinksHealed(LinkSet Links, TimeSpan Took, PairCounters? Waited, PairDelays? Delays)
     : LinkEvidence
 {
-    // A reset has no rule to remove, so it lasts until new connections carry traffic.
+    // A connection reset has no proxy rule to remove, so the fault counts as active until new connections carry
+    // traffic.
     public override TimeSpan Lag => Waited is null && Delays is null ? TimeSpan.Zero : Took;
 
     public override string? Refutation => Delays is { AreEnough: true } slow && slow.Late > slow.Pieces / 2

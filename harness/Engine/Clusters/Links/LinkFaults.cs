@@ -7,7 +7,7 @@ namespace Testbed.Harness.Clusters.Links;
 internal sealed record LinkRules(LinkSet Links, LinkEffect Effect)
 {
     /// <summary>
-    /// The effect on each pair. A per-node rate limit applies only at the target node's end of the link.
+    /// The effect on each directed link. A per-node rate limit applies only at the target node's end of the link.
     /// </summary>
     public IEnumerable<(LinkPair Pair, LinkEffect Effect)> ByPair =>
     [
@@ -35,7 +35,7 @@ internal static class LinkFaults
     }
 
     /// <summary>
-    /// Builds the proxy command that applies all these faults. Effects on the same pair are combined.
+    /// Builds the proxy command that applies the given faults. Effects on the same directed link are combined.
     /// </summary>
     public static string Command(IEnumerable<LinkRules> faults)
     {

@@ -20,14 +20,15 @@ internal sealed class LinkPlan
     public const string MirrorPorts = "--mirror-ports";
 
     /// <summary>
-    /// The source name for a node that connects to its own listener. Faults do not affect such links.
+    /// The source name used for connections from a node to its own proxy listener. Faults do not affect these
+    /// connections.
     /// </summary>
     private const string Others = "others";
 
     private readonly string[][] _views;
 
-    /// <summary>Plans the links.</summary>
-    /// <param name="nodes">IP:port of every node as the proxy reaches it.</param>
+    /// <summary>Creates a plan with a separate proxy listener for each link.</summary>
+    /// <param name="nodes">The IP:port of each node, as seen from the proxy.</param>
     /// <param name="listenAt">Returns the IP:port of the proxy listener with an index from 0 to <see cref="CountFor"/>
     /// - 1. Both the nodes and the client must be able to reach it.</param>
     public LinkPlan(IReadOnlyList<string> nodes, Func<int, string> listenAt)
@@ -75,7 +76,7 @@ internal sealed class LinkPlan
     /// <param name="ports">See <see cref="SystemDescription.ReachedPorts"/>.</param>
     /// <param name="listenAt">Returns the IP:port of the proxy listener with an index from 0 to
     /// <see cref="SharedCountFor"/> - 1.</param>
-    /// <param name="redirects">Adds the <see cref="RedirectedLinks"/>.</param>
+    /// <param name="redirects">True to include the <see cref="RedirectedLinks"/>.</param>
     public static LinkPlan Shared(
         IReadOnlyList<NodePlace> nodes, IReadOnlyList<string> ports, Func<int, string> listenAt, bool redirects = false)
     {
@@ -129,7 +130,7 @@ internal sealed class LinkPlan
     /// <summary>Returns the command-line arguments for <c>testbed-linkd</c>.</summary>
     /// <param name="control">The IP:port on which the proxy accepts commands.</param>
     /// <param name="exitWithParent">True if the proxy should exit when its standard input is closed.</param>
-    /// <param name="certificates">The certificate directory as seen by the proxy, or null without TLS.</param>
+    /// <param name="certificates">The certificate directory as seen by the proxy, or null if TLS is disabled.</param>
     public IReadOnlyList<string> Arguments(string control, bool exitWithParent, string? certificates = null)
     {
         var words = new List<string> { "--control", control };

@@ -3,7 +3,7 @@ using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Links;
 
-/// <summary>The traffic counters for a set of link pairs.</summary>
+/// <summary>The traffic counters for a set of directed links.</summary>
 /// <param name="Bytes">The bytes forwarded so far.</param>
 /// <param name="WaitingBytes">The bytes currently held back. This is a lower bound, because the proxy cannot see the
 /// sender's buffers.</param>
@@ -17,7 +17,9 @@ internal readonly record struct PairCounters(long Bytes, long WaitingBytes, long
 internal readonly record struct PairDelays(
     long Pieces, double MeanMillis, double MaxMillis, long Queued, long Late, double MedianMillis)
 {
-    /// <summary>True if there are enough samples. The first few chunks are slowed by JIT compilation.</summary>
+    /// <summary>
+    /// True if there are enough samples to outweigh the first few chunks, which JIT compilation slows down.
+    /// </summary>
     public bool AreEnough => Pieces >= 16;
 }
 
@@ -33,8 +35,8 @@ internal sealed class ProxyCounters(IEnumerable<string> lines)
         lines.SelectMany(Values).ToLookup(value => (value.Pair, value.Name), value => value.Number);
 
     /// <summary>
-    /// Sums the counters of the pairs. A pair's traffic flows upstream on connections opened by its source, and
-    /// downstream on connections opened by its sink.
+    /// Sums the counters of the given directed links. Traffic from A to B consists of the upstream bytes on connections
+    /// that A opened and the downstream bytes on connections that B opened.
     /// </summary>
     public PairCounters Sum(IReadOnlyList<LinkPair> pairs)
     {

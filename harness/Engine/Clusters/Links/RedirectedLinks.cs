@@ -6,9 +6,9 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Links;
 
 /// <summary>
-/// The links that carry redirected connections between nodes, whether a node dials its peer's real port or a shared
-/// listener of the proxy. Each link has its own listener, because at a shared one the proxy must search for the process
-/// that connected, which takes milliseconds.
+/// Sets up the proxy links for redirected connections between nodes. A connection is redirected whether the node dials
+/// its peer's real port or a shared proxy listener. Each link gets a dedicated listener, because a shared listener has
+/// to look up the connecting process, which takes milliseconds.
 /// </summary>
 internal static class RedirectedLinks
 {
@@ -31,7 +31,7 @@ internal static class RedirectedLinks
     {
         try
         {
-            // The lines are "link NAME LISTEN TARGET", in the order of the plan.
+            // The response has one "link NAME LISTEN TARGET" line per link, in the same order as plan.Links.
             var lines = await proxy.AskAsync("links", cancel).ConfigureAwait(false);
             var sharedListeners = plan.Links.Where(link => link.Listen != AnyPort)
                 .ToLookup(link => (link.From, link.Target), link => link.Listen);

@@ -15,7 +15,8 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
     // Netem can only reorder packets if it also delays them.
     private const string Waiting = "delay 10ms";
 
-    // Netem does not count duplicates. Assume that some occurred once their expected number reaches this value.
+    // Netem does not count duplicated packets, so assume that duplication has taken effect once the expected number of
+    // duplicates reaches this value.
     private const double EnoughTwice = 10;
     private const double Hundred = 100;
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);

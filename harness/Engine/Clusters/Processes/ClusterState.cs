@@ -31,7 +31,9 @@ internal sealed record ClusterState
 
     public required string Strategy { get; init; }
 
-    /// <summary>The file that describes an external store; every command reads it again.</summary>
+    /// <summary>
+    /// The path of the store description file for an external store. Each CLI command reloads the file.
+    /// </summary>
     public string? Description { get; init; }
 
     /// <summary>The prefix of the cluster's <see cref="ProcessMark"/>s, or null if it is unknown.</summary>
@@ -67,14 +69,16 @@ internal sealed record ClusterState
     /// <summary>The number of nodes that bootstrapped the cluster, or 0 for all.</summary>
     public int Founders { get; init; }
 
-    /// <summary>The nodes in order.</summary>
+    /// <summary>The cluster's nodes, ordered by node index.</summary>
     public required IReadOnlyList<MemberState> Members { get; init; }
 
     /// <summary>The parent of the log and data directories. It also holds a copy of the state file.</summary>
     [JsonIgnore]
     public string DirectoryPath => Path.GetDirectoryName(DataDirectory) ?? DataDirectory;
 
-    /// <summary>The directory of the certificate shared by nodes and clients, or null without TLS.</summary>
+    /// <summary>
+    /// The directory that contains the TLS certificate shared by the nodes and clients, or null if TLS is disabled.
+    /// </summary>
     [JsonIgnore]
     public string? Certificates => Tls ? CertificatesIn(DirectoryPath) : null;
 
@@ -138,7 +142,7 @@ internal sealed record ClusterState
         NodeProgram = NodeProgram,
         Seed = Seed,
 
-        // A CLI command probes only once, and the first request of a process is slow.
+        // Use a long timeout, because a CLI command probes only once and the first request in a new process is slow.
         ProbeTimeout = TimeSpan.FromSeconds(2),
     };
 
@@ -280,7 +284,9 @@ internal sealed record ClusterState
 internal sealed record MemberState(
     string Address, string? Metrics, int Pid, string? Start, bool Joins = false, bool Removed = false)
 {
-    /// <summary>The additional ports of an external store, in the order of its description.</summary>
+    /// <summary>
+    /// The additional ports of an external store, in the order in which the store description lists them.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<int>? Ports { get; init; }
 

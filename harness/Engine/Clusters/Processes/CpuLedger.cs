@@ -12,7 +12,9 @@ internal enum ProcessRole
     LinkProxy,
 }
 
-/// <summary>Accumulates the CPU time of a run's processes by role, as they start and exit. Does no I/O.</summary>
+/// <summary>
+/// Accumulates the CPU time of a run's processes by role, including processes that have exited. Performs no I/O.
+/// </summary>
 /// <param name="harness">The harness's pid. Its own CPU time is excluded, because it is measured more precisely
 /// elsewhere.</param>
 /// <param name="roleOf">Returns a process's role, or null to inherit its parent's role, if any.</param>
@@ -33,7 +35,8 @@ internal sealed class CpuLedger(int harness, Func<ProcessStat, ProcessRole?> rol
     public bool SawStore { get; private set; }
 
     /// <param name="pids">The ids of all processes on the machine.</param>
-    /// <param name="read">Reads a process's statistics. Called only once for a process outside the run.</param>
+    /// <param name="read">Reads a process's statistics. The result is cached for processes that are not part of the
+    /// run.</param>
     public void Look(IEnumerable<int> pids, Func<int, ProcessStat?> read)
     {
         var all = pids.Select(pid => _strangers.GetValueOrDefault(pid) ?? read(pid)).OfType<ProcessStat>()
@@ -68,8 +71,8 @@ internal sealed class CpuLedger(int harness, Func<ProcessStat, ProcessRole?> rol
             Add(pid == harness ? ProcessRole.Store : member.Role, unseen);
         }
 
-        // No parent inherits the final CPU time of a killed tree. Estimate it from the previous interval, so that it is
-        // not attributed to other programs.
+        // When a whole process tree is killed, no parent in the run collects its final CPU time. Estimate that time
+        // from the previous sampling interval, so that it is not attributed to unrelated processes.
         Add(ProcessRole.Store, before.Values.Where(member => !_members.ContainsKey(member.Stat.Parent))
             .Sum(member => member.OwnTicks));
     }

@@ -1,10 +1,11 @@
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>Cumulative CPU seconds. Only differences between readings are meaningful.</summary>
-/// <param name="Generator">The time of the harness and its child processes, excluding the cluster.</param>
-/// <param name="Proxy">The time of the link proxy, or null if none is visible.</param>
-/// <param name="Run">The total including the store, or null if the store's processes are not visible.</param>
-/// <param name="Machine">The machine-wide times, or null if the OS does not report them.</param>
+/// <param name="Generator">The CPU time of the harness and its child processes, excluding the cluster.</param>
+/// <param name="Proxy">The CPU time of the link proxy, or null if no proxy process was found.</param>
+/// <param name="Run">The total CPU time of the run, including the store, or null if the store's processes were not
+/// found.</param>
+/// <param name="Machine">The machine-wide CPU times, or null if the OS does not report them.</param>
 internal sealed record CpuReading(double Generator, double? Proxy, double? Run, MachineCpu? Machine)
 {
     /// <summary>The pids of processes that the harness started outside the cluster.</summary>
@@ -21,7 +22,7 @@ internal sealed class CpuMeter(Func<ProcessStat, ProcessRole?>? roleOf = null)
 
     public CpuReading Read()
     {
-        // In a container the harness may be pid 1, which the listing omits.
+        // Add the harness explicitly, because in a container it may be pid 1, which the process list omits.
         _ledger.Look(_listing.Recent().Union([Environment.ProcessId]), ProcessStat.Read);
         var generator = Environment.CpuUsage.TotalTime.TotalSeconds + (Seconds(ProcessRole.Generator) ?? 0);
         var proxy = Seconds(ProcessRole.LinkProxy);

@@ -10,7 +10,9 @@ namespace Testbed.Harness.Clusters.Processes;
 /// <param name="Idle">Idle time, including I/O wait.</param>
 internal sealed record MachineCpu(int Cpus, double Programs, double Interrupts, double Idle, double Stolen)
 {
-    /// <summary>The CPU quota of this process's cgroup and the seconds it has used, or null without a quota.</summary>
+    /// <summary>
+    /// The CPU quota of this process's cgroup and the CPU seconds that the cgroup has used. Null if there is no quota.
+    /// </summary>
     public (double Cpus, double Used)? Quota { get; init; }
 
     /// <summary>The number of periods in which a cgroup exhausted its quota and its processes were throttled.</summary>

@@ -5,8 +5,8 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// A running program. On Linux it includes all descendant processes. On other systems, only kill and pause reach the
-/// descendants.
+/// Controls a running program. On Linux, all operations also apply to its descendant processes. On other operating
+/// systems, only kill and pause do.
 /// </summary>
 internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 {
@@ -86,7 +86,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
     public ProcessTree? Tree => _tree;
 
-    /// <summary>The program's exit, or null while it is running.</summary>
+    /// <summary>The program's exit status, or null while it is running.</summary>
     public NodeEnd? Ended { get; private set; }
 
     /// <summary>The exit status and the last log line, or null while the program is running.</summary>
@@ -97,7 +97,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     /// </summary>
     public Action Looked { get; set; } = () => { };
 
-    /// <summary>Set for a program that exits when its input closes.</summary>
+    /// <summary>Closes the program's standard input. Set only for programs that exit at end of input.</summary>
     public Action? CloseInput { get; set; }
 
     public string StopRequest { get; private set; } = "SIGTERM";
@@ -128,7 +128,8 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     {
         _isEnding = true;
 
-        // Record resources such as shared memory now. They can only be attributed to processes that are alive.
+        // Record the processes' shared memory segments before signalling, because a segment can only be matched to a
+        // live process.
         Looked();
         if (_tree is null && (!orderly || (OperatingSystem.IsWindows() && !_hasInput)))
         {
@@ -234,8 +235,8 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         int? code = _process.ExitCode;
         if (!_isEnding && _tree is { IsAlive: true })
         {
-            // If the root exited with 0, it was a launcher, and its daemon is now the node. Otherwise kill the
-            // remaining processes, which would keep ports and files open.
+            // If the root process exited with code 0, assume that it daemonized and track the daemon instead. Otherwise
+            // kill the remaining processes, which would keep ports and files open.
             if (code == 0)
             {
                 (code, _daemon) = (null, _tree.Look() is [var first, ..] ? first.Pid : 0);
@@ -316,8 +317,8 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 }
 
 /// <summary>
-/// Evidence of a signal. <c>States</c> has the resulting state letter of each process, or is empty if the OS does not
-/// report states.
+/// Evidence that a signal was sent. <c>States</c> holds the resulting /proc state letter of each process, or is empty
+/// if the OS does not report process states.
 /// </summary>
 internal sealed record Signalled(string Signal, string States, string Where) : FaultEvidence
 {

@@ -7,7 +7,7 @@ namespace Testbed.Harness.Clusters.Processes;
 internal static class NodeProgram
 {
     /// <summary>
-    /// The environment variable that passes the cluster id to a node. Nodes without support ignore it.
+    /// The environment variable that passes the cluster id to a node. Nodes that do not support it ignore it.
     /// </summary>
     private const string ClusterVariable = "TESTBED_CLUSTER";
 
@@ -58,7 +58,8 @@ internal static class NodeProgram
     }
 
     /// <summary>
-    /// Builds the start info for a command that logs to a file and carries a <see cref="ProcessMark"/>.
+    /// Builds the start info for a command, redirecting its output to a log file and tagging it with a
+    /// <see cref="ProcessMark"/>.
     /// </summary>
     /// <param name="answers">True if standard output carries responses, so only standard error is logged.</param>
     public static ProcessStartInfo StartInfo(
@@ -92,8 +93,9 @@ internal static class NodeProgram
             };
         }
 
-        // A program that outlives the harness cannot log through a pipe to it. cmd expands !NAME! only after it has
-        // parsed the line, so no character of an argument becomes an operator.
+        // Redirect the output with cmd.exe, because a program that outlives the harness cannot log through a pipe to
+        // the harness. Delayed expansion (!NAME!) happens after parsing, so cmd.exe does not interpret special
+        // characters in the arguments.
         const string line = "\"!NODE_COMMAND!\" !NODE_ARGUMENTS! >>\"!NODE_LOG!\" 2>&1";
         return new ProcessStartInfo(Path.Combine(Environment.SystemDirectory, "cmd.exe"), $"/d /v:on /s /c \"{line}\"")
         {
@@ -102,7 +104,7 @@ internal static class NodeProgram
             {
                 ["NODE_COMMAND"] = command[0],
 
-                // An empty variable would count as undefined, and stay unexpanded.
+                // Add a leading space, because cmd.exe treats an empty variable as undefined and does not expand it.
                 ["NODE_ARGUMENTS"] = " " + string.Join(' ', command.Skip(1).Select(ShellWord.WindowsArgument)),
                 ["NODE_LOG"] = logFile,
             },

@@ -18,12 +18,15 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     : INodeHost
 {
     /// <summary>
-    /// The environment variable with the node's name. The link proxy uses it to identify processes that have lost their
-    /// mark.
+    /// The environment variable that holds the node's name. The link proxy uses it to identify processes whose
+    /// <c>ProcessMark</c> has been reset.
     /// </summary>
     private const string NodeVariable = "TESTBED_NODE";
 
-    /// <summary>The sidecar number given to preparation commands, so that faults do not affect them.</summary>
+    /// <summary>
+    /// The sidecar index assigned to a node's <c>prepare</c> commands. Treating them as a sidecar keeps faults from
+    /// affecting them.
+    /// </summary>
     private const int Preparation = 99;
 
     /// <summary>A temporary directory that, unlike /tmp, is on a real disk, so syncs have a realistic cost.</summary>
@@ -290,7 +293,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         }
         catch
         {
-            // Otherwise the next start would treat the directory as already prepared.
+            // Delete the directory, or the next start would treat it as already prepared.
             Directory.Delete(data, recursive: true);
             throw;
         }

@@ -1,14 +1,14 @@
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// Caches the process list for a sampler. Listing /proc takes CPU time from the workload, and finds nothing new unless
-/// the kernel has allocated a pid since the last listing. Not thread-safe.
+/// Caches the process list between samples. Listing /proc takes CPU time away from the workload, and is unnecessary
+/// unless the kernel has allocated a new pid since the last listing. Not thread-safe.
 /// </summary>
 internal sealed class ProcessListing
 {
     /// <summary>
-    /// Forces a periodic refresh, because some sandboxes report a fake last pid, and a pid is allocated shortly before
-    /// it appears in /proc.
+    /// The maximum age of the cached list. Checking the last allocated pid is not enough: some sandboxes report a fake
+    /// value, and a pid is allocated shortly before it appears in /proc.
     /// </summary>
     private const long MaxAgeMillis = 2_000;
 

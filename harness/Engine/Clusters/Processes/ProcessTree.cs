@@ -14,7 +14,10 @@ internal static class ProcessMark
     /// <summary>Returns a mark prefix for a new cluster: 7357 followed by ten random digits.</summary>
     public static string NewPrefix() => "7357" + RandomNumberGenerator.GetString("0123456789", 10);
 
-    /// <summary>Returns the mark of a node (sidecar 0) or a sidecar. The last two digits identify the node.</summary>
+    /// <summary>
+    /// Returns the tag value for a node or one of its sidecars. Sidecar index 0 means the node itself. The last two
+    /// digits are the node index.
+    /// </summary>
     public static string Of(string prefix, int node, int sidecar) =>
         string.Create(CultureInfo.InvariantCulture, $"{prefix}{sidecar:00}{node:00}");
 
@@ -23,8 +26,9 @@ internal static class ProcessMark
 }
 
 /// <summary>
-/// Tracks a Linux process and all its descendants. A process is a member if it carries the mark or its parent is a
-/// member, since <c>su</c> may reset the mark. Thread-safe.
+/// Tracks a Linux process and all its descendants. A process belongs to the tree if it has the tree's
+/// <c>ProcessMark</c> or if its parent belongs to the tree. The second rule is needed because <c>su</c> may reset the
+/// mark. Thread-safe.
 /// </summary>
 internal sealed class ProcessTree
 {
@@ -141,7 +145,8 @@ internal sealed class ProcessTree
     }
 
     /// <summary>
-    /// Returns the total usage, including exited processes. The result is empty once all have exited.
+    /// Returns the tree's total resource usage, including exited processes. Returns an empty result once all processes
+    /// have exited.
     /// </summary>
     public NodeUse Sample()
     {
@@ -167,8 +172,8 @@ internal sealed class ProcessTree
 
     private void UpdateMembers()
     {
-        // The processes whose children's counters stay in the tree, because they are alive or were reaped by another
-        // process in this set.
+        // Linux adds a reaped child's resource usage to its parent. This set holds the parents through which that usage
+        // is still counted: those that are alive, or were themselves reaped by a process in the set.
         var heirs = new HashSet<int>();
         foreach (var (pid, member) in _members.ToList())
         {

@@ -8,7 +8,8 @@ namespace Testbed.Harness.Clusters.Processes;
 /// </summary>
 internal sealed class SharedSegments
 {
-    // Segments that predate the cluster, or whose creator has exited, so that a node could reuse its pid.
+    // Segments to ignore: those that existed before the cluster started, and those whose creator has exited. A node
+    // could reuse that creator's pid and be mistaken for the owner.
     private readonly HashSet<int> _foreign = [.. Read().Select(segment => segment.Id)];
     private readonly SortedSet<int> _own = [];
 

@@ -67,7 +67,7 @@ internal sealed class Starving(Cluster cluster)
         var (ran, stood, hasStood) = (0.0, 0.0, false);
         for (var turn = 1; !end.IsSet && process.TrySend(UnixSignal.Stop); turn++)
         {
-            // A late wake-up makes a phase too long, so later cycles compensate.
+            // Adjust the length of each pause to compensate for oversleeping in earlier cycles.
             stood += Pass(Math.Clamp(((ran + (share * TurnMillis)) * (1 - share) / share) - stood, 1, 2 * TurnMillis));
 
             // If the OS does not report process states, assume that the signal worked.

@@ -10,14 +10,17 @@ namespace Testbed.Harness.Clusters.Processes;
 /// <param name="readProcFile">Returns a file of /proc/PID, or an empty string if it cannot be read.</param>
 internal sealed class TreeMemory(Func<int, string, string> readProcFile, TimeProvider time)
 {
-    /// <summary>Limits repeated page table walks to 1 % of the time.</summary>
+    /// <summary>
+    /// Results are cached for this multiple of the time taken to read them, which limits repeated page table walks to
+    /// 1% of the elapsed time.
+    /// </summary>
     private const int CacheTimePerWalkTime = 100;
     private const int MaxCachedChildren = 10_000;
 
     private readonly Dictionary<(int Pid, long Start), long> _inheritedBytes = [];
     private long _cacheExpiry;
 
-    /// <summary>Returns the private memory of all processes, and the largest shared memory of any one.</summary>
+    /// <summary>Returns the sum of the processes' private memory and the maximum of their shared memory.</summary>
     public (long PrivateBytes, long SharedBytes) Measure(IReadOnlyList<ProcessStat> processes)
     {
         var now = time.GetTimestamp();
@@ -32,7 +35,8 @@ internal sealed class TreeMemory(Func<int, string, string> readProcFile, TimePro
         var sharedBytes = 0L;
         foreach (var process in processes)
         {
-            // Read before statm, so that a child that exits in between counts as empty and not in full.
+            // Read smaps_rollup before statm. If the child exits between the two reads, it then counts as zero instead
+            // of having its inherited pages counted twice.
             var inherited = process.IsFork && pids.Contains(process.Parent) ? InheritedBytes(process) : 0;
             if (readProcFile(process.Pid, "statm").Split(' ') is [_, var residentPages, var sharedPages, ..])
             {
@@ -40,7 +44,8 @@ internal sealed class TreeMemory(Func<int, string, string> readProcFile, TimePro
                 var shared = Number(sharedPages) * Environment.SystemPageSize;
                 privateBytes += Math.Max(0, resident - shared - inherited);
 
-                // Program text and shared memory are mostly the same pages in all processes.
+                // Take the maximum instead of the sum, because the processes mostly map the same code and shared memory
+                // pages.
                 sharedBytes = Math.Max(sharedBytes, shared);
             }
         }

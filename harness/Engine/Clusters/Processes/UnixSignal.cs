@@ -23,7 +23,7 @@ internal static class UnixSignal
         return sent;
     }
 
-    /// <summary>Clock ticks per second of /proc/&lt;pid&gt;/stat.</summary>
+    /// <summary>The number of clock ticks per second, used to convert the CPU times in /proc/PID/stat.</summary>
     public static double ClockTicksPerSecond { get; } =
         OperatingSystem.IsLinux() && SysConf(2) is var ticks and > 0 ? ticks : 100;
 

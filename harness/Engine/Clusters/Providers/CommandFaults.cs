@@ -152,7 +152,8 @@ internal sealed class CommandFaults : IAsyncDisposable
     }
 
     /// <summary>
-    /// Runs the undo command unless it has already succeeded. Repeating it, such as an unpause, may fail.
+    /// Runs the undo command unless it has already succeeded. Some undo commands, such as unpause, fail if they are run
+    /// twice.
     /// </summary>
     private async Task UndoAsync(PlannedFault fault, int node)
     {
@@ -223,8 +224,8 @@ internal sealed class CommandFaults : IAsyncDisposable
         (await probe.AskAsync(_transport, _nodes[node], cancel).ConfigureAwait(false)).IsYes;
 
     /// <summary>
-    /// Runs a command in the same way as a node, so that Ctrl-C does not interrupt it and any server it starts does not
-    /// inherit the harness's pipes.
+    /// Runs a command through the shell wrapper used for nodes, so that Ctrl-C does not interrupt it and any server
+    /// that it starts does not inherit the harness's pipes.
     /// </summary>
     private async Task RunAsync(IReadOnlyList<string> words, int node)
     {

@@ -4,8 +4,9 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Providers;
 
 /// <summary>
-/// Changes an external store's membership using the requests in its description. Each step is retried on the other
-/// nodes in turn until it succeeds. On timeout, throws <see cref="NodeControlException"/> with the last error.
+/// Changes an external store's membership using the requests defined in the store description. Each step is retried on
+/// the other nodes in turn until it succeeds. On timeout, throws <see cref="NodeControlException"/> with the last
+/// error.
 /// </summary>
 internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
 {
@@ -18,7 +19,8 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
     private MembersSection Steps => system.File.Members;
 
     /// <summary>
-    /// Removes a member. Each attempt first checks that it still exists, because a response may be lost.
+    /// Removes a member. Each attempt first checks that the member still exists, because an earlier attempt may have
+    /// succeeded without a response.
     /// </summary>
     public Task<FaultEvidence> RemoveAsync(int node, CancellationToken cancel) => RepeatAsync(
         "remove", node,
@@ -34,7 +36,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
         },
         cancel);
 
-    /// <summary>Starts a wiped node as a new member that replaces its previous membership.</summary>
+    /// <summary>Removes a wiped node's old member entry, then starts the node as a new member.</summary>
     public async Task<FaultEvidence> RejoinAsync(int node, CancellationToken cancel)
     {
         // The node may already be running if this is a retry of an interrupted heal.
@@ -98,8 +100,8 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
         cancel);
 
     /// <summary>
-    /// Returns the node's member id, or null if it is not a member. Returns an empty string if the description has no
-    /// find step.
+    /// Returns the node's member id, or null if it is not a member. Returns an empty string if the store description
+    /// does not define <c>members.find</c>.
     /// </summary>
     private async Task<string?> FindAsync(int asked, int node, CancellationToken cancel)
     {
@@ -114,7 +116,8 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
 
     private async Task<ProbeResult> AskAsync(Probe probe, int asked, int node, string found, CancellationToken cancel)
     {
-        // The request goes to an address as seen from the harness, but names the member as its peers see it.
+        // Send the request to the address that the harness uses, but identify the member by the address that its peers
+        // use.
         var (values, member) =
             (system.Values(cluster.Site.Places, asked), system.Values(cluster.Site.Nodes[asked].Places, node));
         values[Placeholders.Found] = found;
@@ -160,7 +163,8 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
 }
 
 /// <summary>
-/// Evidence of a membership change. <c>Id</c> is the store's member id, or empty if the description has no find step.
+/// Evidence of a membership change. <c>Id</c> is the store's member id, or empty if the store description does not
+/// define <c>members.find</c>.
 /// </summary>
 internal sealed record MemberChanged(string Id, string Change) : FaultEvidence
 {

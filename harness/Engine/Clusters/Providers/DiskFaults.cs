@@ -32,7 +32,7 @@ internal sealed class DiskFaults(Cluster cluster)
 
     public static TimeSpan TimeOf(double nanos) => TimeSpan.FromMicroseconds(nanos / 1e3);
 
-    /// <summary>Puts every node under a <see cref="SyncWatch"/>.</summary>
+    /// <summary>Adds a <see cref="SyncWatch"/> for every node to the launch settings.</summary>
     public Launch Watch(Launch launch)
     {
         var tally = new SyncTally();
@@ -40,7 +40,8 @@ internal sealed class DiskFaults(Cluster cluster)
         var environment = launch.Environment.ToDictionary();
         if (losesPower)
         {
-            // Otherwise .NET maps shared memory for each method it compiles, and blocks on the harness every time.
+            // Disable W^X. Otherwise .NET maps shared memory for each method that it compiles, and each mmap call
+            // blocks until the harness responds.
             environment["DOTNET_EnableWriteXorExecute"] = "0";
         }
 
@@ -110,7 +111,8 @@ internal sealed class DiskFaults(Cluster cluster)
             isBuiltIn && (FaultKinds.FailsWrites(fault) || cluster.Options.Durability != Durability.Fsync)
                 ? within.Inject(fault, node, cancel) : FailSyncsAsync(fault, cluster[node], cancel);
 
-        // Kill a surviving node, because the errors may still make it exit. PostgreSQL takes seconds to do so.
+        // Kill the node if it is still running, because the injected errors could make it exit after the fault has
+        // ended. PostgreSQL, for example, takes several seconds to exit.
         async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
         {
             if (cluster[node] is { ExitExpected: true, State: NodeState.Up } survivor)
@@ -151,7 +153,9 @@ internal sealed class DiskFaults(Cluster cluster)
             cluster.Options.System.Redact(await life.LastLogLineAsync().ConfigureAwait(false)));
     }
 
-    /// <summary>Waits until the rule has affected a sync. On timeout, clears the rule and throws.</summary>
+    /// <summary>
+    /// Waits until the fault has affected at least one sync. On timeout, removes the fault and throws.
+    /// </summary>
     private async Task FirstAsync(int node, string what, Func<bool> hasMet, TimeSpan timeout, CancellationToken cancel)
     {
         if (await WithinAsync(timeout, hasMet, cancel).ConfigureAwait(false))
