@@ -27,7 +27,8 @@ internal sealed class MatrixProduct
     // The tiles in column-major order.
     private readonly Tile[] _tiles;
 
-    // If there is exactly one tile: that tile, and the longest row for its RunSlices path. Otherwise null and -1.
+    // If the matrix is a single tile, these fields hold that tile and the maximum row length for its RunSlices method.
+    // Otherwise they are null and -1.
     private readonly Tile? _only;
     private readonly int _maxSliceBytes;
 

@@ -15,7 +15,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     private readonly EccSlotScanReply?[] _answers = new EccSlotScanReply?[code.Nodes];
     private readonly List<Seen> _seen = [];
 
-    // The hash and the index of each entry that was seen, and the entries that share one hash.
+    // Scratch lists for merging: each entry's key hash, its index in _seen, and the entries with the current hash.
     private readonly List<ulong> _hashes = [];
     private readonly List<int> _order = [];
     private readonly List<Seen> _sameHash = [];
@@ -114,7 +114,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         replica.Store.Reserve((int)Math.Min(expected, MaxGrowth * (replica.Store.Count + _fins.Count)));
     }
 
-    // Sorting the entries themselves by key would take a tenth of a rebuild's CPU time.
+    // Sorts only the hashes, because sorting whole entries by key would take a tenth of a rebuild's CPU time.
     private void MergeByHash()
     {
         CollectionsMarshal.AsSpan(_hashes).Sort(CollectionsMarshal.AsSpan(_order));
@@ -153,9 +153,9 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     }
 
     /// <summary>
-    /// Selects the versions of one key to rebuild. Any decodable version at or above the highest finalised one may have
-    /// completed with an ack from this node's earlier incarnation. Lower versions are superseded, and an undecodable
-    /// version cannot have completed with such an ack.
+    /// Selects the versions of one key to rebuild: every decodable version at or above the highest finalised one. Their
+    /// writers may have relied on an ack that this node sent before it lost its data. Lower versions are superseded,
+    /// and an undecodable version cannot have reached its write quorum with such an ack.
     /// </summary>
     private void MergeKey(ReadOnlySpan<Seen> entries)
     {

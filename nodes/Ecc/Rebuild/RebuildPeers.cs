@@ -18,10 +18,10 @@ internal sealed class RebuildPeers(EccCode code, int self, PeerHealth health)
     /// <summary>The queried nodes that are up and have not replied yet.</summary>
     internal uint Awaited => Asked & ~Answered & health.Up;
 
-    /// <summary>The nodes that have replied, with or without a vote.</summary>
+    /// <summary>The nodes that have replied, including those that could not serve the request.</summary>
     internal uint Answered { get; private set; }
 
-    /// <summary>The nodes that replied that they cannot vote in the requested range.</summary>
+    /// <summary>The nodes that replied that they have not recovered the requested hash range themselves.</summary>
     internal uint Refused { get; private set; }
 
     internal void Begin(long now)

@@ -55,7 +55,7 @@ internal sealed class RebuildSource
         {
             while (++slot < Readiness.Slots && Serves(slot))
             {
-                // One reply covers all consecutive slots in which this node votes.
+                // Extend the reply over all consecutive hash slots that this node can serve.
             }
 
             head = head with { Ready = true };

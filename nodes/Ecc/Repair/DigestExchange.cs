@@ -164,8 +164,8 @@ internal sealed class DigestExchange
         _port.End(reply.Write(span));
     }
 
-    // True while a crash could still undo a finalisation. Peers would adopt that version and keep it after the crash,
-    // so messages wait until all changes are durable.
+    // True while some changes are not yet durable. Messages must then wait for the log, or a peer could adopt a
+    // finalised version that this node later loses in a crash.
     private bool IsUnsettled => !_replica.Gate.AllSettled;
 
     internal void OnReply(int node, in EccDigestReply reply)

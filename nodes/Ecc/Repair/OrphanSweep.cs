@@ -92,7 +92,7 @@ internal sealed class OrphanSweep(
 
     private void Consider(int index)
     {
-        // Pre-writes from widening are not orphans, because the widening node retries them.
+        // Skip pre-writes made by a repair (Rid != 0). They are not orphans, because the repairing node retries them.
         var held = replica.Held;
         var version = held.VersionAt(index);
         if (!held.IsPinnedAt(index) && version.Rid == 0

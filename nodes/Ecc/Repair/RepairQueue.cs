@@ -7,9 +7,9 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Runs background repairs. A fill restores an element that this node lacks. A widening re-encodes, at full width, a
-/// value that was written while nodes were down. Both start with a normal get. The concurrency of both is limited, and
-/// widening is also rate-limited.
+/// Runs two types of background repair. <c>Fill</c> restores an element that this node lacks. <c>Widen</c> re-encodes a
+/// value with all k data elements if it was written with fewer while nodes were down. Both start with a normal get and
+/// have a concurrency limit. <c>Widen</c> is also rate-limited.
 /// </summary>
 internal sealed class RepairQueue : IOperationOwner
 {
@@ -81,7 +81,7 @@ internal sealed class RepairQueue : IOperationOwner
             }
         }
 
-        // Widening only saves memory, so it yields the CPU to rebuilds, which restore fault tolerance.
+        // Re-encoding at full width only saves memory, so pause it during rebuilds, which restore fault tolerance.
         var allLive = isReady && _engine.Health.LiveVoters == _code.AllNodes;
         _allLiveSince = allLive ? Math.Min(_allLiveSince, now) : long.MaxValue;
         var mayWiden = allLive && now - _allLiveSince >= AllLiveForMicros;
@@ -146,7 +146,7 @@ internal sealed class RepairQueue : IOperationOwner
         else if (_replica.IsNarrow(header) && _widens.Count < MaxWidens && _options.WidensInFlight > 0
             && _code.ElementIndex(_options.Self.Index, EccCode.HashOf(key)) == 0)
         {
-            // The holder of element 0 is the one that widens a key, so that nodes do not compete.
+            // Only the node that stores element 0 re-encodes a value, so that nodes do not duplicate the work.
             _sweepFoundWork = true;
             _widens.Enqueue(key.ToArray());
         }

@@ -18,8 +18,8 @@ internal sealed class Checkpoint
     private const long MaxBytesAhead = 4 * 1024 * 1024;
 
     /// <summary>
-    /// The checkpoint always gets at least 1/MinShare of the bytes logged, even if the disk is behind. Otherwise the
-    /// log could grow to many times the size of the live data.
+    /// Guarantees the checkpoint at least 1/MinShare of the log's write bandwidth, even if the disk cannot keep up.
+    /// Otherwise the log could grow to many times the size of the live data.
     /// </summary>
     private const int MinShare = 8;
 
@@ -40,8 +40,8 @@ internal sealed class Checkpoint
     private long _bytesAtBegin;
 
     /// <summary>
-    /// The last record that the checkpoint wrote. The next two fields count its bytes in total and since the disk last
-    /// caught up.
+    /// The sequence number of the checkpoint's last record. <c>_written</c> counts all bytes that the checkpoint has
+    /// written, and <c>_bytesAhead</c> counts the bytes written since the disk last caught up.
     /// </summary>
     private LogSequence _last;
     private long _written;

@@ -84,10 +84,10 @@ internal sealed class HeldTable
 
     internal bool IsPinnedAt(int index) => _entries[index].ExpiresMicros != 0;
 
-    /// <summary>First entry of a key, or -1.</summary>
+    /// <summary>Returns the index of the key's first entry, or -1 if there is none.</summary>
     internal int First(ReadOnlySpan<byte> key, ulong hash) => Match(_buckets[BucketOf(hash)], key, hash);
 
-    /// <summary>Next entry of the same key, or -1.</summary>
+    /// <summary>Returns the index of the key's next entry, or -1 if there is none.</summary>
     internal int Next(int index, ReadOnlySpan<byte> key, ulong hash) =>
         Match(_entries[index].Next, key, hash);
 
@@ -107,7 +107,7 @@ internal sealed class HeldTable
         return None;
     }
 
-    /// <summary>The entry of a key and version, or -1.</summary>
+    /// <summary>Returns the index of the entry with this key and version, or -1 if there is none.</summary>
     internal int Find(ReadOnlySpan<byte> key, ulong hash, EccVersion version)
     {
         for (var i = First(key, hash); i != None; i = Next(i, key, hash))
@@ -163,7 +163,7 @@ internal sealed class HeldTable
         KeyBytes += key.Length;
     }
 
-    /// <summary>Changes the entry's version when its put is retagged.</summary>
+    /// <summary>Changes the entry's version when its writer retries with a higher tag.</summary>
     internal void Rename(int index, EccVersion version, long nowMicros) =>
         (_entries[index].Version, _entries[index].SinceMicros) = (version, nowMicros);
 

@@ -10,8 +10,8 @@ internal sealed class PinTable
 {
     internal const long PinMicros = 1_000_000;
 
-    // The maximum number of versions retained per pin. A reader needs versions up to the newest among its votes, but
-    // each retained version slows down writes to the key.
+    // The maximum number of versions retained per pin. A reader may need any version up to the newest one that its
+    // quorum reported, but each retained version slows down writes to the key.
     private const int MaxVersions = 64;
     private const int Capacity = 256;
     private readonly Pin[] _pins = new Pin[Capacity];

@@ -14,7 +14,8 @@ internal sealed class Replica
     private const byte MissingFlag = 0x80;
 
     /// <summary>
-    /// An element often arrives just after its finalisation, so a fill waits a moment for it.
+    /// The delay before a missing element is repaired. The element often arrives just after its version is finalised,
+    /// which makes the repair unnecessary.
     /// </summary>
     private const long FillDelayMicros = 50_000;
     private readonly EccCode _code;
@@ -30,7 +31,7 @@ internal sealed class Replica
         _options = options;
     }
 
-    /// <summary>Null while the log is replayed.</summary>
+    /// <summary>The write-ahead log, or null during log replay and at durability level <c>memory</c>.</summary>
     internal IReplicaLog? Log { get; set; }
 
     internal HeldTable Held { get; } = new();
@@ -49,7 +50,9 @@ internal sealed class Replica
     /// <summary>The number of keys for which this node lacks its element of the finalised version.</summary>
     internal long MissingElements { get; private set; }
 
-    /// <summary>The number of keys stored at a width below k, excluding tiny values.</summary>
+    /// <summary>
+    /// The number of values encoded with fewer than k data elements, excluding values of at most <c>TinyValueBytes</c>.
+    /// </summary>
     internal long NarrowKeys { get; private set; }
 
     internal long CorruptElements { get; private set; }
@@ -140,7 +143,7 @@ internal sealed class Replica
             return EccStoreStatus.Refused;
         }
 
-        // Deleting an existing key or widening its value frees space.
+        // Deleting a key or re-encoding its value into smaller elements frees space, so allow both in a full store.
         var givesRoom = known && (version.Width == 0
             || (version.Tag == VersionOf(header).Tag && element.Blob.Length < present.Length));
         if (!isOwed && !givesRoom && !HasRoomFor(key.Length + element.Blob.Length))
@@ -155,7 +158,7 @@ internal sealed class Replica
         return EccStoreStatus.Stored;
     }
 
-    /// <summary>Applies the planted bugs that drop elements during a pre-write.</summary>
+    /// <summary>Applies the test-injected bugs that drop elements during a pre-write.</summary>
     private void Plant(ReadOnlySpan<byte> key, ulong hash, EccVersion version)
     {
         if ((_options.Mutants & EccMutants.WidthStepReplaces) != 0)
@@ -179,7 +182,7 @@ internal sealed class Replica
             return false;
         }
 
-        // The writer has permanently abandoned the old tag, so drop its other generations.
+        // The writer will never use the old tag again, so drop any other elements stored under it.
         Held.Rename(index, to, NowMicros);
         DropTag(key, hash, from.Tag);
         Append(ReplicaRecords.Rename, hash, ReplicaRecords.WriteKey(_head, key, from, to), default);
@@ -229,8 +232,9 @@ internal sealed class Replica
     }
 
     /// <summary>
-    /// Returns true if the version can no longer be finalised. A writer finalises only one generation of a tag, which
-    /// makes even its higher generations obsolete. Generations written by a repairing node remain valid.
+    /// Returns true if the version can no longer be finalised. A writer may pre-write several encodings (generations)
+    /// under one tag but finalises only one, which makes the others obsolete even if they are newer. Encodings written
+    /// by a repairing node remain valid.
     /// </summary>
     private static bool IsAbandoned(EccVersion version, EccVersion fin) =>
         version.Tag == fin.Tag && version > fin && version.Rid == 0;
@@ -320,7 +324,7 @@ internal sealed class Replica
         return true;
     }
 
-    /// <summary>Drops pre-writes of a tag that its writer gave up before finalising.</summary>
+    /// <summary>Drops the pre-writes of a put that its writer aborted before finalisation.</summary>
     internal void Retract(ReadOnlySpan<byte> key, ulong hash, EccVersion version)
     {
         var before = Held.Count;

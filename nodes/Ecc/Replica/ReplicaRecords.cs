@@ -20,7 +20,7 @@ internal static class ReplicaRecords
     /// <summary>A missing element of the finalised version was restored. Contains the key and the element.</summary>
     internal const byte Fill = 5;
 
-    /// <summary>A writer retracted its tag. Contains the key and the version.</summary>
+    /// <summary>A writer aborted its pre-write. Contains the key and the version.</summary>
     internal const byte Retract = 6;
 
     /// <summary>A full snapshot of the node's start count, incarnation, recovered slots and crash vector.</summary>
@@ -29,7 +29,7 @@ internal static class ReplicaRecords
     /// <summary>A crash vector entry. Contains a peer's index, incarnation and process.</summary>
     internal const byte Known = 8;
 
-    /// <summary>A slot was recovered, so the node votes in it. Contains the slot number.</summary>
+    /// <summary>A hash slot was rebuilt, so the node can serve its keys again. Contains the slot number.</summary>
     internal const byte SlotReady = 9;
 
     /// <summary>

@@ -52,8 +52,8 @@ internal sealed class Gateway : IOperationOwner
 
         if (_registration.IsLost)
         {
-            // An unregistered node does not send requests to itself, so the operation would never count this node's
-            // refusal. Refuse here instead.
+            // Reject the request here. An unregistered node sends no requests to itself, so the operation would never
+            // receive this node's own rejection.
             Refused++;
             Reply(from, new KvReply(request.CorrelationId, KvStatus.Busy, KvReply.NoLeader, s_lost, default));
             return;

@@ -21,7 +21,7 @@ internal sealed class PeerService(
 
                 return true;
             case EccTypes.DigestReply when EccDigestReply.TryRead(message, out var reply):
-                // An idle node sends no probes, so this is how it finds out that a suspected peer is back.
+                // An idle node sends no probes, so it relies on digest replies to detect that a peer has recovered.
                 engine.Health.Heard(from.Id);
                 digests.OnReply(from.Id, reply);
                 return true;

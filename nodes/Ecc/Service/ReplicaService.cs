@@ -49,7 +49,7 @@ internal sealed class ReplicaService
         _visitor = Visit;
     }
 
-    /// <summary>True if more than f nodes are empty, in which case requests are refused.</summary>
+    /// <summary>True if more than f nodes have lost their data, in which case requests are rejected.</summary>
     internal bool IsLost => _registration.IsLost || _rebuild.IsLost;
 
     /// <summary>Handles a request. Returns false if the message is malformed or is not a request.</summary>
@@ -149,7 +149,8 @@ internal sealed class ReplicaService
         Unfinalised(key, hash) is { IsNone: false } planted ? planted : _replica.FinOf(key);
 
     /// <summary>
-    /// Returns the unfinalised version that a planted bug reports as finalised, or None if the bug is not planted.
+    /// Implements the test-injected bug <c>ReadersFinaliseUnfinalised</c> by returning the key's newest version, even
+    /// if it is not finalised. Returns <c>None</c> if the bug is not enabled.
     /// </summary>
     private EccVersion Unfinalised(ReadOnlySpan<byte> key, ulong hash)
     {
@@ -234,8 +235,9 @@ internal sealed class ReplicaService
     }
 
     /// <summary>
-    /// Returns false if the writer is fenced or the node named as evidence has since lost its state (invariant E11).
-    /// The reply then carries a lower finalised version and this node's crash vector.
+    /// Checks whether a Finalize request may be applied (invariant E11). Returns false if the writer is fenced, or if
+    /// the request relies on a reply from a node that has since lost its state. The sender then receives an older
+    /// finalised version and this node's crash vector.
     /// </summary>
     private bool MayFinalize(in EccFetch request)
     {

@@ -34,7 +34,7 @@ internal interface ILanes<TVector, TFactor> : IVectors<TVector, TFactor>
     /// <summary>The fallback kernel for rows shorter than a vector.</summary>
     static abstract Kernel Narrower { get; }
 
-    /// <summary>Precomputes the form of a coefficient from which the loop can load its factor directly.</summary>
+    /// <summary>Converts a coefficient to the precomputed form that <c>Factor</c> loads in the inner loop.</summary>
     static abstract ulong Cell(byte coefficient);
 
     static abstract TFactor Factor(ref ulong cell);

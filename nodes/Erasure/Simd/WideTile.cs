@@ -31,7 +31,8 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
         get => TKind.Value is TileKind.SetOnes or TileKind.AddOnes or TileKind.SetRest;
     }
 
-    // In a SetRest tile, row 0 first sums all inputs. This many other rows and trailing inputs are then subtracted.
+    // In a SetRest tile, output row 0 is the sum of all inputs, minus the other output rows and an equal number of
+    // trailing inputs. Returns that number, or 0 for other tile kinds.
     private static int RestRows
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
