@@ -3,10 +3,10 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Stale reads and lost writes over time, by the node that answered.</summary>
+/// <summary>Charts stale reads and lost writes over time, grouped by the node that served the request.</summary>
 internal static class AnomalyCharts
 {
-    /// <summary>Maximum bars over time; a longer run sums neighbouring windows.</summary>
+    /// <summary>The maximum number of bars in a timeline. Adjacent windows are merged for longer runs.</summary>
     private const int MaxBars = 400;
     private const int MaxShares = 12;
 

@@ -34,9 +34,7 @@ internal static class AxisScales
         return new Axis(label, min, max, ticks);
     }
 
-    /// <summary>
-    /// A log axis (coordinates are decimal logarithms) that spans the values; at least two labelled ticks.
-    /// </summary>
+    /// <summary>Builds a base-10 logarithmic axis that spans the values and has at least two labelled ticks.</summary>
     public static Axis Log(string label, IEnumerable<double> values, Func<double, string> format)
     {
         double[] shown = [.. values.Where(value => double.IsFinite(value) && value > 0)];
@@ -54,7 +52,7 @@ internal static class AxisScales
 
     public static Axis LogBetween(string label, double min, double max, Func<double, string> format)
     {
-        // A narrow axis may contain no power of ten, so the narrower it is, the more multiples get labels.
+        // A narrow range may contain no power of ten, so label more intermediate ticks as the range shrinks.
         double span = max - min;
         int[] labelled = span > 2.8 ? [1] : span > 2 ? [1, 3] : span > 0.9 ? [1, 2, 5]
             : [1, 2, 3, 4, 5, 6, 8];
@@ -82,7 +80,7 @@ internal static class AxisScales
             }
         }
 
-        // The tick formatter identifies a latency axis.
+        // Treat the axis as a latency axis if it uses the latency tick formatter.
         return new Axis(label, min, max, ticks)
         {
             Minor = minor, Reading = format == Units.LatencyTick ? Reading.Latency : Reading.Log,
@@ -104,7 +102,9 @@ internal static class AxisScales
                 .Where(t => t.Position <= threshold)]) { Reading = Reading.Percentile };
     }
 
-    /// <summary>Coordinate of a percentile (0 to 100); infinite at 100.</summary>
+    /// <summary>
+    /// Returns the axis coordinate of a percentile (0 to 100). The 100th percentile maps to infinity.
+    /// </summary>
     public static double PercentilePosition(double percentile)
     {
         double position = percentile >= 100 ? double.PositiveInfinity : -Math.Log10(1 - (percentile / 100));

@@ -4,7 +4,8 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Bytes stored per logical byte against theory, and bytes sent per operation; one group of bars per run.
+/// Charts the measured and theoretical storage overhead, and the bytes sent per operation. Each run has one group of
+/// bars.
 /// </summary>
 internal static class BytesChart
 {

@@ -73,16 +73,16 @@ internal enum Reading
 {
     Plain,
 
-    /// <summary>Seconds of report time. Panels with a time axis are inspected together.</summary>
+    /// <summary>Seconds since measurement began. Panels with a time axis share one hover cursor.</summary>
     Time,
 
-    /// <summary>Decimal logarithm of the value.</summary>
+    /// <summary>The base-10 logarithm of the value.</summary>
     Log,
 
-    /// <summary>Decimal logarithm of microseconds.</summary>
+    /// <summary>The base-10 logarithm of a latency in microseconds.</summary>
     Latency,
 
-    /// <summary>Decimal logarithm of a number of bytes.</summary>
+    /// <summary>The base-10 logarithm of a size in bytes.</summary>
     Size,
 
     /// <summary>See <see cref="AxisScales.PercentilePosition"/>.</summary>
@@ -119,14 +119,14 @@ internal sealed record LineMark(IReadOnlyList<double> Xs, IReadOnlyList<double> 
     public double DotRadius { get; init; }
 }
 
-/// <summary>A filled rectangle; infinite ends reach the axis limits.</summary>
+/// <summary>A filled rectangle. An infinite coordinate extends it to the edge of the plot.</summary>
 internal sealed record BoxMark(double X1, double X2, double Y1, double Y2, Tone Tone) : Mark(Tone)
 {
     /// <summary>The value that a bar represents, or null if the box is not a bar.</summary>
     public double? Value { get; init; }
 }
 
-/// <summary>A straight line at a value, across the panel.</summary>
+/// <summary>A horizontal or vertical reference line that spans the panel.</summary>
 internal sealed record RuleMark(bool Horizontal, double Value, Tone Tone) : Mark(Tone)
 {
     public bool Dashed { get; init; } = true;
@@ -137,7 +137,7 @@ internal sealed record RuleMark(bool Horizontal, double Value, Tone Tone) : Mark
 
 internal sealed record WhiskerMark(double Low, double Middle, double High, double Y, Tone Tone) : Mark(Tone);
 
-/// <summary>A short text. An infinite Y means the strip above the plotting area.</summary>
+/// <summary>A text label. If Y is infinite, the label is drawn above the plotting area.</summary>
 internal sealed record TextMark(double X, double Y, string Text, Tone Tone, Anchor Anchor) : Mark(Tone)
 {
     /// <summary>True if the text is drawn above the plotting area, where it covers no data.</summary>

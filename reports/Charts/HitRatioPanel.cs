@@ -2,7 +2,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>The share of the answered reads that found a value, and when the cache was warm again.</summary>
+/// <summary>Charts the cache hit ratio over time, and marks when it recovered after each fault.</summary>
 internal static class HitRatioPanel
 {
     private const string Windows = "100 ms windows";
@@ -14,7 +14,7 @@ internal static class HitRatioPanel
             .DistinctBy(window => findings.Clock.Seconds(window.FromNs))
             .ToDictionary(window => findings.Clock.Seconds(window.FromNs), window => 100 * window.Ratio);
 
-        // The line has a gap where no read was answered.
+        // Leave a gap in the line for windows in which no read completed.
         double[] seconds = findings.Reads.Seconds;
         double[] percent = Array.ConvertAll(seconds, second => known.GetValueOrDefault(second, double.NaN));
         List<Mark> warm =

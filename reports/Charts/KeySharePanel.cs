@@ -2,7 +2,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>The share of a sharded store's keys that was unavailable, second by second.</summary>
+/// <summary>Charts the percentage of a sharded store's keys that were unavailable in each second.</summary>
 internal static class KeySharePanel
 {
     private const string Name = "share of keys requested each second";

@@ -3,7 +3,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Percentile spectra per phase: one panel for reads, one for writes.</summary>
+/// <summary>Charts the latency distribution of each phase, with separate panels for reads and writes.</summary>
 internal static class LatencySpectrumChart
 {
     public static Chart Build(Findings findings)

@@ -9,12 +9,14 @@ internal static class ResourcesChart
     private const double GapSeconds = 1.5;
 
     /// <summary>
-    /// The longest sample interval that yields a rate. Samples are over two seconds apart while no fault is changing
-    /// the cluster.
+    /// The maximum interval between two samples for which a rate is computed. Samples are more than two seconds apart
+    /// unless a fault is changing the cluster.
     /// </summary>
     private const double MaxSampleSeconds = 4;
 
-    /// <summary>Allows for the last sample, which is taken just after measurement ends.</summary>
+    /// <summary>
+    /// Extends the time range to include the last sample, which is taken just after measurement ends.
+    /// </summary>
     private const double LastSampleLagSeconds = 0.2;
 
     /// <summary>The legend label for the sum over all nodes.</summary>
@@ -125,7 +127,9 @@ internal static class ResourcesChart
         public (double[] Xs, double[] Ys) Level(Func<NodeRow, double?> value) =>
             ([.. Rows.Select(r => r.Seconds)], Bridged(value));
 
-        /// <summary>A counter's growth per second; NaN across a restart or a gap.</summary>
+        /// <summary>
+        /// Returns a counter's rate of increase per second, with NaN across a restart or a gap in the samples.
+        /// </summary>
         public (double[] Xs, double[] Ys) Rate(Func<NodeRow, double?> counter)
         {
             double[] counts = Bridged(counter);

@@ -5,7 +5,9 @@ namespace Testbed.Reports;
 /// <summary>The time axis, fault shading and phase boundaries shared by all timeline panels.</summary>
 internal sealed class TimeFrame
 {
-    /// <summary>Maximum fault rows drawn; more would be taller than the data.</summary>
+    /// <summary>
+    /// The maximum number of fault rows, which keeps this panel from growing taller than the data panels.
+    /// </summary>
     public const int MaxFaultRows = 8;
 
     public const string Disturbed = "disturbed";

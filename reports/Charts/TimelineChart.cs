@@ -8,7 +8,7 @@ internal static class TimelineChart
     /// <summary>The number of windows in the one-second moving average.</summary>
     private const int MeanWindows = 10;
 
-    /// <summary>Maximum bars of the failure panel; a longer run sums neighbouring windows.</summary>
+    /// <summary>The maximum number of bars in the failure panel. Adjacent windows are merged for longer runs.</summary>
     private const int MaxBars = 400;
 
     private const string Windows = "100 ms windows";
@@ -130,7 +130,7 @@ internal static class TimelineChart
             {
                 double end = series.Seconds[i - 1] + (WindowSeries.WindowNs / 1e9);
 
-                // In a long run a short outage is narrower than a pixel.
+                // Draw each outage at least two pixels wide, so that short outages remain visible in a long run.
                 end = Math.Max(end, series.Seconds[start] + (2 * (x.Max - x.Min) / Chart.Width));
                 marks.Add(new BoxMark(series.Seconds[start], end, 0, y.Max * 0.06, Tone.Vermilion)
                 {
@@ -270,7 +270,7 @@ internal static class TimelineChart
         return mean;
     }
 
-    /// <summary>Decimal logarithms; NaN where there is no value.</summary>
+    /// <summary>Returns the base-10 logarithm of each value, or NaN for a missing or non-positive value.</summary>
     internal static double[] Logs(IEnumerable<double> values) =>
         [.. values.Select(v => v > 0 ? Math.Log10(v) : double.NaN)];
 }

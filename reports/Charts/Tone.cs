@@ -5,7 +5,7 @@ internal enum Tone
 {
     Ink,
 
-    /// <summary>Secondary text, context lines.</summary>
+    /// <summary>Grey, used for secondary text and reference lines.</summary>
     Muted,
 
     Blue,
@@ -14,14 +14,14 @@ internal enum Tone
 
     Green,
 
-    /// <summary>Okabe-Ito vermilion; failures and faults.</summary>
+    /// <summary>Okabe-Ito vermilion, used for failures and faults.</summary>
     Vermilion,
 
     Sky,
 
     Purple,
 
-    /// <summary>Okabe-Ito yellow; only for areas.</summary>
+    /// <summary>Okabe-Ito yellow, intended for filled areas only.</summary>
     Yellow,
 }
 
@@ -55,6 +55,6 @@ internal static class Palette
         _ => Light(tone),
     };
 
-    /// <summary>The tone of series number <paramref name="index"/>; wraps round.</summary>
+    /// <summary>Returns the colour of the series at <paramref name="index"/>, cycling through the palette.</summary>
     public static Tone Of(int index) => Series[index % Series.Count];
 }

@@ -4,12 +4,14 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>Whether two sets of runs may be compared.</summary>
-/// <param name="Refusals">Differences that make any comparison misleading; refused unless forced.</param>
+/// <param name="Refusals">Differences that would make the comparison misleading. They block it unless the user forces
+/// it.</param>
 /// <param name="Cautions">Differences that only produce a warning.</param>
 internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyList<string> Cautions)
 {
     /// <summary>
-    /// Checks all runs together, because a difference within a side matters as much as one between sides.
+    /// Checks all runs against each other. A mismatch among the baseline runs or among the candidate runs matters as
+    /// much as a mismatch between the two groups.
     /// </summary>
     /// <param name="areChosen">True if the runs were made for this comparison, so that differing options are
     /// intentional.</param>
@@ -62,7 +64,7 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
         string[] values = [.. runs.Select(value).Distinct(StringComparer.Ordinal)];
         if (values.Length > 1)
         {
-            // "The properties differ", but "the number of nodes differs".
+            // Make the verb agree with its subject: "the properties differ", but "the number of nodes differs".
             bool areMany = what.Split(" of ")[0].EndsWith('s');
             into.Add($"the {what} differ{(areMany ? "" : "s")}"
                 + (name ? $": {string.Join(" / ", values)}" : ""));

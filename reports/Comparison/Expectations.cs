@@ -8,7 +8,9 @@ namespace Testbed.Reports;
 /// </summary>
 internal static class Expectations
 {
-    /// <summary>Returns each system's notes, followed by the expectations if Raft is compared with ECC.</summary>
+    /// <summary>
+    /// Returns each system's caveats, followed by the expected differences if Raft is compared with ECC.
+    /// </summary>
     public static IEnumerable<string> Of(ComparisonModel model)
     {
         foreach (string note in model.Runs.Select(f => f.Run.Manifest.SystemFacts.Notes)

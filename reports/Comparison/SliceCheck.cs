@@ -3,13 +3,17 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Checks time-sliced runs against real-time runs. A store can clear its backlog during the other side's slice, so
-/// slicing favours a store that is limited by a disk or a quota.
+/// Validates time-sliced runs against continuous runs. A store can clear its backlog during another configuration's
+/// time slice, so time slicing favours a store that is limited by a disk or a quota.
 /// </summary>
 public static class SliceCheck
 {
-    /// <summary>Describes the slowdown of each side that is much slower in real time, keyed by side name.</summary>
-    /// <param name="sliced">One time-sliced run per side, in the same order as <paramref name="real"/>.</param>
+    /// <summary>
+    /// Returns a message for each configuration that performs much worse in a continuous run than in a time-sliced run,
+    /// keyed by configuration name.
+    /// </summary>
+    /// <param name="sliced">One time-sliced run per configuration, in the same order as
+    /// <paramref name="real"/>.</param>
     public static IReadOnlyDictionary<string, string> Disagreements(
         IReadOnlyList<string> names, IReadOnlyList<RunData> sliced, IReadOnlyList<RunData> real)
     {
@@ -34,7 +38,7 @@ public static class SliceCheck
             return Clause("a p50", run => Units.Micros(run.Latency(LatencyPoint.P50)));
         }
 
-        // High tail latency on all sides is attributed to the machine.
+        // If every configuration has high tail latency, assume that the machine is the cause.
         double? p99 = real.Latency(LatencyPoint.P99);
         if (p99 > (4 * sliced.Latency(LatencyPoint.P99)) + 25_000 && p99 > 4 * quietestP99)
         {

@@ -4,7 +4,8 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// The interval of a fault, in report time. If the fault was never healed, <c>End</c> is the end of the run.
+/// The interval of a fault, in seconds since measurement began. If the fault was never healed, <c>End</c> is the end of
+/// the run.
 /// </summary>
 internal readonly record struct FaultSpan(
     int Id, string Kind, string Node, double Start, double End, bool Healed)
@@ -26,8 +27,8 @@ internal readonly record struct DownSpan(int Nodes, double Start, double End);
 public static class Downtime
 {
     /// <summary>
-    /// Returns "away" if any fault only cuts network links or is defined by a system description. Otherwise returns
-    /// "down", for stopped or paused processes.
+    /// Returns the word that reports use for unavailable nodes: "away" if any fault only cuts network links or is a
+    /// custom fault from a store description, and otherwise "down", for stopped or paused processes.
     /// </summary>
     internal static string Word(IReadOnlyList<FaultSpan> spans) =>
         spans.Any(s => FaultKinds.Find(s.Kind)?.Fate is null or NodeFate.CutOff) ? "away" : "down";

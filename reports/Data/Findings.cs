@@ -7,12 +7,14 @@ namespace Testbed.Reports;
 internal sealed class Findings
 {
     /// <summary>
-    /// How long after the last heal stalls still count, because a rejoining node can also cause them.
+    /// Stalls are attributed to faults for this long after the last fault is healed, because a rejoining node can also
+    /// cause them.
     /// </summary>
     private const double AfterHealSeconds = 5;
 
     /// <summary>
-    /// The margin around a disturbance, which may extend into adjacent windows without being large enough to flag them.
+    /// The margin added around a period of external CPU contention. The contention may extend into adjacent windows
+    /// while staying below the detection threshold.
     /// </summary>
     private const double AroundDisturbanceSeconds = 0.25;
 
@@ -60,7 +62,7 @@ internal sealed class Findings
     public IReadOnlyList<(double Start, double End)> Disturbed { get; }
 
     /// <summary>
-    /// True if a disturbance overlapped the faults, so that it may be the cause of a stall or slow recovery.
+    /// True if external CPU contention overlapped the faults, and so may have caused a stall or slow recovery.
     /// </summary>
     public bool AreFaultsDisturbed =>
         Faults.Count > 0 && IsDisturbed(Faults.Min(f => f.Start), Faults.Max(f => f.End) + AfterHealSeconds);

@@ -33,7 +33,7 @@ internal sealed class WindowSeries
         MaxUs = [.. Enumerable.Repeat(double.NaN, count)];
     }
 
-    /// <summary>The start of each window, in report time.</summary>
+    /// <summary>The start of each window, in seconds since measurement began.</summary>
     public double[] Seconds { get; }
 
     /// <summary>The number of operations that returned ok or not found.</summary>

@@ -7,21 +7,21 @@ namespace Testbed.Results;
 [JsonConverter(typeof(VerdictConverter))]
 public enum VerdictKind
 {
-    /// <summary>The run was cut off before its history was checked to the end.</summary>
+    /// <summary>The run was interrupted before its history was fully checked.</summary>
     Unchecked = 0,
 
     Valid = 1,
 
-    /// <summary>Anomalies were found, but they break none of the store's promises.</summary>
+    /// <summary>Anomalies were found, but none violates the store's declared guarantees.</summary>
     Found = 2,
 
-    /// <summary>The store broke one of its promises.</summary>
+    /// <summary>The store violated one of its declared guarantees.</summary>
     Invalid = 3,
 
-    /// <summary>The check could not decide.</summary>
+    /// <summary>The check was inconclusive.</summary>
     Unknown = 4,
 
-    /// <summary>The run proves nothing.</summary>
+    /// <summary>The run did not execute as planned, so its results cannot be used.</summary>
     Void = 5,
 }
 
@@ -33,7 +33,7 @@ public static class Verdicts
     /// <summary>Returns the verdict as written in headlines, such as <c>VALID</c>.</summary>
     public static string Headline(this VerdictKind verdict) => verdict.ToString().ToUpperInvariant();
 
-    /// <summary>Returns true if the run's metrics are usable, because no response broke a promise.</summary>
+    /// <summary>Returns true if the run's metrics are usable, that is, if the verdict is VALID or FOUND.</summary>
     public static bool Counts(this VerdictKind verdict) => verdict is VerdictKind.Valid or VerdictKind.Found;
 }
 

@@ -1,6 +1,6 @@
 namespace Testbed.Results;
 
-/// <summary>Turns causes into a verdict and an exit code. The first row that matches decides.</summary>
+/// <summary>Maps a run's causes to a verdict and an exit code. The first matching row of the table wins.</summary>
 public static class VerdictTable
 {
     public const int OkExitCode = 0;
@@ -14,7 +14,7 @@ public static class VerdictTable
     [
         new(VerdictKind.Invalid, InvalidExitCode, CauseKind.CorruptRead, CauseKind.PromiseBroken),
 
-        // Ctrl-C may also reach the nodes, so a node exit after an interrupt proves nothing.
+        // Ctrl-C may also be delivered to the nodes, so an interrupt takes precedence over a node crash.
         new(VerdictKind.Unchecked, InterruptedExitCode, CauseKind.Interrupted),
         new(VerdictKind.Invalid, InvalidExitCode, CauseKind.Crashed, CauseKind.RefusedToStart),
         new(VerdictKind.Void, VoidExitCode,
@@ -55,7 +55,7 @@ public static class VerdictTable
             return InterruptedExitCode;
         }
 
-        // A missed threshold is a definite result, so it takes precedence over a promise that could not be checked.
+        // A failed threshold is a definite result, so it takes precedence over a guarantee that could not be checked.
         if (AllowsThresholds(causes) && causes.Any(cause => cause.Kind == CauseKind.ThresholdMissed))
         {
             return MissedExitCode;
@@ -65,7 +65,9 @@ public static class VerdictTable
         return codes.FirstOrDefault(code => code != OkExitCode, OkExitCode);
     }
 
-    /// <summary>Returns true if thresholds can be evaluated: the history was checked and broke no promise.</summary>
+    /// <summary>
+    /// Returns true if thresholds can be evaluated, which requires a checked history that violates no guarantee.
+    /// </summary>
     public static bool AllowsThresholds(IEnumerable<Cause> causes) =>
         causes.All(cause => cause.Kind == CauseKind.PromiseNotJudged || VerdictOf(cause).Counts());
 
