@@ -5,8 +5,8 @@ namespace Testbed.Reports;
 /// <summary>Charts how many more nodes could fail before an outage, and before data loss, over time.</summary>
 internal static class BudgetPanel
 {
-    private const string Outage = "before clients notice";
-    private const string Loss = "before data are lost";
+    private const string Outage = "without an outage";
+    private const string Loss = "without data loss";
 
     /// <summary>Builds the panel. Returns null if the run recorded no fault budget.</summary>
     public static Panel? Of(Findings findings, TimeFrame frame)

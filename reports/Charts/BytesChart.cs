@@ -75,7 +75,7 @@ internal static class BytesChart
 
         return Bars("Bytes sent per operation", "bytes / operation", bars, Units.Bytes, [], 0) with
         {
-            Empty = bars.TrueForAll(b => b.Item2 is null) ? "no sent bytes were counted" : null,
+            Empty = bars.TrueForAll(b => b.Item2 is null) ? "network traffic was not measured" : null,
         };
     }
 

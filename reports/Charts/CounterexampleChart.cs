@@ -49,8 +49,8 @@ internal sealed class CounterexampleChart
     public Chart Build(string name)
     {
         string key = HistoryTexts.Printable(HistoryTexts.Key(example.Texts, example.Violation.Key));
-        string subtitle = $"{Units.Count(Witness.Count, "operation")} with no valid order, highlighted; "
-            + $"{Units.Count(others.Length)} others on this key, faded"
+        string subtitle = $"{Units.Count(Witness.Count, "operation")} with no valid order (highlighted); "
+            + $"{Units.Count(others.Length)} others on this key (faded)"
             + (example.Omitted == 0 ? "" : $"; {Units.Count(example.Omitted)} more not shown");
         return new Chart(name, $"Key {key}: {example.Violation.KindText}", subtitle,
         [

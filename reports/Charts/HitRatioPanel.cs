@@ -30,11 +30,11 @@ internal static class HitRatioPanel
         {
             Title = "Hit ratio",
             X = frame.X,
-            Y = AxisScales.FromZero("% of answered reads", 100),
+            Y = AxisScales.FromZero("% of completed reads", 100),
             Height = 120,
             Marks = [.. frame.Background(), new LineMark(seconds, percent, Tone.Blue) { Name = Windows }, .. warm],
             Legend = warm.Count == 0 ? [line] : [line, new LegendEntry(Warm, Tone.Green, LegendShape.Dashed)],
-            Empty = known.Count == 0 ? "no read was answered" : null,
+            Empty = known.Count == 0 ? "no reads completed" : null,
         };
     }
 }

@@ -22,6 +22,6 @@ internal static class KeySharePanel
                select new BoxMark(start, start + 1, 0, percent, Tone.Vermilion) { Name = Name, Value = percent },
         ],
         Legend = keys.Seconds.Count == 0 ? [] : [new LegendEntry(Name, Tone.Vermilion, LegendShape.Box)],
-        Empty = keys.Seconds.Count == 0 ? "every key was available all the time" : null,
+        Empty = keys.Seconds.Count == 0 ? "all keys were available throughout the run" : null,
     };
 }

@@ -7,7 +7,7 @@ internal static class PausePanel
 {
     /// <summary>The maximum number of bars. Longer runs merge adjacent windows and show the longest pause.</summary>
     private const int MaxBars = 400;
-    private const string Name = "sent late by";
+    private const string Name = "send delay";
 
     /// <summary>Builds the panel. Returns no panel if the run had no pauses.</summary>
     public static IEnumerable<Panel> Of(Findings findings, TimeFrame frame)

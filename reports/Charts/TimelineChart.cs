@@ -70,8 +70,8 @@ internal static class TimelineChart
         string nodes = down.Nodes == 1 ? $"one node {Downtime.Word(findings.Faults)}"
             : $"{down.Nodes} nodes {Downtime.Word(findings.Faults)}";
         string stalls = findings.AreFaultsDisturbed ? "" : string.Join(", ", FaultSentences.Stalls(findings));
-        return stalls.Length == 0 ? $"{rate}, {nodes} for a while{disturbed}"
-            : $"{rate}; {nodes} for a while; longest stall after the first fault: {stalls}{disturbed}";
+        return stalls.Length == 0 ? $"{rate}, {nodes} for part of the run{disturbed}"
+            : $"{rate}; {nodes} for part of the run; longest stall after the first fault: {stalls}{disturbed}";
     }
 
     private static Panel Goodput(
@@ -220,7 +220,7 @@ internal static class TimelineChart
             Empty = largest > 0 ? null
                 : all.IsEmpty ? "no operation was measured"
                 : findings.Run.Summary.AbortRate > 0 ? "every transaction committed or was aborted"
-                : "every operation succeeded: none failed, none unknown, none shed",
+                : "every operation succeeded",
         };
     }
 

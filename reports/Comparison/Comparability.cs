@@ -78,7 +78,7 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
         {
             if (baseline[i].Manifest.Seed != candidate[i].Manifest.Seed)
             {
-                cautions.Add("paired runs have different seeds: they saw different operations");
+                cautions.Add("paired runs have different seeds, so they executed different operations");
                 return;
             }
         }

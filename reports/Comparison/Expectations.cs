@@ -31,15 +31,15 @@ internal static class Expectations
         Manifest m = ecc.Manifest;
         int slowest = Math.Min(m.Nodes - m.DataElements, (m.Nodes - 1) / 2) + m.DataElements;
         string reads = raft.Manifest.Options.GetValueOrDefault("reads") == "lease"
-            ? "one with both" : "one with ECC, two with Raft";
-        yield return $"expected latency: a put takes two rounds of messages with both, but "
+            ? "one round in both" : "one round in ECC and two in Raft";
+        yield return $"expected latency: a put takes two rounds of messages in both systems, but "
             + $"ECC waits for {slowest} of "
             + $"{m.Nodes} nodes and Raft for {(raft.Manifest.Nodes / 2) + 1} of {raft.Manifest.Nodes}; a get takes {reads}.";
         if (runs.Any(r => r.Faults.Count > 0))
         {
             yield return "expected under faults: after losing its leader, Raft is unavailable until "
                 + "it elects another; ECC has no "
-                + "leader to lose.";
+                + "leader, so it needs no election.";
         }
     }
 }

@@ -21,7 +21,7 @@ internal static class CutOff
             RunId = manifest.RunId,
             Complete = false,
             Verdict = VerdictKind.Unchecked,
-            VerdictReason = "the run was cut off before it wrote a summary; its history was not checked",
+            VerdictReason = "the run was terminated before it wrote a summary; its history was not checked",
             ExitCode = VerdictTable.InterruptedExitCode,
             MeasuredNs = phases.Where(p => PhaseNames.IsMeasured(p.Name))
                 .Sum(p => p.EndNs - p.StartNs),
