@@ -68,7 +68,8 @@ internal static class ReplicaCheck
     }
 
     /// <summary>
-    /// Excludes a node from the comparison of keys that it lacks, since cache replicas evict independently.
+    /// Wraps a reader so that a key missing from a node is not reported as a difference, because cache replicas evict
+    /// keys independently.
     /// </summary>
     private static ReplicaReader WithoutMisses(ReplicaReader read) => async (node, keys, isAgain, cancel) =>
     {

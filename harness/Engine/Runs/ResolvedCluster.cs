@@ -4,16 +4,20 @@ using Testbed.Operations;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>The cluster of a run, as its spec describes it or as its running nodes report it.</summary>
+/// <summary>The cluster configuration for a run, taken from the options or reported by the running nodes.</summary>
 /// <param name="DataElements">The number of data elements (k) of the erasure code.</param>
 /// <param name="Level">The durability level, or null if an attached store does not report it.</param>
 internal sealed record ResolvedCluster(
     SystemDescription System, int Nodes, int DataElements, SystemSettings Settings, Durability? Level)
 {
-    /// <summary>host:port of the nodes to attach to, in node order; empty otherwise.</summary>
+    /// <summary>
+    /// The host:port addresses of the nodes to attach to, in node order. Empty if the harness starts the nodes.
+    /// </summary>
     public IReadOnlyList<string> AttachTo { get; init; } = [];
 
-    /// <summary>The number of founding members that an attached cluster reports. 0 means all nodes.</summary>
+    /// <summary>
+    /// The number of initial members that an attached cluster reports. 0 means that all nodes are initial members.
+    /// </summary>
     public int Founders { get; init; }
 
     /// <summary>The build that the nodes report, or null if it is determined from the program file.</summary>

@@ -13,16 +13,18 @@ namespace Testbed.Harness.Runs;
 /// </summary>
 internal sealed record RunFindings
 {
-    /// <summary>The causes detected during the run. <see cref="RunVerdict"/> derives the rest afterwards.</summary>
+    /// <summary>
+    /// The problems detected during the run that affect its verdict. <see cref="RunVerdict"/> adds more after the run.
+    /// </summary>
     public IReadOnlyList<Cause> Causes { get; init; } = [];
 
-    /// <summary>Notes from the phases, to be shown in the summary.</summary>
+    /// <summary>Informational messages collected during the run, to be shown in the summary.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
     /// <summary>The error that left the run's files incomplete, or null if there was none.</summary>
     public string? DiskProblem { get; init; }
 
-    /// <summary>True after Ctrl-C.</summary>
+    /// <summary>True if the user interrupted the run with Ctrl-C.</summary>
     public bool Interrupted { get; init; }
 
     /// <summary>True if the load was stopped early because the run was certain to be VOID.</summary>
@@ -44,7 +46,7 @@ internal sealed record RunFindings
     public HistoryCheck? Check { get; init; }
 
     /// <summary>
-    /// True if a promise was already broken before the first fault that the durability level need not survive.
+    /// True if a guarantee was violated before any fault that is allowed to lose data at the run's durability level.
     /// </summary>
     public bool WrongBeforeLoss { get; init; }
 
@@ -65,7 +67,7 @@ internal sealed record RunFindings
     /// <summary>The network traffic of the phases that use a single operation type.</summary>
     public IReadOnlyList<TrafficMetrics> Traffic { get; init; } = [];
 
-    /// <summary>Notes from the cluster about where its nodes ran.</summary>
+    /// <summary>Informational messages about where the cluster's nodes ran.</summary>
     public IReadOnlyList<string> ClusterNotes { get; init; } = [];
 
     /// <summary>Messages about nodes whose machines were lost for reasons other than an injected fault.</summary>
@@ -92,7 +94,7 @@ internal sealed record RunFindings
     public string? DurabilityDoubt { get; init; }
 
     /// <summary>
-    /// A note on how a simulated power failure reordered writes. It is appended to an INVALID verdict.
+    /// Describes how a simulated power failure reordered writes. The text is appended to an INVALID verdict.
     /// </summary>
     public string? Reordering { get; init; }
 

@@ -8,8 +8,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Reports an outcome for every promise, planned fault and replica. The list is based on the plan rather than on how
-/// far the run got, so that nothing is silently omitted.
+/// Reports an outcome for every guarantee, planned fault and replica. Items that the run never reached are listed as
+/// not evaluated, so that nothing is silently omitted.
 /// </summary>
 internal static class RunJudgements
 {
@@ -32,8 +32,8 @@ internal static class RunJudgements
     }
 
     /// <summary>
-    /// Reports whether the store kept its promises in a run with this fault. Only shrinking can determine which fault
-    /// caused a violation.
+    /// Reports whether the store's guarantees held in the run that included this fault. Only shrinking the fault
+    /// schedule can determine which fault caused a violation.
     /// </summary>
     private static Judgement OfFault(FaultRecord record, Summary run)
     {

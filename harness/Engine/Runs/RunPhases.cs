@@ -17,8 +17,8 @@ internal sealed class RunPhases(
     NodeCrashes crashes, IRunView view)
 {
     /// <summary>
-    /// How early the first sample is taken. Sampling all nodes takes about this long, and would otherwise delay the
-    /// first measured operations.
+    /// How long before the measurement phase the first node sample is taken. Sampling all nodes takes about this long,
+    /// and would otherwise delay the first measured operations.
     /// </summary>
     private const long FirstSampleLeadNanos = 10_000_000;
 
@@ -113,7 +113,9 @@ internal sealed class RunPhases(
         return false;
     }
 
-    /// <summary>Tests the store description on a few records. Returns false if the run must stop.</summary>
+    /// <summary>
+    /// Writes and reads a few records to verify the client configuration. Returns false if the run must stop.
+    /// </summary>
     private async Task<bool> TryFirstRecordsAsync(CancellationToken cancel)
     {
         if (options.System.UsesBundledNode || load.Own.Spec.InsertCount == 0)
@@ -253,8 +255,8 @@ internal sealed class RunPhases(
         }
         finally
         {
-            // All faults are scheduled within the measurement, so this wait ends as soon as the last node responds
-            // again.
+            // All faults were due before the end of the measurement phase, so this only waits for nodes that are still
+            // restarting.
             restarts.CancelAfter(report is { CountReached: false } ? RestartTimeout : TimeSpan.Zero);
             await _clock.Time.EndsWithinAsync(FaultDeadline, faults, healing).ConfigureAwait(false);
         }

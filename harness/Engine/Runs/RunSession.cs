@@ -64,7 +64,7 @@ internal sealed class RunSession(
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            // Ctrl-C.
+            // The user pressed Ctrl-C. Keep the results collected so far.
         }
         catch (ResultsException e)
         {

@@ -125,7 +125,7 @@ internal static class RunSummary
             row => found.CatchUps.GetValueOrDefault(row.Id).AtNanos)
             .Select(f => f with
             {
-                // A process that survived the fault may have installed its snapshot earlier.
+                // Attribute the snapshot to this fault only if the node restarted. Otherwise it may predate the fault.
                 BySnapshot = FaultKinds.Find(f.Kind) is { EndsNode: true }
                     && found.CatchUps.GetValueOrDefault(f.Id).BySnapshot,
                 Deviation = FaultEffects.Deviation(

@@ -13,7 +13,9 @@ namespace Testbed.Harness.Runs;
 /// </summary>
 internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
 {
-    /// <summary>The minimum fraction of offered operations that must be sent for the run to count.</summary>
+    /// <summary>
+    /// The minimum fraction of the offered operations that must be sent. Below this, the run is VOID.
+    /// </summary>
     public const double MinAttemptedShare = 0.99;
 
     public VerdictKind Verdict => VerdictTable.VerdictOf(Causes);
@@ -51,7 +53,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     }
 
     /// <summary>
-    /// Revises the verdict of a run whose summary could not be saved and so cannot be inspected later.
+    /// Updates the verdict after a failure to save the summary, because the run cannot be inspected later.
     /// </summary>
     public static Summary NotKept(Summary summary, string problem)
     {
@@ -68,7 +70,9 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         };
     }
 
-    /// <summary>Returns the first fault that the run's durability level does not promise to survive, or null.</summary>
+    /// <summary>
+    /// Returns the first fault that is allowed to lose data at the run's durability level, or null if there is none.
+    /// </summary>
     public static FaultRecord? BeyondLevel(RunOptions options, RunFindings found) =>
         found.Faults.Where(record => record.TookEffect
             && options.Level < record.Fault.Kind.SurvivedAt).MinBy(record => record.AppliedNanos);
@@ -86,10 +90,12 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     private static IEnumerable<string> MostFrequentError(RunMetrics metrics) =>
         metrics.Reasons.Take(1).Select(reason => "the most frequent error: " + reason.Key);
 
-    /// <summary>Returns why anomalies are excused in this run, or null if the promises apply.</summary>
+    /// <summary>
+    /// Returns the reason why anomalies are acceptable in this run, or null if the store's guarantees apply.
+    /// </summary>
     private static string? Excuse(RunOptions options, RunFindings found)
     {
-        // A cache needs no durability to keep its promise: it may come back empty.
+        // A cache may restart empty, so its guarantees apply at every durability level.
         if (options.Promises.AllowsMisses || found.WrongBeforeLoss || BeyondLevel(options, found) is not { } beyond)
         {
             return null;
@@ -120,7 +126,10 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     private static Cause FilesIncomplete(string problem) =>
         new(CauseKind.FilesIncomplete, "the run's files are incomplete: " + problem);
 
-    /// <summary>Returns causes if the load was late or shed during the measurement, and names the bottleneck.</summary>
+    /// <summary>
+    /// Reports whether the generator fell behind or shed operations during the measurement phase, and names the
+    /// bottleneck.
+    /// </summary>
     private static IEnumerable<Cause> OfLoad(RunOptions options, CpuUsage? cpus, RunMetrics metrics)
     {
         if (options.RatePerSecond is null)

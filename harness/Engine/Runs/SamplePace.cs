@@ -14,12 +14,14 @@ internal static class SamplePace
     public static readonly TimeSpan Rare = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// The interval for soak rounds, which check memory and CPU trends but only large changes in tail latency.
+    /// The sampling interval for soak tests. They need enough samples for memory and CPU trends, and tolerate a small
+    /// effect on tail latency.
     /// </summary>
     public static readonly TimeSpan OfSoak = TimeSpan.FromMilliseconds(750);
 
     /// <summary>
-    /// How long before a kill to sample frequently. Usage since the last sample is lost when a node is killed.
+    /// Frequent sampling starts this long before a kill, because a killed node's resource usage since its last sample
+    /// is lost.
     /// </summary>
     private const long BeforeKillNanos = 500_000_000;
 

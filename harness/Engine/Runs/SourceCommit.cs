@@ -18,8 +18,8 @@ internal static class SourceCommit
             : (builtFrom ?? "unknown", false);
 
     /// <summary>
-    /// Returns the commit of the repository that contains an external store's program, or else its description, or else
-    /// the working directory. Testbed's own repository is skipped.
+    /// Returns the git commit of an external store. Looks for a repository around the store's program, then its store
+    /// description file, then the working directory. Testbed's own repository is skipped.
     /// </summary>
     public static string? OfStore(string? description, string workingDirectory, string? program = null)
     {

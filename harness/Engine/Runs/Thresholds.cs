@@ -4,28 +4,31 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>The thresholds that a run must meet; null means no limit. Missing one results in exit code 1.</summary>
+/// <summary>
+/// The performance thresholds that a run must meet. A null value means no limit. A violated threshold results in exit
+/// code 1.
+/// </summary>
 internal sealed record Thresholds
 {
-    /// <summary>Highest p99 latency of reads over the measured time.</summary>
+    /// <summary>The maximum allowed p99 read latency during the measurement phase.</summary>
     public long? MaxReadP99Nanos { get; init; }
 
-    /// <summary>Highest p99 latency of writes over the measured time.</summary>
+    /// <summary>The maximum allowed p99 write latency during the measurement phase.</summary>
     public long? MaxWriteP99Nanos { get; init; }
 
-    /// <summary>Lowest goodput (ok per second) over the measured time.</summary>
+    /// <summary>The minimum required goodput (successful operations per second) during the measurement phase.</summary>
     public double? MinGoodput { get; init; }
 
     public IReadOnlyList<Threshold> Limits { get; init; } = [];
 
-    /// <summary>The file that thresholds were loaded from, or null unless there was exactly one.</summary>
+    /// <summary>The file that the thresholds were loaded from. Null if there was no file or more than one.</summary>
     public string? LimitsFile { get; init; }
 
     public bool IsEmpty => All.Count == 0;
 
     /// <summary>
-    /// All thresholds, including the three shorthands above. Unlike full expressions, a shorthand passes if the run has
-    /// no operations of its kind.
+    /// All thresholds, including the three shorthands above. Unlike a <c>--limit</c> expression, a shorthand passes if
+    /// the run has no operations of the relevant type.
     /// </summary>
     public IReadOnlyList<Threshold> All =>
     [

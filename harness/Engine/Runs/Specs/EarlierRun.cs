@@ -29,8 +29,11 @@ internal sealed class EarlierRun
     private readonly Origin _origin;
     private readonly List<string> _differences = [];
 
-    /// <summary>Throws <see cref="UsageException"/> or <see cref="ResultsException"/>.</summary>
-    /// <param name="given">The options given now, which override the recorded ones.</param>
+    /// <summary>
+    /// Loads the options of an earlier run. Throws <see cref="UsageException"/> or <see cref="ResultsException"/> if
+    /// they cannot be restored.
+    /// </summary>
+    /// <param name="given">The options of the current command, which override the recorded ones.</param>
     /// <param name="directory">The base directory for relative paths.</param>
     /// <param name="readArguments">Extracts the options from an old manifest that has no spec.</param>
     public EarlierRun(
@@ -60,7 +63,8 @@ internal sealed class EarlierRun
         : $"differences from {_manifest.RunId}: {string.Join("; ", _differences)}";
 
     /// <summary>
-    /// Derives the options of one run from those of its comparison, for manifests written by commit 2abd54a.
+    /// Reconstructs a single run's options from the arguments of the comparison that it was part of. This is needed for
+    /// old manifests (commit 2abd54a).
     /// </summary>
     public static IEnumerable<(string Name, string Text)> OfComparison(
         Manifest manifest, IEnumerable<(string Name, string Text)> said)
@@ -116,7 +120,7 @@ internal sealed class EarlierRun
         && !variable.StartsWith("DOCKER_", StringComparison.Ordinal);
 
     /// <summary>
-    /// Returns the run's saved copy of the description if the original file has changed, otherwise null.
+    /// Returns the run's saved copy of the store description if the original file has changed, otherwise null.
     /// </summary>
     private ExternalSystem? StoredDescription(RunDirectory run)
     {
@@ -189,8 +193,8 @@ internal sealed class EarlierRun
     }
 
     /// <summary>
-    /// Restores the recorded contents of threshold files. Thresholds given now replace the recorded ones, so that the
-    /// user can loosen a threshold.
+    /// Restores the recorded contents of threshold files. Thresholds passed to the current command replace the recorded
+    /// ones, so that the user can loosen a threshold.
     /// </summary>
     private RunSpec WithThresholds(RunSpec then)
     {
@@ -213,7 +217,7 @@ internal sealed class EarlierRun
     }
 
     /// <summary>
-    /// Restores the recorded node program if it still exists, and notes any differences between the builds.
+    /// Restores the recorded node program if it still exists, and reports any differences between the builds.
     /// </summary>
     private RunSpec WithProgram(RunSpec then)
     {
@@ -258,7 +262,7 @@ internal sealed class EarlierRun
         return then.With(Flags.NodeProgram, now, _origin);
     }
 
-    /// <summary>Returns false and notes a difference if the file is missing, invalid or changed.</summary>
+    /// <summary>Returns false and records a difference if the file is missing, invalid or changed.</summary>
     private bool IsUnchanged(string file, Func<bool> saysTheSame)
     {
         var what = "has changed";

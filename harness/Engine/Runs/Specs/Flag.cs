@@ -39,12 +39,14 @@ internal abstract record Flag(string Name, string Help)
 
     protected abstract object? BoxedDefault { get; }
 
-    /// <summary>Returns the help text with the command's default, or else the option's own default.</summary>
+    /// <summary>
+    /// Returns the help text followed by the default value. A command-specific default takes precedence.
+    /// </summary>
     public string Describe(RunSpec? defaults = null) =>
         (Form.IsSwitch ? null : Text(defaults?.Boxed(this)) ?? DefaultText ?? Text(BoxedDefault)) is { } text
             ? $"{Help} [default: {text}]" : Help;
 
-    /// <summary>Reads one value; throws <see cref="UsageException"/> with one line.</summary>
+    /// <summary>Parses one value of the option. Throws <see cref="UsageException"/> if the value is invalid.</summary>
     /// <param name="directory">The base directory for relative paths.</param>
     public object Read(string text, string directory, string? name = null)
     {

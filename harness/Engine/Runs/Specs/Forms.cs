@@ -36,7 +36,7 @@ internal static class Forms
             : throw Wrong(text, DurationText.TryParse(text + "ms", out nanos) && nanos > 0
                 ? $"has no unit; write {text}ms or {text}s" : NoDuration), DurationText.Format);
 
-    /// <summary>Operations per second; max is infinity.</summary>
+    /// <summary>A rate in operations per second. The value <c>max</c> is parsed as infinity.</summary>
     public static ValueForm<double> Rate { get; } = Of("N|max", text =>
         text.Equals("max", StringComparison.OrdinalIgnoreCase) ? double.PositiveInfinity
         : Quantity.TryRate(text, out var rate) && rate is >= 0.1 and <= 10_000_000 ? rate
@@ -48,7 +48,7 @@ internal static class Forms
         Quantity.TryRate(text, out var rate) && rate > 0 ? rate
             : throw Wrong(text, "is not a number above 0" + Quantity.Doubt(text)));
 
-    /// <summary>An erasure code, n,k.</summary>
+    /// <summary>Erasure code parameters in the format <c>n,k</c>.</summary>
     public static ValueForm<(int Nodes, int DataElements)> Code { get; } = Of("n,k", text =>
         text.Split(',', StringSplitOptions.TrimEntries) is [var first, var second]
         && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var n)
@@ -76,7 +76,7 @@ internal static class Forms
     public static ValueForm<Promises> Promises { get; } =
         Of("LIST", text => PromiseText.Parse(text, Suggestions.Hint), PromiseText.Of);
 
-    /// <summary>A store, given by name or by the path of its description.</summary>
+    /// <summary>A store, given by name or by the path of a store description file.</summary>
     public static ValueForm<SystemDescription> Store { get; } = new(
         "NAME|FILE",
         ReadStore,
@@ -87,7 +87,7 @@ internal static class Forms
 
     public static IReadOnlyList<string> StoreNames => [.. KnownSystems.Names, .. ExternalSystems.Names];
 
-    /// <summary>Creates a form for a single value that does not depend on the base directory.</summary>
+    /// <summary>Creates a parser and formatter for a single value that does not depend on the base directory.</summary>
     public static ValueForm<T> Of<T>(
         string placeholder, Func<string, T> read, Func<T, string>? write = null) =>
         new(placeholder, (text, _) => read(text),
@@ -154,7 +154,7 @@ internal static class Forms
             + (text.Contains(':') ? ", nor host:port,host:port,... with each address once" : "")),
         nodes => nodes.Addresses.Count > 0 ? string.Join(',', nodes.Addresses) : $"{nodes.Count}");
 
-    /// <summary>True for host:port.</summary>
+    /// <summary>Returns true if the text is a valid host:port address.</summary>
     public static bool IsAddress(string text) =>
         text.LastIndexOf(':') is > 0 and var colon
         && ushort.TryParse(
@@ -187,7 +187,8 @@ internal static class Forms
     }
 
     /// <summary>
-    /// Returns true if the file is a valid description. A file named after a store is usually its executable.
+    /// Returns true if the file is a valid store description. A file with the same name as a store is usually the
+    /// store's executable instead.
     /// </summary>
     private static bool IsDescription(string path)
     {

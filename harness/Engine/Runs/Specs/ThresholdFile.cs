@@ -12,7 +12,7 @@ internal static class ThresholdFile
             [.. spec.Get(Flags.Threshold),
                 .. spec.Get(Flags.ThresholdFiles).SelectMany(f => Read(f, directory))]);
 
-    /// <summary>Throws <see cref="UsageException"/> with a line for each mistake.</summary>
+    /// <summary>Parses a threshold file. Throws <see cref="UsageException"/> with one line per error.</summary>
     public static List<Threshold> Read(string path, string directory)
     {
         var name = Path.GetDirectoryName(path) == directory ? Path.GetFileName(path) : path;

@@ -38,14 +38,14 @@ internal sealed record ValueForm<T>(
 
     public override object JoinBoxed(object first, object second) => Join!((T)first, (T)second)!;
 
-    /// <summary>Returns a repeatable version of this form.</summary>
+    /// <summary>Returns a parser and formatter for an option of this type that may be repeated.</summary>
     public ValueForm<IReadOnlyList<T>> Many() =>
         new(Placeholder, (text, directory) => [Read(text, directory)], values => values.SelectMany(Write))
         {
             Join = (first, second) => [.. first, .. second],
         };
 
-    /// <summary>Returns a form for a comma-separated list of these values.</summary>
+    /// <summary>Returns a parser and formatter for a comma-separated list of values of this type.</summary>
     public ValueForm<IReadOnlyList<T>> List(string placeholder) => new(
         placeholder,
         (text, directory) =>

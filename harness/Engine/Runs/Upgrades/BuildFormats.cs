@@ -5,7 +5,7 @@ using Testbed.Operations;
 namespace Testbed.Harness.Runs.Upgrades;
 
 /// <summary>The wire and storage formats that a build of the node program supports for one protocol core.</summary>
-/// <param name="Wire">Version of handshake and messages.</param>
+/// <param name="Wire">The wire protocol version, which covers the handshake and messages.</param>
 /// <param name="Stored">The readable versions of each storage format, by name. The build writes the last version
 /// listed.</param>
 internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadOnlyList<int>> Stored)
@@ -32,7 +32,7 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
 
         if (!options.System.UsesBundledNode)
         {
-            // The compatibility of an external store's builds can only be found out by running them.
+            // External stores do not report their formats, so check only that the new program exists.
             var missing = options.System.WithProgram(next).Missing;
             UsageException.ThrowIf(missing is not null, $"--upgrade-to: {missing}");
             return;
