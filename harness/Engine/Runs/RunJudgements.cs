@@ -65,14 +65,14 @@ internal static class RunJudgements
 
         if (replicas.Corrupt.Contains(node))
         {
-            return Ended(JudgedResult.Broken, "it holds corrupt values");
+            return Ended(JudgedResult.Broken, "the replica holds corrupt values");
         }
 
         if (replicas.Differences.FirstOrDefault(each => each.Node == node) is { } difference)
         {
             return replicas.State == ReplicaState.Differ
-                ? Ended(JudgedResult.Broken, $"it differs on {Units.Count(difference.Keys, "key")}")
-                : Ended(JudgedResult.NotJudged, "it was still catching up");
+                ? Ended(JudgedResult.Broken, $"the replica differs on {Units.Count(difference.Keys, "key")}")
+                : Ended(JudgedResult.NotJudged, "the replica was still catching up");
         }
 
         if (replicas.Gaps.FirstOrDefault(each => each.Node == node) is { } gap)

@@ -105,7 +105,7 @@ internal sealed class RunPhases(
             if (_clock.NowNanos >= deadline && load.Client.Fault is null)
             {
                 return Void(CauseKind.ClusterDidNotStart,
-                    Invariant($"the cluster started but answered no read within {FirstAnswerTimeout.TotalSeconds} s")
+                    Invariant($"the cluster started, but no read succeeded within {FirstAnswerTimeout.TotalSeconds} s")
                     + (result.Reason is { } why ? ": " + why : ""));
             }
         }
@@ -263,7 +263,7 @@ internal sealed class RunPhases(
 
         if (!faults.IsCompleted)
         {
-            return Void(CauseKind.FaultNotAsPlanned, "a fault hung, and the run gave up waiting for it");
+            return Void(CauseKind.FaultNotAsPlanned, "timed out waiting for a fault to complete");
         }
 
         if (!faults.IsCanceled)
@@ -306,7 +306,7 @@ internal sealed class RunPhases(
         var healed = executor.HealAllAsync(healing);
         if (!await _clock.Time.EndsWithinAsync(FaultDeadline, healed, healing).ConfigureAwait(false))
         {
-            return Void(CauseKind.FaultNotAsPlanned, "healing the faults hung, and the run gave up waiting for it");
+            return Void(CauseKind.FaultNotAsPlanned, "timed out waiting for the faults to be healed");
         }
 
         await healed.ConfigureAwait(false);

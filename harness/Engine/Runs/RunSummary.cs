@@ -224,7 +224,7 @@ internal static class RunSummary
         if (options.Level == Durability.Fsync && found.Syncs is { } syncs && syncs.AreMissing(metrics.MeasuredNs))
         {
             notes.Add(string.Create(CultureInfo.InvariantCulture,
-                $"WARNING: {options.System.Name} does not honor level fsync: it acknowledged "
+                $"WARNING: {options.System.Name} does not honor durability level fsync: it acknowledged "
                 + $"{syncs.AcknowledgedWrites:N0} writes with {syncs.Count:N0} syncs"));
         }
 
@@ -259,14 +259,14 @@ internal static class RunSummary
         notes.AddRange(found.GeneratorNote is { } generators ? [generators] : []);
         if (found.Slices is { } slices)
         {
-            notes.Add($"the load alternated with other runs in {Units.Count(slices.Count, "turn")}: timings exclude the "
+            notes.Add($"this run alternated with other runs in {Units.Count(slices.Count, "time slice")}: timings exclude the "
                 + "pauses, but the nodes' resource usage includes them");
         }
 
         if (found.LinkProxy)
         {
             notes.Add(
-                "all links ran through the link proxy from the start: all latencies include its overhead");
+                "all traffic passed through the link proxy for the whole run, so latencies include its overhead");
         }
 
         notes.AddRange(found.Losses);

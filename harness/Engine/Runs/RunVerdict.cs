@@ -101,7 +101,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             return null;
         }
 
-        return $"level {options.Level.Word()} does not promise to survive a {beyond.Fault.Kind}";
+        return $"durability level {options.Level.Word()} does not guarantee that data survives a {beyond.Fault.Kind}";
     }
 
     private static IEnumerable<Cause> OfEnd(RunFindings found, HistoryCheck check, PromiseCheck promises)
@@ -115,8 +115,8 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         if (found.StoppedBy is { } violation && !promises.HasAnomalies)
         {
             yield return new Cause(CauseKind.CheckersDisagree,
-                "--fail-fast stopped the run, but the check of the whole history found nothing wrong: "
-                + "one of the two is mistaken; " + FailFast.Describe(violation, found.MeasuredFromNanos));
+                "--fail-fast stopped the run, but the full history check found no violation, "
+                    + "so one of the two checkers has a bug; " + FailFast.Describe(violation, found.MeasuredFromNanos));
         }
     }
 
@@ -166,7 +166,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             return [];
         }
 
-        var cause = new Cause(CauseKind.AllowedOutage, "in the measured time " + why);
+        var cause = new Cause(CauseKind.AllowedOutage, "during the measurement phase, " + why);
         if (!options.AllowOutage)
         {
             var advice = metrics.Offered == 0 ? "; raise --rate or --duration" : ", and no outage was allowed";

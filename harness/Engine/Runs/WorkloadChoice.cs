@@ -65,8 +65,8 @@ internal static class WorkloadChoice
         var isAmbiguous = File.Exists(Path.Combine(directory, name)) && (!isLetter || IsWorkload(name, directory));
         var otherName = isLetter ? shipped.Name : shipped.Name[^1..];
         UsageException.ThrowIf(isAmbiguous,
-            $"--workload: '{name}' is both a file here and a shipped workload; write ./{name} for the file, "
-            + $"or {otherName} for the shipped one", Flags.Workload);
+            $"--workload: '{name}' matches both a local file and a bundled workload; use ./{name} for the file, "
+                + $"or {otherName} for the bundled one", Flags.Workload);
     }
 
     private static bool IsWorkload(string path, string directory)
@@ -85,8 +85,8 @@ internal static class WorkloadChoice
     private static WorkloadFile Read(string path, string directory) => ReadText(path, directory) is { } text
         ? new WorkloadFile(path, text)
         : KnownWorkloads.Find(path)?.File
-        ?? throw new UsageException($"--workload: '{path}' is neither a shipped workload ("
-            + string.Join(", ", Names) + ") nor a file that can be read");
+        ?? throw new UsageException($"--workload: '{path}' is neither a bundled workload ("
+            + string.Join(", ", Names) + ") nor a readable file");
 
     /// <summary>Reads a file referenced by an option or a workload. Returns null if it cannot be read.</summary>
     private static string? ReadText(string path, string directory)

@@ -105,8 +105,8 @@ internal sealed class EarlierRun
             set(name, value);
             if (name.StartsWith("DOTNET_", StringComparison.Ordinal))
             {
-                _differences.Add(value is null ? $"{name} is set for the harness itself"
-                    : $"{name}={value} is set for the nodes only");
+                _differences.Add(value is null ? $"{name} was not set originally, but still applies to the harness process"
+                    : $"{name}={value} is restored for the nodes, but not for the harness process");
             }
         }
     }
@@ -241,7 +241,7 @@ internal sealed class EarlierRun
         var now = File.Exists(before) ? before : null;
         if (before != now)
         {
-            _differences.Add($"the node program {before} is gone, so the one next to the harness is used");
+            _differences.Add($"the node program {before} no longer exists, so the bundled one is used");
         }
         else if (IsNewer(now))
         {

@@ -29,12 +29,12 @@ internal static class Flags
 
     public static readonly Flag<SystemDescription> Strategy = Add(OfCluster, new Flag<SystemDescription>(
         "--strategy", Forms.Store,
-        $"Store to run: {string.Join(", ", KnownSystems.All.Select(s => $"{s.Name} ({s.Kind})"))}, another "
-        + "that 'harness systems' shows, or a file that describes yours.")
+        $"Store to run: {string.Join(", ", KnownSystems.All.Select(s => $"{s.Name} ({s.Kind})"))}, any other "
+            + "store listed by 'harness systems', or the path of a store description file.")
     { Alias = "--system", Default = KnownSystems.Default });
 
     public static readonly Flag<NodeChoice?> Nodes = Maybe(OfCluster, "--nodes", Forms.Nodes(MaxNodes),
-        "Number of nodes; with run --cluster attach, their addresses.", text: "5, or n of --code");
+        "Number of nodes to start, or the node addresses for 'run --cluster attach'.", text: "5, or n from --code");
 
     public static readonly Flag<(int Nodes, int DataElements)> Code = Add(OfCluster, "--code", Forms.Code,
         "Erasure code of the ecc strategy: n nodes, k data elements.",
@@ -42,14 +42,14 @@ internal static class Flags
 
     public static readonly Flag<Durability> Level = Add(OfCluster, "--durability",
         Forms.Choice(Enum.GetValues<Durability>(), level => level.Word()),
-        "When a write is acknowledged: in the node's memory, in the page cache (os), or on disk (fsync).",
+        "Where a write must be stored before it is acknowledged: memory, the page cache (os), or disk (fsync).",
         text: "memory, if the store supports it");
 
     public static readonly Flag<Promises> Promises = Add(OfCluster, new Flag<Promises>(
         "--promises", Forms.Promises,
-        $"Guarantees to check, comma-separated: {string.Join(", ", PromiseText.Words)}. A broken promise "
-        + "is INVALID; other wrong answers are FOUND.")
-    { DefaultText = "what the store promises" });
+        $"Guarantees to check, comma-separated: {string.Join(", ", PromiseText.Words)}. A violation "
+            + "makes the verdict INVALID; other anomalies make it FOUND.")
+            { DefaultText = "the store's declared guarantees" });
 
     public static readonly IReadOnlyList<(SystemOption Option, Flag<string> Flag)> OfStores =
         [.. KnownSystems.Options.Select(option => (option, Add(OfCluster, option.Name,
@@ -60,19 +60,19 @@ internal static class Flags
     public static readonly Flag<IReadOnlyDictionary<string, string>> Setting = Add(
         OfCluster, new Flag<IReadOnlyDictionary<string, string>>(
             "--setting", Forms.Pairs,
-            "A setting from the store's description, such as snapshot-count=100; repeatable.")
+            "Overrides a setting defined in the store description, such as snapshot-count=100; repeatable.")
         { AddsUp = true, Default = new Dictionary<string, string>() });
 
     public static readonly Flag<int> BasePort = Add(OfCluster, "--base-port", Forms.Number(1024, 65_000),
-        "First of the consecutive ports for node processes.", text: "free ports");
+        "First port of the range that node processes listen on.", text: "free ports");
 
     public static readonly Flag<string?> NodeProgram = Maybe(OfCluster, "--node-program", Forms.AbsolutePath("PATH"),
-        "Program that the nodes run, such as another build.",
-        text: "from the store's description; for the built-in stores TESTBED_NODE_PROGRAM, or the one "
-            + "next to the harness");
+        "Executable to run on each node, for example a different build of the store.",
+        text: "from the store description; built-in stores use TESTBED_NODE_PROGRAM or the "
+            + "bundled program");
 
     public static readonly Flag<bool> Tls = Add(OfCluster, "--tls", Forms.Switch,
-        "Built-in stores: mTLS between nodes, clients and harness, with a generated certificate. "
+        "Enables mTLS between nodes, clients and the harness, with a generated certificate (built-in stores only). "
         + "On by default on Kubernetes; --tls=false turns it off.");
 
     // The name TESTBED_CLUSTER is taken: it tells a node which cluster it belongs to.
@@ -95,15 +95,15 @@ internal static class Flags
 
     public static readonly Flag<string> NodeAccess = Add(OfContainers, "--node-access",
         Forms.Word("auto", "direct", "published"),
-        "How containers are reached: by their address, or by ports published on this machine.", "auto");
+        "How to connect to containers: directly by IP address, or through ports published on this machine.", "auto");
 
     public static readonly Flag<string?> NodeImage = Maybe(OfContainers, "--node-image", Forms.Text("IMAGE"),
         "Container image for the nodes.", text: "built from the node program");
 
     public static readonly Flag<string?> Certificates = Maybe(OfContainers, "--certificates",
         Forms.AbsolutePath("DIR"),
-        "Built-in stores: directory with the certificate of the cluster at --nodes, if it uses TLS; "
-        + "'cluster up --tls' prints it.");
+        "Certificate directory for connecting to a running cluster over TLS (built-in stores only). "
+            + "'cluster up --tls' prints the path.");
 
     public static readonly Flag<string?> Context = Maybe(OfKubernetes, "--context", Forms.Text("NAME"),
         "The kubeconfig context to use.", text: "the current one");
@@ -112,18 +112,18 @@ internal static class Flags
         "Namespace for all resources.", text: "from the context");
 
     public static readonly Flag<string> HarnessImage = Add(OfKubernetes, "--harness-image", Forms.Text("IMAGE"),
-        "Name in Kubernetes of the image built by 'harness image'. Built-in nodes, sidecars "
-        + "and generators run from it.", new KubePlace().Image);
+        "The image that Kubernetes uses for built-in nodes, sidecars and load generators. "
+            + "Build it with 'harness image'.", new KubePlace().Image);
 
     public static readonly Flag<long> MachineWait = Add(OfKubernetes, "--machine-wait", Forms.Duration(),
-        "How long a Pod may wait for a machine; raise it for autoscaling clusters.",
+        "How long to wait for a Pod to be scheduled; increase it for autoscaling clusters.",
         new KubePlace().MachineWaitNanos);
 
     public static readonly Flag<string> Workload = Add(OfWorkload, new Flag<string>(
         "--workload", Forms.Text("a..f|cas|set|append|cache|FILE") with { Words = WorkloadChoice.Names },
-        "YCSB workload a to f; cas: reads, writes, compare-and-sets and deletes on few keys; set: each key is "
-        + "written once, so every lost write shows; append: transactions on lists; cache: a read that misses "
-        + "writes its key; or a property file.")
+        "Workload to run: YCSB a to f, cas (reads, writes, compare-and-sets and deletes on a few keys), set "
+            + "(writes each key once to detect every lost write), append (list-append transactions), cache (writes a "
+            + "key after each miss), or a property file.")
     { Alias = "-P", Default = "b" });
 
     public static readonly Flag<IReadOnlyDictionary<string, string>> Properties = Add(
@@ -138,17 +138,17 @@ internal static class Flags
         "Size of a record's value.", 1024, "1KiB; 128B for cas and set");
 
     public static readonly Flag<bool> CleanUp = Add(OfWorkload, "--clean-up", Forms.Switch,
-        "Deletes the run's own records at the end, from a store that outlives it, such as with --cluster attach.");
+        "Deletes the run's records afterwards if the store keeps running, as with --cluster attach.");
 
     public static readonly Flag<double> Rate = Add(OfLoad, "--rate", Forms.Rate,
-        "Operations offered per second; max: as fast as the clients can (closed loop).", 2000,
-        "2000; max for append; 200 for workloads with scans, and through the Kubernetes API server");
+        "Target operations per second, or 'max' to send as fast as possible (closed loop).", 2000,
+        "2000; max for append; 200 with scans or when connecting through the Kubernetes API server");
 
     public static readonly Flag<string> Arrival = Add(OfLoad, "--arrival", Forms.Word("poisson", "constant"),
         "Distribution of arrival times.", "poisson");
 
     public static readonly Flag<int> Clients = Add(OfLoad, "--clients", Forms.Number(1, 65_536),
-        "Concurrency: logical clients, each with at most one operation in flight. Also applies to loading.",
+        "Number of concurrent clients, each with at most one operation in flight. Also applies to loading.",
         64, "64; 10 for append");
 
     public static readonly Flag<int> Connections = Add(OfLoad, "--connections",
@@ -156,45 +156,45 @@ internal static class Flags
         "Client instances per generator. They share the load, and each finds the leader independently.", 1);
 
     public static readonly Flag<bool> PinClients = Add(OfLoad, "--pin-clients", Forms.Switch,
-        "Each logical client is a session that stays with one node, also through faults; sessions are spread over "
-        + "all nodes.");
+        "Pins each client session to one node, even during faults. Sessions are distributed across "
+            + "all nodes.");
 
     public static readonly Flag<int> Generators = Add(OfLoad, "--generators",
         Forms.Number(1, RunOptions.MaxGenerators),
-        "Processes, or Pods on Kubernetes, that share the load, each with records of its own.",
+        "Number of load generator processes (Pods on Kubernetes). Each uses a separate subset of the records.",
         text: "the harness itself");
 
     public static readonly Flag<long> Duration = Add(OfLoad, "--duration", Forms.Duration(),
-        "Measured time; -p operationcount=N ends it earlier.", 30_000_000_000,
+        "Length of the measurement phase; -p operationcount=N can end it earlier.", 30_000_000_000,
         "operationcount or maxexecutiontime of your property file, or 30s");
 
     public static readonly Flag<long> Warmup = Add(OfLoad, "--warmup", Forms.Duration(zeroAllowed: true),
-        "Warm-up before the measured time.", 5_000_000_000);
+        "Length of the warm-up before the measurement phase.", 5_000_000_000);
 
     public static readonly Flag<long> Precondition = Add(OfLoad, "--precondition", Forms.Count(0, 1_000_000_000),
-        "Workload operations that age the store before the warm-up. They are sent as fast as possible, "
+        "Number of operations to run before the warm-up to age the store. They are sent as fast as possible, "
         + "for at most --duration.");
 
     public static readonly Flag<long> Timeout = Add(OfLoad, "--timeout", Forms.Latency,
-        "Timeout of an operation.", 1_000_000_000);
+        "Timeout for each operation.", 1_000_000_000);
 
     // The default is half of a 100 ms report window, so a late operation lands in its own window or the next.
     public static readonly Flag<long> MaxLag = Add(OfLoad, "--max-lag", Forms.Latency,
-        "The run is VOID if the generator falls further behind its schedule than this, at p99.", 50_000_000);
+        "Maximum p99 schedule lag of the load generator. The run is VOID if the lag is higher.", 50_000_000);
 
     public static readonly Flag<ulong> Seed = Add(OfLoad, "--seed", Forms.Seed,
         "Seed for all random choices.", text: "random, and printed");
 
     public static readonly Flag<string> Chaos = Add(OfFaults, "--chaos",
         Forms.Word(["none", .. ChaosLevel.All.Select(level => level.Name)]),
-        "Random faults of all kinds that the cluster supports, as many at once as it tolerates (mild: one); "
-        + "the same seed gives the same ones.", "none");
+        "Injects random faults of every supported type, up to the cluster's fault tolerance ('mild': one at a time). "
+            + "The seed determines the schedule.", "none");
 
     public static readonly Flag<int> Kill = Add(OfFaults, "--kill", Forms.Number(0, MaxNodes),
         "Kills N nodes, at most one second apart, and restarts them.");
 
     public static readonly Flag<string> KillRole = Add(OfFaults, "--kill-role",
-        Forms.Word("any", "leader", "follower"), "Which nodes to kill; any picks at random, using the seed.", "any");
+        Forms.Word("any", "leader", "follower"), "Role of the nodes to kill; 'any' picks nodes at random, using the seed.", "any");
 
     public static readonly Flag<long> KillAt = Add(OfFaults, "--kill-at", Forms.Duration(zeroAllowed: true),
         "Time of the first kill, from the start of the measurement.", text: "a third of the duration");
@@ -203,7 +203,7 @@ internal static class Flags
         "Time of the first restart.", text: "halfway from the first kill to the end");
 
     public static readonly Flag<bool> NoRestart = Add(OfFaults, "--no-restart", Forms.Switch,
-        "Leaves killed nodes down until the measured time ends.");
+        "Leaves killed nodes down until the measurement phase ends.");
 
     public static readonly Flag<int> Pause = Add(OfFaults, "--pause", Forms.Number(0, MaxNodes),
         "Pauses N nodes (SIGSTOP), at most one second apart, and resumes them.");
@@ -216,9 +216,9 @@ internal static class Flags
 
     public static readonly Flag<IReadOnlyList<string>> Fault = Add(OfFaults, "--fault",
         Forms.Text("KIND:TARGET@AT [on EVENT] [for TIME] [every TIME] [in PHASE]").Many(),
-        $"One fault, such as \"pause:leader@10s for 5s\"; KIND is {FaultKinds.AllNames} (some for the built-in "
-        + "stores only) or an action of the description; TARGET is a node number, any, all, leader, follower, or same "
-        + "for the node of the event; EVENT is " + EventKinds.Forms + "; repeatable.", []);
+        $"Injects a fault, such as \"pause:leader@10s for 5s\". KIND is {FaultKinds.AllNames} (some for the built-in "
+            + "stores only) or an action from the store description. TARGET is a node number, any, all, leader, follower, or same "
+            + "(the node that triggered the event). EVENT is " + EventKinds.Forms + "; repeatable.", []);
 
     public static readonly Flag<bool> AllowOutage = Add(OfFaults, "--allow-outage", Forms.Switch,
         "Permits more unavailable nodes than the cluster tolerates.");
@@ -233,11 +233,11 @@ internal static class Flags
         Forms.AbsolutePath("PROGRAM"), "The build to upgrade from; same as --node-program.");
 
     public static readonly Flag<string?> Results = Maybe(OfResults, "--results", Forms.AbsolutePath("DIR"),
-        "Directory that holds the runs.", text: "results/runs in the repository or current directory");
+        "Directory where run results are stored.", text: "results/runs in the repository or current directory");
 
     public static readonly Flag<IReadOnlyList<string>> Label = Add(OfResults, "--label",
         Forms.Text("TEXT").Many(),
-        "Names the run for list, report, check, compare and rerun; repeatable.", []);
+        "Label that identifies the run in the list, report, check, compare and rerun commands; repeatable.", []);
 
     public static readonly Flag<bool> FailFast = Add(OfResults, "--fail-fast", Forms.Switch,
         "Stops at the first violation of linearizability, heals the faults, and keeps the results.");
@@ -248,8 +248,8 @@ internal static class Flags
     public static readonly Flag<IReadOnlyList<Threshold>> Threshold = Add(
         OfThresholds, new Flag<IReadOnlyList<Threshold>>(
         "--limit", Forms.Threshold.Many(),
-        "A threshold: exit code 1 when it is missed. LIMIT is a metric, one of < <= > >=, a value, and optionally a "
-        + "phase, such as \"read.p99 < 20ms\", \"write.p99 < 50ms in degraded\" or, relative to phase steady, "
+        "Exits with code 1 if this threshold is not met. LIMIT is a metric, one of < <= > >=, a value, and optionally a "
+            + "phase, such as \"read.p99 < 20ms\", \"write.p99 < 50ms in degraded\" or, relative to the steady phase, "
         + "\"write.p99 < 3x in degraded\"; repeatable. Metrics: "
         + string.Join(", ", ThresholdMetrics.Alike.Select(alike => alike.Names)) + ".")
     { AddsUp = true, Default = [] });
@@ -270,13 +270,13 @@ internal static class Flags
         "Short for --limit \"goodput >= N\".");
 
     public static readonly Flag<bool> Quiet = Add(OfOutput, "--quiet", Forms.Switch,
-        "Prints the verdict and the main metrics in one line, and the directory.");
+        "Prints only a one-line summary and the results directory.");
 
     public static readonly Flag<bool> Verbose = Add(OfOutput, "--verbose", Forms.Switch,
         "Logs details to standard error: commands, ports, retries, waits.");
 
     public static readonly Flag<bool> DryRun = Add(OfOutput, "--dry-run", Forms.Switch,
-        "Shows what would be done and what would be refused; starts and writes nothing.");
+        "Validates the options and prints the plan without starting nodes or writing files.");
 
     public static readonly Flag<bool> Json = Add(OfOutput, "--json", Forms.Switch,
         "Prints the summary as JSON, and nothing else on standard output.");

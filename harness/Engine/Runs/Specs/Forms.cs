@@ -19,7 +19,7 @@ internal static class Forms
     {
         "" or "true" or "yes" or "on" or "1" => true,
         "false" or "no" or "off" or "0" => false,
-        _ => throw Wrong(text, "is not true or false"),
+        _ => throw Wrong(text, "is invalid; expected 'true' or 'false'"),
     }, value => value ? "true" : "false");
 
     public static ValueForm<ulong> Seed { get; } = Of("N", text =>
@@ -28,7 +28,7 @@ internal static class Forms
 
     /// <summary>A positive real number or a percentage (50% is 0.5).</summary>
     public static ValueForm<double> Real { get; } = Of("N", text =>
-        ShareText.Share(text) is > 0 and var number ? number : throw Wrong(text, "is not a number above 0"));
+        ShareText.Share(text) is > 0 and var number ? number : throw Wrong(text, "is not a positive number"));
 
     /// <summary>A latency. The unit is required, since a bare number could mean seconds or milliseconds.</summary>
     public static ValueForm<long> Latency { get; } = Of("TIME", text =>
@@ -41,12 +41,12 @@ internal static class Forms
         text.Equals("max", StringComparison.OrdinalIgnoreCase) ? double.PositiveInfinity
         : Quantity.TryRate(text, out var rate) && rate is >= 0.1 and <= 10_000_000 ? rate
         : throw Wrong(text,
-            "is not a number of operations per second from 0.1 to 10000000, or max" + Quantity.Doubt(text)),
+            "is not a valid rate; expected 0.1 to 10000000 operations per second, or 'max'" + Quantity.Doubt(text)),
         rate => double.IsInfinity(rate) ? "max" : rate.ToString(CultureInfo.InvariantCulture));
 
     public static ValueForm<double> MinRate { get; } = Of("N", text =>
         Quantity.TryRate(text, out var rate) && rate > 0 ? rate
-            : throw Wrong(text, "is not a number above 0" + Quantity.Doubt(text)));
+            : throw Wrong(text, "is not a positive number" + Quantity.Doubt(text)));
 
     /// <summary>Erasure code parameters in the format <c>n,k</c>.</summary>
     public static ValueForm<(int Nodes, int DataElements)> Code { get; } = Of("n,k", text =>
@@ -54,7 +54,7 @@ internal static class Forms
         && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var n)
         && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var k)
         && k >= 1 && k <= n && n <= 32
-            ? (n, k) : throw Wrong(text, "is not n,k with 1 <= k <= n <= 32, such as 5,3"),
+            ? (n, k) : throw Wrong(text, "is invalid; expected n,k with 1 <= k <= n <= 32, such as 5,3"),
         code => $"{code.n},{code.k}");
 
     /// <summary>A set of name=value pairs. If a name repeats, the last value wins.</summary>
@@ -62,7 +62,7 @@ internal static class Forms
         "name=value",
         (text, _) => text.Split('=', 2, StringSplitOptions.TrimEntries) is [{ Length: > 0 } name, var value]
             ? new Dictionary<string, string> { [name] = value }
-            : throw Wrong(text, "is not name=value, such as recordcount=5000"),
+            : throw Wrong(text, "is invalid; expected name=value, such as recordcount=5000"),
         pairs => pairs.Select(pair => $"{pair.Key}={pair.Value}"))
     {
         Join = (first, second) => first.Where(p => !second.ContainsKey(p.Key)).Concat(second).ToDictionary(),
@@ -102,7 +102,7 @@ internal static class Forms
     public static ValueForm<string> ExistingFile(string placeholder) => new(
         placeholder,
         (text, directory) => Whole(text, directory) is var path && File.Exists(path)
-            ? path : throw new FormatException($"there is no file {path}"),
+            ? path : throw new FormatException($"file not found: {path}"),
         path => [path]);
 
     /// <summary>One of the given words, case-insensitive.</summary>
@@ -114,7 +114,7 @@ internal static class Forms
         var any = words.Length > 1 ? $"{string.Join(", ", words[..^1])} or {words[^1]}" : words[0];
         return Of(string.Join('|', words), text =>
             Array.IndexOf(words, text.ToLowerInvariant()) is >= 0 and var at ? values[at]
-                : throw Wrong(text, $"is not {any}" + Suggestions.Hint(text, words)), wordOf) with
+                : throw Wrong(text, $"is invalid; expected {any}" + Suggestions.Hint(text, words)), wordOf) with
         {
             Words = words,
         };
@@ -131,7 +131,7 @@ internal static class Forms
 
     public static ValueForm<long> Size(long min, long max) => Of("SIZE", text =>
         Quantity.TrySize(text, out var bytes) && bytes >= min && bytes <= max ? bytes : throw Wrong(
-            text, $"is not a size from {min} to {max} bytes such as 1KiB, 16K or 1000{Quantity.Doubt(text)}"));
+            text, $"is not a valid size; expected {min} to {max} bytes, such as 1KiB, 16K or 1000{Quantity.Doubt(text)}"));
 
     /// <summary>A comma-separated list of distinct sizes, returned in ascending order.</summary>
     public static ValueForm<IReadOnlyList<long>> Sizes(long max, int count) => Of<IReadOnlyList<long>>(
@@ -139,7 +139,7 @@ internal static class Forms
         text => text.Split(',').Select(word => Quantity.TrySize(word, out var bytes) ? bytes : 0).Order()
             .ToList() is var sizes && sizes[0] >= 1 && sizes[^1] <= max && sizes.Count <= count
             && sizes.Distinct().Count() == sizes.Count ? sizes : throw Wrong(text,
-                $"is not a comma-separated list of up to {count} different sizes from 1 to {max} bytes "
+                $"is invalid; expected a comma-separated list of up to {count} distinct sizes from 1 to {max} bytes, "
                 + "such as 1KiB,16K"),
         sizes => string.Join(',', sizes));
 
@@ -151,7 +151,7 @@ internal static class Forms
             && all.All(IsAddress)
             && all.Distinct().Count() == all.Length ? new NodeChoice(all.Length, all)
         : throw Wrong(text, $"is not a whole number from 1 to {max}"
-            + (text.Contains(':') ? ", nor host:port,host:port,... with each address once" : "")),
+            + (text.Contains(':') ? " or a comma-separated list of distinct host:port addresses" : "")),
         nodes => nodes.Addresses.Count > 0 ? string.Join(',', nodes.Addresses) : $"{nodes.Count}");
 
     /// <summary>Returns true if the text is a valid host:port address.</summary>
@@ -175,14 +175,14 @@ internal static class Forms
         if (KnownSystems.Find(text.ToLowerInvariant()) is { } known)
         {
             return IsDescription(Path.Combine(directory, text))
-                ? throw Wrong(text, $"is both a file here and a shipped system; write ./{text}, or rename the file")
+                ? throw Wrong(text, $"matches both a local file and a bundled store; use ./{text}, or rename the file")
                 : known;
         }
 
         var path = Whole(text, directory);
         return File.Exists(path) ? ExternalSystems.Load(path) : throw Wrong(
-            text, $"is not {string.Join(", ", StoreNames)}, nor a file that describes a system"
-                    + " (docs/guides/test-your-store.md says how to write one)"
+            text, $"is not a known store; expected {string.Join(", ", StoreNames)}, or a store description file"
+                + " (see docs/guides/test-your-store.md)"
                 + Suggestions.Hint(text.ToLowerInvariant(), StoreNames));
     }
 

@@ -33,7 +33,7 @@ internal static class ThresholdFile
 
         UsageException.ThrowIf(errors.Count > 0, string.Join('\n', errors));
         UsageException.ThrowIf(thresholds.Count == 0,
-            $"--limits: {name} has no threshold; write one on each line, such as read.p99 < 20ms",
+            $"--limits: {name} contains no thresholds; expected one per line, such as 'read.p99 < 20ms'",
             Flags.ThresholdFiles);
         return thresholds;
     }

@@ -105,6 +105,6 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
         return result.ExitCode == 0 && Read(result.Output, core) is { } said ? said
             : result.Errors.Contains(NotAsked, StringComparison.Ordinal) ? FirstRelease
             : throw new UsageException(
-                $"{name} does not report its formats, as a Testbed node program must: {result.LastLine}");
+                $"{name} did not report its formats and may not be a Testbed node program: {result.LastLine}");
     }
 }
