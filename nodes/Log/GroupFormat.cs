@@ -23,10 +23,10 @@ internal static class GroupFormat
 
     public const int RecordHeaderBytes = 8;
 
-    /// <summary>All groups and records begin at a multiple of this.</summary>
+    /// <summary>The alignment of groups and records, in bytes.</summary>
     public const int Alignment = 8;
 
-    /// <summary>First four bytes of a group.</summary>
+    /// <summary>The magic number at the start of every record group.</summary>
     public const uint Magic = 0x50524754;
 
     /// <summary>The offset of the flag that says whether the group's writer maintained the extent file.</summary>

@@ -6,9 +6,10 @@ public sealed record LogOptions
     public int SegmentBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// True if a group counts as durable once written (level <c>os</c>, which survives a process crash but not a power
-    /// failure). False if it needs <see cref="WriteAheadLog.Sync"/> (level <c>fsync</c>). Recovery relies on this to
-    /// distinguish a torn tail from corruption: records that a later group marks as durable must still exist.
+    /// True if a record group counts as durable once written (durability level <c>os</c>, which survives a process
+    /// crash but not a power failure). False if it needs <see cref="WriteAheadLog.Sync"/> (<c>fsync</c>). Recovery
+    /// relies on this to distinguish a torn tail from corruption: records that a later group marks as durable must
+    /// still exist.
     /// </summary>
     public bool WriteIsDurable { get; init; }
 
@@ -29,10 +30,10 @@ public sealed record LogOptions
     /// </summary>
     public bool MustExist { get; init; }
 
-    /// <summary>Test only: plants a bug in which recovery ignores the extent file.</summary>
+    /// <summary>Enables a deliberate bug in which recovery ignores the extent file. For tests only.</summary>
     public bool TestAcceptShortLog { get; init; }
 
-    /// <summary>Test only: plants a bug in which recovery ignores group checksums.</summary>
+    /// <summary>Enables a deliberate bug in which recovery ignores checksums. For tests only.</summary>
     public bool TestAcceptTornTail { get; init; }
 
     /// <summary>Throws when a value is out of range.</summary>

@@ -12,7 +12,7 @@ internal sealed class LogRecovery(
     ILogDirectory directory, LogOptions options, SegmentFiles files,
     Action<byte, ReadOnlyMemory<byte>> recovered)
 {
-    // The salt of the segment being read.
+    // The checksum salt of the segment being read.
     private uint _salt;
 
     // True if an incomplete group follows the last valid one.
@@ -26,7 +26,7 @@ internal sealed class LogRecovery(
 
     public ulong NextSequence { get; private set; } = 1;
 
-    /// <summary>The crc of the last group.</summary>
+    /// <summary>The CRC of the last valid record group, which seeds the next group's CRC.</summary>
     public uint Chain { get; private set; } = SegmentFormat.FirstChain;
 
     /// <summary>The number of the segment to append to, or 0 if there is none.</summary>
@@ -35,7 +35,7 @@ internal sealed class LogRecovery(
     /// <summary>The offset of the next group in the last segment.</summary>
     public long Position { get; private set; }
 
-    /// <summary>The salt of the last segment.</summary>
+    /// <summary>The checksum salt of the last segment.</summary>
     public uint Salt => _salt;
 
     /// <summary>See <see cref="LogExtent.Adopted"/>.</summary>
@@ -91,8 +91,8 @@ internal sealed class LogRecovery(
             SearchTail(reader, Position, headerHolds: true);
             if (i < numbers.Count - 1 && !options.WriteIsDurable)
             {
-                // If the log was written at level "os", this segment may exist only in the page cache. The last segment
-                // is synced when it is opened.
+                // If the log was written at durability level "os", this segment may exist only in the page cache. The
+                // last segment is synced when it is opened.
                 file.Sync();
             }
         }
@@ -121,8 +121,8 @@ internal sealed class LogRecovery(
             throw new LogCorruptException("the log is missing: no segment files were found");
         }
 
-        // The extent file is written before any group that is flagged as maintaining it, so an empty file is corrupt. A
-        // missing file is accepted: deleting it is how an operator accepts the loss.
+        // The extent file is always written before any record group that depends on it, so an empty file indicates
+        // corruption. A missing file is allowed, because operators delete it to accept data loss.
         if (extent is null && last >= FirstSequence && !_ignoredExtent && !options.TestAcceptShortLog
             && directory.List().Contains(LogExtent.FileName))
         {
@@ -281,9 +281,9 @@ internal sealed class LogRecovery(
         }
     }
 
-    // Searches the bytes after the last valid group for a later group that was written when NextSequence was
-    // already durable: it proves that durable bytes were lost. Where the segment's header is damaged, any
-    // later group proves that. Stale groups have lower sequences.
+    // Scans past the last valid group to distinguish corruption from a torn write. A later group that was written after
+    // NextSequence became durable proves that durable data was lost. If the segment header is damaged, any later group
+    // proves this. Stale groups in a reused file have lower sequence numbers and are ignored.
     private void SearchTail(SegmentReader reader, long position, bool headerHolds)
     {
         const int windowBytes = 64 * 1024;

@@ -19,7 +19,7 @@ internal static class SegmentFormat
     /// <summary>The current format version, which covers segments, groups and record framing.</summary>
     public const uint Format = 3;
 
-    /// <summary>The chain value of a log's first group, which has no predecessor.</summary>
+    /// <summary>The initial value of the CRC chain, used for the log's first record group.</summary>
     public const uint FirstChain = 0x54455354;
 
     private const ulong Magic = 0x474F4C4445425354;
@@ -40,7 +40,9 @@ internal static class SegmentFormat
     /// <summary>Returns true if the name belongs to a spare segment file.</summary>
     public static bool IsSpare(string name) => TryNumber(name, SpareSuffix, out _);
 
-    /// <summary>Writes a header of <see cref="HeaderBytes"/>; returns the salt of the segment.</summary>
+    /// <summary>
+    /// Writes a segment header of <see cref="HeaderBytes"/> bytes and returns the segment's checksum salt.
+    /// </summary>
     public static uint Write(Span<byte> header, long number, ulong firstSequence, uint chain)
     {
         header.Clear();
@@ -54,7 +56,7 @@ internal static class SegmentFormat
         return crc;
     }
 
-    /// <summary>The salt of the groups in a segment, which is the crc of its header.</summary>
+    /// <summary>Returns the salt for a segment's checksums, which is the CRC of the segment header.</summary>
     public static uint Salt(ReadOnlySpan<byte> header) =>
         BinaryPrimitives.ReadUInt32LittleEndian(header[60..]);
 

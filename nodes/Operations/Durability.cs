@@ -13,16 +13,16 @@ public enum Durability
     Fsync,
 }
 
-/// <summary>The names of the <see cref="Durability"/> levels in options, descriptions and manifests.</summary>
+/// <summary>Formats and parses <see cref="Durability"/> levels for options, store descriptions and manifests.</summary>
 public static class DurabilityWords
 {
     /// <summary>
-    /// Returns the name of a level. Null, used for an attached store that does not report its level, gives
-    /// <c>unknown</c>.
+    /// Returns the name of a durability level, or <c>unknown</c> if it is null. The level is null for an external store
+    /// that does not report it.
     /// </summary>
     public static string Word(this Durability? level) => level?.Word() ?? "unknown";
 
-    /// <summary><c>memory</c>, <c>os</c> or <c>fsync</c>.</summary>
+    /// <summary>Returns the name of a durability level: <c>memory</c>, <c>os</c> or <c>fsync</c>.</summary>
     public static string Word(this Durability level) => level switch
     {
         Durability.Memory => "memory",
@@ -31,7 +31,7 @@ public static class DurabilityWords
         _ => throw new ArgumentOutOfRangeException(nameof(level)),
     };
 
-    /// <summary>Parses the name of a level, ignoring case. Returns null for any other text.</summary>
+    /// <summary>Parses a durability level, ignoring case. Returns null if the name is not recognized.</summary>
     public static Durability? Parse(string? word) => word?.ToLowerInvariant() switch
     {
         "memory" => Durability.Memory,

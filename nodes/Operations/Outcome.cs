@@ -26,11 +26,12 @@ public enum Outcome : byte
     PreconditionFailed = 4,
 
     /// <summary>
-    /// The content of the returned value does not match its embedded identity. This makes the verdict invalid.
+    /// The returned value failed its integrity check: its content does not match the write id embedded in it. The run's
+    /// verdict is then "invalid".
     /// </summary>
     Corrupt = 5,
 
-    /// <summary>Never sent: the in-flight limit was reached.</summary>
+    /// <summary>The operation was dropped without being sent, because the in-flight limit was reached.</summary>
     Shed = 6,
 
     /// <summary>

@@ -1,13 +1,13 @@
 namespace Testbed.Raft;
 
 /// <summary>
-/// Bugs that tests plant to prove that they would be detected. The table in docs/guides/simulation.md lists the check
-/// that detects each one. None is enabled in normal operation.
+/// Deliberate bugs that tests enable to prove that the checks detect them. The table in docs/guides/simulation.md lists
+/// the check that detects each bug. None is enabled in normal operation.
 /// </summary>
 [Flags]
 internal enum RaftMutants
 {
-    /// <summary>A correct node and client.</summary>
+    /// <summary>No bug is enabled.</summary>
     None = 0,
 
     /// <summary>A leader serves reads without confirming its leadership.</summary>
@@ -25,7 +25,7 @@ internal enum RaftMutants
     /// <summary>A leader commits entries of earlier terms by counting replicas (figure 8 of the paper).</summary>
     CommitEarlierTerm = 16,
 
-    /// <summary>A voter does not compare logs.</summary>
+    /// <summary>A voter grants its vote without checking that the candidate's log is up to date.</summary>
     VoteForAnyLog = 32,
 
     /// <summary>A restarted node ignores its persisted vote and votes again in the same term.</summary>
@@ -61,10 +61,10 @@ internal enum RaftMutants
     /// <summary>A second membership change is proposed before the first is applied.</summary>
     ConfigurationTwice = 1 << 22,
 
-    /// <summary>A joint configuration commits entries with a majority of the incoming half alone.</summary>
+    /// <summary>A joint configuration commits entries with a majority of the new voters alone.</summary>
     JointIgnored = 1 << 23,
 
-    /// <summary>A snapshot lacks the records that were overwritten while it was made.</summary>
+    /// <summary>A snapshot omits the records that are overwritten while it is being taken.</summary>
     SnapshotLosesOverwritten = 1 << 24,
 
     /// <summary>A leader treats any heartbeat reply as an acknowledgement of its latest read round.</summary>
@@ -76,16 +76,18 @@ internal enum RaftMutants
     /// <summary>The records that a checkpoint replaces are released before the checkpoint is complete.</summary>
     ReleaseBeforeCheckpoint = 1 << 26,
 
-    /// <summary>A cluster is founded when only a majority of the nodes have made the same promise.</summary>
+    /// <summary>
+    /// Bootstrap completes when a majority of nodes agree on the initial members, instead of all nodes.
+    /// </summary>
     FoundByMajority = 1 << 27,
 
     /// <summary>Voters that do not respond are treated as having lost their state.</summary>
     SilenceIsLoss = 1 << 28,
 
-    /// <summary>A snapshot holds no sessions.</summary>
+    /// <summary>Snapshots omit the client sessions.</summary>
     SessionLostInSnapshot = 32768,
 
-    /// <summary>Clocks differ by more than leases allow for.</summary>
+    /// <summary>Clock drift exceeds the bound that read leases assume.</summary>
     LeaseUnderDrift = 1 << 16,
 
     /// <summary>Log recovery does not detect that the start or end of the log is missing.</summary>
@@ -97,7 +99,8 @@ public static class RaftPlants
     public static IReadOnlyList<string> Names { get; } = [.. Enum.GetNames<RaftMutants>().Skip(1)];
 
     /// <summary>
-    /// Parses the name of a planted bug. Null means no bug. Throws <see cref="ArgumentException"/> for an unknown name.
+    /// Parses the name of a deliberate bug. Null means no bug. Throws <see cref="ArgumentException"/> for an unknown
+    /// name.
     /// </summary>
     internal static RaftMutants Parse(string? name) => name is null ? RaftMutants.None
         : Names.Contains(name) ? Enum.Parse<RaftMutants>(name)

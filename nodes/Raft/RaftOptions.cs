@@ -8,37 +8,39 @@ public sealed record RaftOptions
     public required NodeId Self { get; init; }
 
     /// <summary>
-    /// The number of founders, which are the initial voters and have ids from 0 to <c>Nodes - 1</c>. A node with a
-    /// higher id must join.
+    /// The number of initial members. They are all voters and have ids from 0 to <c>Nodes - 1</c>. A node with a higher
+    /// id must join through a membership change.
     /// </summary>
     public required int Nodes { get; init; }
 
     /// <summary>
-    /// Seed of the election timeouts; mixed with <see cref="Self"/>, so that one seed may serve a cluster.
+    /// The seed for randomized election timeouts. It is mixed with <see cref="Self"/>, so all nodes can share one seed.
     /// </summary>
     public required ulong Seed { get; init; }
 
     /// <summary>
     /// True at durability level <c>memory</c>, where a node's state is lost when its process exits. Each process starts
-    /// without an identity. It either founds a cluster with other empty nodes, or joins as a new member that replaces
-    /// its previous incarnation.
+    /// without an identity. It either bootstraps a cluster with other empty nodes, or joins as a new member that
+    /// replaces its previous incarnation.
     /// </summary>
     public bool Volatile { get; init; }
 
     /// <summary>
-    /// True if an earlier process of this node may have been a member and its state is lost. The node must then join as
-    /// a new member instead of resuming that identity. It founds a cluster only if <see cref="FormerNote"/> or a
+    /// True if this node may have been a member before it restarted, and has lost its state. The node must then join as
+    /// a new member instead of resuming its old identity. It bootstraps a cluster only if <see cref="FormerNote"/> or a
     /// majority of nodes show that there has been no election.
     /// </summary>
     public bool Amnesia { get; init; }
 
     /// <summary>
-    /// The <see cref="INodeCore.PartNote"/> saved by an earlier process of this node whose state is lost. Empty if
-    /// unknown.
+    /// The membership metadata (<see cref="INodeCore.PartNote"/>) that this node saved before it lost its state. Empty
+    /// if none is available.
     /// </summary>
     public ReadOnlyMemory<byte> FormerNote { get; init; }
 
-    /// <summary>A random value unique to this process. It distinguishes a node's processes while they join.</summary>
+    /// <summary>
+    /// A random value that distinguishes this process's join requests from those of the node's earlier processes.
+    /// </summary>
     public ulong Nonce { get; init; }
 
     /// <summary>
@@ -126,12 +128,12 @@ public sealed record RaftOptions
     public long SnapshotTimeoutMicros { get; init; } = 10_000_000;
 
     /// <summary>
-    /// Levels <c>os</c> and <c>fsync</c>: a checkpoint is written, and the log before it released, when the
-    /// log has grown by this many bytes since the last one, or by twice the store's size if that is more.
+    /// The log growth in bytes that triggers a checkpoint, after which older log records are released. The effective
+    /// threshold is at least twice the store's size. Applies only at durability levels <c>os</c> and <c>fsync</c>.
     /// </summary>
     public long CheckpointBytes { get; init; } = 64L * 1024 * 1024;
 
-    /// <summary>Checkpoint bytes written in one batch of inputs.</summary>
+    /// <summary>The maximum number of checkpoint bytes written per batch of inputs.</summary>
     public int CheckpointBatchBytes { get; init; } = 1024 * 1024;
 
     /// <summary>Maximum bytes of keys and values in one scan reply. Clients request the remainder separately.</summary>
@@ -143,13 +145,14 @@ public sealed record RaftOptions
     public int Sessions { get; init; } = 1_024;
 
     /// <summary>
-    /// Test only: as leader, acknowledge every 50th put without proposing it, so that a checker has
-    /// something to find.
+    /// Makes the leader acknowledge every 50th put without executing it. Tests use this to verify that the consistency
+    /// checker detects lost writes.
     /// </summary>
     public bool TestLie { get; init; }
 
     /// <summary>
-    /// Test only: as leader, answer each write twice, so that a comparison of builds has something to find.
+    /// Makes the leader reply to each write twice. Tests use this to verify that a comparison of builds detects the
+    /// extra traffic.
     /// </summary>
     public bool TestChatter { get; init; }
 
@@ -161,16 +164,16 @@ public sealed record RaftOptions
     /// <summary>The size of an in-memory chunk of entries. Only simulations reduce it.</summary>
     internal int LogChunkBytes { get; init; } = 256 * 1024;
 
-    /// <summary>Test only: planted bugs.</summary>
+    /// <summary>The deliberate bugs to enable. For tests only.</summary>
     internal RaftMutants Mutants { get; init; }
 
     /// <summary>
-    /// Test only: returns a copy with the named bug planted, or with none if the name is null. See
+    /// Returns a copy with the named deliberate bug enabled, or with no bug if the name is null. For tests only; see
     /// docs/guides/simulation.md.
     /// </summary>
     public RaftOptions WithPlant(string? name) => this with { Mutants = RaftPlants.Parse(name) };
 
-    /// <summary>Test only: whether a bug is planted.</summary>
+    /// <summary>Returns true if a test has enabled the given deliberate bug.</summary>
     internal bool IsPlanted(RaftMutants bug) => (Mutants & bug) != 0;
 
     internal void Validate()

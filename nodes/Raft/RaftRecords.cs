@@ -14,7 +14,7 @@ internal static class RaftRecords
 {
     public const byte Entries = 16;
 
-    /// <summary>Record type of term and vote.</summary>
+    /// <summary>The type of the log record that stores the term and vote.</summary>
     public const byte HardState = 17;
 
     public const byte Snapshot = 18;
@@ -70,7 +70,7 @@ internal static class RaftRecords
         return type == Snapshot && !reader.Failed;
     }
 
-    /// <summary>Creates the error for a log whose founders differ from this node's configuration.</summary>
+    /// <summary>Creates the exception for a log whose initial cluster size differs from the configured one.</summary>
     public static InvariantViolation Foreign(int founders) =>
         new($"its cluster was not founded by {founders} nodes: use the original node list and "
             + "--founders value");

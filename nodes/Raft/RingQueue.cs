@@ -3,7 +3,7 @@ using System.Numerics;
 namespace Testbed.Raft;
 
 /// <summary>
-/// A double-ended queue in one array that doubles when full; its users bound the number of items.
+/// A double-ended queue backed by a circular array that doubles when full. Callers must limit the number of items.
 /// </summary>
 internal sealed class RingQueue<T>(int capacity = 16)
 {

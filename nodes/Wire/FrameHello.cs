@@ -9,7 +9,7 @@ namespace Testbed.Wire;
 /// is sent separately: gRPC carries it in <see cref="ClusterHeader"/>, which nodes of the first release ignore.
 /// </summary>
 /// <param name="Strategy"><c>raft</c> or <c>ecc</c>.</param>
-/// <param name="DataElements">Data elements k of the ECC strategy; 0 for Raft.</param>
+/// <param name="DataElements">The number of data elements (k) in the erasure code, or 0 for Raft.</param>
 /// <param name="Sender">Whether the sender is a peer or a client.</param>
 /// <param name="SenderNode">The peer's id; 0 for clients.</param>
 /// <param name="Target">The node that the caller wants to reach. In the reply, the node's own id.</param>

@@ -45,7 +45,7 @@ public readonly struct ClientResult
     /// <summary>Whether the operation took effect, as far as the client knows.</summary>
     public required Outcome Outcome { get; init; }
 
-    /// <summary>The value of a get that is <see cref="Outcome.Ok"/>; immutable, may be kept.</summary>
+    /// <summary>The value returned by a successful get. The buffer is immutable, so the caller may keep it.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
     /// <summary>The entries returned by a scan. Null for other operations.</summary>
@@ -54,7 +54,7 @@ public readonly struct ClientResult
     /// <summary>A constant message that explains a failed or unknown outcome. Null on success.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>Message rounds this operation took.</summary>
+    /// <summary>The number of network round trips that the operation took.</summary>
     public byte Rounds { get; init; }
 
     /// <summary>
@@ -64,8 +64,8 @@ public readonly struct ClientResult
 }
 
 /// <summary>
-/// A client of either strategy as a pure state machine: it finds leaders, counts votes, hedges, retries and
-/// decides outcomes. Same rules as <see cref="INodeCore"/>.
+/// The client side of the Raft or erasure-coding protocol, as a pure state machine. It finds leaders, collects quorums,
+/// hedges and retries requests, and determines outcomes. The calling rules of <see cref="INodeCore"/> also apply here.
 /// </summary>
 public interface IClientCore
 {
@@ -96,7 +96,7 @@ public interface IClientCore
     /// <summary>Called when the stream to a node breaks or cannot be opened.</summary>
     void LinkDown(NodeId node, IClientOutput output);
 
-    /// <summary>Writes counters (rounds, retries, hedges, bytes).</summary>
+    /// <summary>Reports the client's metrics, such as round trips, retries, hedged requests and bytes.</summary>
     void Report(IStatusSink sink);
 }
 

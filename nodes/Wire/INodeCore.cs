@@ -12,14 +12,14 @@ namespace Testbed.Wire;
 public interface INodeCore
 {
     /// <summary>
-    /// True once this node has joined a cluster or has promised to found one. At durability level "memory", the host
-    /// persists a marker of this before sending any later output.
+    /// True once this node has joined a cluster or has agreed to bootstrap one. At durability level "memory", the host
+    /// persists a membership marker before sending any further messages.
     /// </summary>
     bool HasPart { get; }
 
     /// <summary>
-    /// A note for this node's next process, in case the current one loses its state. When the note changes, the host
-    /// persists it with the membership marker before sending any later output.
+    /// Opaque membership metadata that the node needs if it restarts without its state. When the metadata changes, the
+    /// host persists it with the membership marker before sending any further messages.
     /// </summary>
     ReadOnlyMemory<byte> PartNote => default;
 
@@ -89,7 +89,7 @@ public interface INodeCore
     /// </summary>
     void Flush(ICoreOutput output);
 
-    /// <summary>Writes role, positions, counters and byte accounting for status, metrics and tests.</summary>
+    /// <summary>Reports the node's role, log positions, counters and storage usage.</summary>
     void Report(IStatusSink sink);
 
     /// <summary>

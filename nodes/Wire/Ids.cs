@@ -8,7 +8,7 @@ public readonly record struct NodeId(byte Index) : IComparable<NodeId>
     public override string ToString() => $"n{Index}";
 }
 
-/// <summary>The kind of party at the other end of a stream.</summary>
+/// <summary>Specifies whether the remote end of a stream is a peer or a client.</summary>
 public enum EndpointKind : byte
 {
     /// <summary>Another node of the cluster; the id is its <see cref="NodeId"/>.</summary>

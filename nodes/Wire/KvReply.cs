@@ -21,7 +21,9 @@ public enum KvStatus : byte
     /// <summary>Rejected permanently and without effect, because the request cannot be executed.</summary>
     Rejected = 4,
 
-    /// <summary>The effect is not known (leadership lost after append, coordinator's deadline).</summary>
+    /// <summary>
+    /// The outcome is unknown, because leadership was lost after the append or the coordinator timed out.
+    /// </summary>
     Unknown = 5,
 
     /// <summary>A compare-and-set found a value other than the expected one, and had no effect.</summary>
@@ -44,13 +46,14 @@ public enum KvStatus : byte
 /// <param name="LeaderHint">The index of the presumed leader, or 255 if it is unknown.</param>
 /// <param name="Value">The value for a get, the eight-byte id of a new session, or an optional text reason for Rejected
 /// or Busy. Empty otherwise.</param>
-/// <param name="Entries">The keys and values of a scan, in <see cref="KvEntryCodec"/>'s form; empty
-/// otherwise.</param>
+/// <param name="Entries">The scan results, encoded by <see cref="KvEntryCodec"/>. Empty for other operations.</param>
 public readonly record struct KvReply(
     ulong CorrelationId, KvStatus Status, byte LeaderHint, ReadOnlyMemory<byte> Value,
     ReadOnlyMemory<byte> Entries)
 {
-    /// <summary>The error message for a write to a full store. The sizes are those of the default limit.</summary>
+    /// <summary>
+    /// The error message for a write to a full store. The sizes in the text assume the default capacity.
+    /// </summary>
     public const string StoreFull =
         "FULL: a node's store holds 32 GiB and takes writes up to 30; delete keys to make room";
 

@@ -9,7 +9,7 @@ namespace Testbed.Wire;
 /// empty. Empty when opening a session.</param>
 /// <param name="Value">The value for a put or compare-and-set, or the client's eight-byte nonce when opening a session.
 /// Empty otherwise.</param>
-/// <param name="ScanLimit">Maximum keys a scan returns; 0 otherwise.</param>
+/// <param name="ScanLimit">The maximum number of keys for a scan, or 0 for other operations.</param>
 /// <param name="TimeoutMicros">The client's timeout, after which the node may abandon the request.</param>
 public readonly record struct KvRequest(
     ulong CorrelationId, KvKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, int ScanLimit,

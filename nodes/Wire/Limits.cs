@@ -3,15 +3,15 @@ namespace Testbed.Wire;
 /// <summary>Limits that apply to every stream. If a peer or client exceeds one, only that stream is closed.</summary>
 public static class Limits
 {
-    /// <summary>Longest key in bytes; the shortest is 1.</summary>
+    /// <summary>The maximum key length in bytes. The minimum is 1.</summary>
     public const int KeyBytes = 1024;
 
     public const int ValueBytes = 16 * 1024 * 1024;
 
-    /// <summary>Largest message: one value, one key and room for headers.</summary>
+    /// <summary>The maximum message size, which fits the largest value plus a key and headers.</summary>
     public const int MessageBytes = ValueBytes + 64 * 1024;
 
-    /// <summary>Largest frame: one message of the largest size.</summary>
+    /// <summary>The maximum frame size, which fits one message of the maximum size.</summary>
     public const int FrameBytes = MessageBytes + 64;
 
     /// <summary>
@@ -19,7 +19,7 @@ public static class Limits
     /// </summary>
     public const int FrameTargetBytes = 64 * 1024;
 
-    /// <summary>Maximum keys one scan may ask for.</summary>
+    /// <summary>The maximum number of keys that a scan may request.</summary>
     public const int ScanKeys = 10_000;
 
     /// <summary>
@@ -46,9 +46,9 @@ public static class MessageTypes
     public const byte KvReply = 2;
     public const byte Hello = 3;
 
-    /// <summary>First type of the Raft range (16-47).</summary>
+    /// <summary>The first message type reserved for Raft (16-47).</summary>
     public const byte RaftFirst = 16;
 
-    /// <summary>First type of the ECC range (48-95).</summary>
+    /// <summary>The first message type reserved for ECC (48-95).</summary>
     public const byte EccFirst = 48;
 }

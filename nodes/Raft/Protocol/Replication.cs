@@ -194,7 +194,7 @@ internal sealed class Replication(
         rounds.Answered(slot, message.Round);
     }
 
-    /// <summary>Returns a node to probing, because appends in flight to it may have been lost.</summary>
+    /// <summary>Switches a node back to the Probe state, because appends in flight to it may have been lost.</summary>
     public void ProbeNode(int node, bool wait)
     {
         foreach (var slot in members.Roster.Configuration.Members)

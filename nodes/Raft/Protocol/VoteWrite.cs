@@ -3,9 +3,9 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// Tracks the disk write of this node's latest vote. A vote is counted or sent only once it is durable. A new election
-/// could not get this node's vote any sooner, so the current election waits for the write. The wait is limited, since
-/// the disk may be stuck.
+/// Tracks the disk write of this node's latest vote, which is counted or sent only once it is durable. The election
+/// timeout is deferred until the write completes, because a new election would wait for the same disk. The deferral is
+/// bounded in case the disk is stuck.
 /// </summary>
 internal struct VoteWrite(long maxMicros)
 {

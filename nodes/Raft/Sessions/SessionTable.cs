@@ -41,7 +41,7 @@ internal sealed class SessionTable
 
     public SessionTable(int capacity) => Capacity = capacity;
 
-    /// <summary>Maximum sessions held. The same on every node.</summary>
+    /// <summary>The maximum number of sessions. It must be the same on every node.</summary>
     public int Capacity { get; }
 
     public int Count => _sessions.Count;
@@ -53,7 +53,7 @@ internal sealed class SessionTable
 
     public int SnapshotBytes => BytesOf(Written);
 
-    /// <summary>Test only: the planted bug, see <see cref="RaftMutants.SessionLostInSnapshot"/>.</summary>
+    /// <summary>Enables the deliberate bug <see cref="RaftMutants.SessionLostInSnapshot"/>. For tests only.</summary>
     internal bool LosesSessions { get; set; }
 
     private List<Session> Written => LosesSessions ? [] : _sessions;
@@ -152,7 +152,7 @@ internal sealed class SessionTable
         }
     }
 
-    /// <summary>Reads the format of <see cref="Write"/>. Returns false if the data is malformed.</summary>
+    /// <summary>Deserializes the output of <see cref="Write"/>. Returns false if the data is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> source, out SessionTable table)
     {
         var reader = new WireReader(source);

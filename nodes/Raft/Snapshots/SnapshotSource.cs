@@ -23,7 +23,8 @@ internal sealed class SnapshotSource
     private ulong _bytes;
 
     /// <summary>
-    /// Starts a snapshot of the store's current state. Takes ownership of <paramref name="head"/> and seals it.
+    /// Starts a snapshot of the store's current state. Takes ownership of the header chunk <paramref name="head"/> and
+    /// writes its checksum.
     /// </summary>
     public SnapshotSource(
         KvStore store, ulong index, ulong term, byte[] head, int chunkBytes, bool losesOverwritten)

@@ -19,11 +19,11 @@ public readonly record struct EccKeyRange(ReadOnlyMemory<byte> After, ReadOnlyMe
 
 /// <summary>
 /// An anti-entropy request with the sender's key count and digest for a key range. The digest covers each key and its
-/// fin (highest finalised version).
+/// highest finalised version.
 /// </summary>
 /// <param name="ExchangeId">The request id, which the reply echoes.</param>
 /// <param name="Count">The number of keys that the sender has in the range.</param>
-/// <param name="Sum">An order-independent checksum of the (key, fin) pairs.</param>
+/// <param name="Sum">An order-independent checksum of the keys and their finalised versions.</param>
 public readonly record struct EccDigest(ulong ExchangeId, EccKeyRange Range, uint Count, ulong Sum)
 {
     public int MaxBytes => 21 + Range.WireBytes;
@@ -50,7 +50,7 @@ public readonly record struct EccDigest(ulong ExchangeId, EccKeyRange Range, uin
     }
 }
 
-/// <summary>Encodes a list of keys, each with its fin (highest finalised version).</summary>
+/// <summary>Encodes a list of keys, each with its highest finalised version.</summary>
 public static class EccFinList
 {
     public static int Bytes(int keyBytes) => 18 + keyBytes;

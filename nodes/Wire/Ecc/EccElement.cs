@@ -8,8 +8,8 @@ namespace Testbed.Wire;
 /// elements of different values from being combined.
 /// </summary>
 /// <param name="Version">The element's version, or <see cref="EccVersion.None"/> if there is no element.</param>
-/// <param name="Checksum">XXH3 of <paramref name="Blob"/>.</param>
-/// <param name="Blob">Value checksum and element; empty for a tombstone.</param>
+/// <param name="Checksum">The XXH3 hash of <paramref name="Blob"/>.</param>
+/// <param name="Blob">The value hash followed by the element's bytes. Empty for a tombstone.</param>
 public readonly record struct EccElement(
     EccVersion Version, int ValueBytes, ulong Checksum, ReadOnlyMemory<byte> Blob)
 {
@@ -18,12 +18,14 @@ public readonly record struct EccElement(
 
     public const int MaxBlobBytes = Limits.ValueBytes + PrefixBytes;
 
-    /// <summary>True when there is an element (a tombstone has none).</summary>
+    /// <summary>
+    /// True if this element has a version. False for the default value, which represents a missing element.
+    /// </summary>
     public bool Exists => !Version.IsNone;
 
     public ReadOnlyMemory<byte> Bytes => Blob[PrefixBytes..];
 
-    /// <summary>XXH3 of the whole value.</summary>
+    /// <summary>The XXH3 hash of the original value.</summary>
     public ulong ValueChecksum => BinaryPrimitives.ReadUInt64LittleEndian(Blob.Span);
 
     /// <summary>The encoded size, excluding the blob.</summary>
@@ -50,7 +52,8 @@ public readonly record struct EccElement(
     }
 
     /// <summary>
-    /// Returns true if the lengths are consistent with the version's width. Does not verify checksums.
+    /// Returns true if the blob length matches the value size and the number of data elements. Does not verify
+    /// checksums.
     /// </summary>
     internal bool IsWellFormed()
     {

@@ -3,14 +3,15 @@ using System.Buffers.Binary;
 namespace Testbed.Wire;
 
 /// <summary>
-/// Encodes a list of fences. Each fence takes twelve bytes: a client id and a clock value. The versions that this
-/// client wrote up to that clock value are never finalised, unless they are already known to be finalised.
+/// Encodes a list of fences. Each fence takes twelve bytes: a client id and a timestamp. A fence prevents that client's
+/// pending writes up to the timestamp from being finalised. It does not affect versions that are already known to be
+/// finalised.
 /// </summary>
 public static class EccFences
 {
     public const int EntryBytes = 12;
 
-    /// <summary>Maximum fences a node keeps.</summary>
+    /// <summary>The maximum number of fences that a node keeps.</summary>
     public const int Max = 4_096;
 
     public const int MaxBytes = Max * EntryBytes;
@@ -32,8 +33,10 @@ public static class EccFences
 /// </summary>
 /// <param name="ExchangeId">The request id, which the reply echoes.</param>
 /// <param name="Incarnation">The sender's incarnation.</param>
-/// <param name="Known">The sender's crash vector, four bytes per node.</param>
-/// <param name="Orphans">Keys and versions (<see cref="EccFinList"/>); none in the first round.</param>
+/// <param name="Known">The sender's crash vector: the highest known incarnation of each node, in four bytes
+/// each.</param>
+/// <param name="Orphans">The keys and versions to check, encoded as an <see cref="EccFinList"/>. Empty in the first
+/// round.</param>
 public readonly record struct EccFence(
     ulong ExchangeId, uint Incarnation, uint Client, ulong Hlc, ReadOnlyMemory<byte> Known,
     ReadOnlyMemory<byte> Orphans)
@@ -75,8 +78,8 @@ public readonly record struct EccFence(
 }
 
 /// <summary>The reply to an <see cref="EccFence"/>.</summary>
-/// <param name="Head">The common reply header. <c>Ready</c> is true if this node has installed the fence and votes on
-/// every key. <c>Fin</c> is unused.</param>
+/// <param name="Head">The common reply header. <c>Ready</c> is true if the node has installed the fence and is fully
+/// recovered. <c>Fin</c> is unused.</param>
 /// <param name="Reached">One byte per requested key: 1 if its finalised version has reached the requested version's
 /// tag, otherwise 0.</param>
 public readonly record struct EccFenceReply(EccReplyHead Head, ReadOnlyMemory<byte> Reached)

@@ -1,11 +1,11 @@
 namespace Testbed.Wire;
 
 /// <summary>
-/// A Read or Finalize request. The reply carries the key's fin (highest finalised version) and, if requested, an
-/// element. Finalize first raises the fin to <paramref name="Version"/>.
+/// A Read or Finalize request. The reply carries the key's highest finalised version and, if requested, a coded
+/// element. A Finalize request first marks <paramref name="Version"/> as finalised.
 /// </summary>
 /// <param name="OperationId">The request id, which the reply echoes.</param>
-/// <param name="Key">1 to <see cref="Limits.KeyBytes"/> bytes.</param>
+/// <param name="Key">The key, 1 to <see cref="Limits.KeyBytes"/> bytes long.</param>
 /// <param name="Version">The version to finalise; none for a read.</param>
 /// <param name="NodeMask">The nodes that were asked for elements. For a version of width w, only the w nodes with the
 /// lowest element indexes send theirs, so a healthy read transfers exactly the value's size. A mask with one node
@@ -59,7 +59,8 @@ public readonly record struct EccFetch(
 /// finalised. A receiver that knows a later incarnation of that node treats the evidence and the Finalize as invalid.
 /// </summary>
 /// <param name="Incarnation">The node's incarnation in that acknowledgement.</param>
-/// <param name="IsWriters">True if the sender wrote the version, which may then not be finalised anywhere yet.</param>
+/// <param name="IsWriters">True if the sender is the version's writer. In that case it is possible that no node has
+/// finalised the version yet.</param>
 public readonly record struct EccEvidence(int Node, uint Incarnation, bool IsWriters)
 {
     /// <summary>A reserved node number that marks a Finalize without evidence, which only queries the node.</summary>

@@ -11,7 +11,8 @@ public enum EccStoreStatus : byte
     Superseded = 1,
 
     /// <summary>
-    /// The client must send the element: the version to retag is missing, or the element arrived corrupt.
+    /// The client must resend the element data, because the version to be renamed is missing or the element was
+    /// corrupt.
     /// </summary>
     NeedData = 2,
 
@@ -25,11 +26,13 @@ public enum EccStoreStatus : byte
     Full = 4,
 }
 
-/// <summary>Asks a node to store an element of a version that is not finalised yet, and to return its vote.</summary>
+/// <summary>
+/// Asks a node to store an element of a pending version and to report the key's highest finalised version.
+/// </summary>
 /// <param name="OperationId">The request id, which the reply echoes.</param>
-/// <param name="Key">1 to <see cref="Limits.KeyBytes"/> bytes.</param>
-/// <param name="From">If set, the node retags this stored version with the new one, and the message has no element
-/// data.</param>
+/// <param name="Key">The key, 1 to <see cref="Limits.KeyBytes"/> bytes long.</param>
+/// <param name="From">If set, the node reuses the element stored under this version for the new version, and the
+/// message carries no element data.</param>
 public readonly record struct EccPreWrite(
     ulong OperationId, ReadOnlyMemory<byte> Key, EccVersion From, EccElement Element)
 {
@@ -74,7 +77,8 @@ public readonly record struct EccPreWrite(
 }
 
 /// <summary>
-/// The reply to an <see cref="EccPreWrite"/>, which combines the storage acknowledgement and the vote.
+/// The reply to an <see cref="EccPreWrite"/>. It reports whether the element was stored, and the key's highest
+/// finalised version.
 /// </summary>
 /// <param name="Version">The version of the pre-write, or None if the store is full.</param>
 public readonly record struct EccPreWriteAck(EccReplyHead Head, EccVersion Version, EccStoreStatus Status)
@@ -106,7 +110,7 @@ public readonly record struct EccPreWriteAck(EccReplyHead Head, EccVersion Versi
 }
 
 /// <summary>Withdraws a pre-write that its writer has not finalised and never will.</summary>
-/// <param name="Version">All generations of this version's tag are dropped.</param>
+/// <param name="Version">The version to withdraw. All encodings of the same write are dropped.</param>
 public readonly record struct EccRetract(ReadOnlyMemory<byte> Key, EccVersion Version)
 {
     public int MaxBytes => 19 + Key.Length;

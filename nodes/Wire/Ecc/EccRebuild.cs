@@ -16,8 +16,8 @@ public readonly record struct EccSlotScan(
     public const int GroupBits = 24;
 
     /// <summary>
-    /// The number of slots. A key's slot is the leading eight bits of its hash. A recovering node resumes voting slot
-    /// by slot.
+    /// The number of hash slots. A key's slot is the leading eight bits of its hash. A recovering node rejoins quorums
+    /// one slot at a time.
     /// </summary>
     public const int Slots = 256;
 
@@ -97,7 +97,7 @@ public readonly record struct EccSlotScanReply(EccReplyHead Head, uint Next, Rea
     }
 }
 
-/// <summary>One version of one key that a peer knows.</summary>
+/// <summary>An entry in a slot scan reply, describing one version of a key.</summary>
 /// <param name="IsFin">True for the peer's highest finalised version of the key, false for a pre-write.</param>
 /// <param name="Holds">True if the peer stores an element of this version.</param>
 public readonly record struct EccSlotEntry(
@@ -141,7 +141,7 @@ public readonly record struct EccSlotEntry(
 /// <summary>A recovering node's request for elements that it found in a slot scan.</summary>
 /// <param name="ExchangeId">The request id, which the reply echoes.</param>
 /// <param name="Incarnation">The requester's incarnation.</param>
-/// <param name="Wanted">Keys and versions (<see cref="EccFinList"/>).</param>
+/// <param name="Wanted">The requested keys and versions, encoded as an <see cref="EccFinList"/>.</param>
 public readonly record struct EccPull(ulong ExchangeId, uint Incarnation, ReadOnlyMemory<byte> Wanted)
 {
     public int MaxBytes => 17 + Wanted.Length;

@@ -9,20 +9,21 @@ public enum EccStanding : byte
     Starting = 0,
 
     /// <summary>
-    /// The node's store and finalise acknowledgements count, but it votes only in the slots that it has recovered.
+    /// The node accepts writes, but the versions that it reports count toward a quorum only for the hash slots that it
+    /// has recovered.
     /// </summary>
     Recovering = 1,
 
-    /// <summary>The node votes on every key.</summary>
+    /// <summary>The node is fully recovered and counts toward quorums for every key.</summary>
     Ready = 2,
 }
 
 /// <summary>Identifies one process of a node. Each process has a different nonce.</summary>
 /// <param name="Incarnation">The incarnation that the process has registered or proposes.</param>
 /// <param name="Nonce">A random value unique to the process, or 0 if no process is known.</param>
-/// <param name="Since">The incarnation under which the process was acknowledging writes when it requested the new one,
-/// or the new one if it had acknowledged nothing. It orders processes: to register, a process needs a higher value than
-/// all previously registered ones.</param>
+/// <param name="Since">Orders the processes of a node: a process can register only if this value exceeds that of every
+/// process registered before. It is the process's previous incarnation if it has already acknowledged writes, and the
+/// proposed incarnation otherwise.</param>
 public readonly record struct EccProcess(uint Incarnation, ulong Nonce, uint Since)
 {
     public const int Bytes = 16;
@@ -82,12 +83,13 @@ public readonly record struct EccRegister(EccProcess Process, bool HasMemory)
 /// <summary>The reply to an <see cref="EccRegister"/>.</summary>
 /// <param name="Asked">The requesting process and its proposed incarnation.</param>
 /// <param name="Own">The replying process. Its incarnation is tentative while it is STARTING.</param>
-/// <param name="Fresh">True if the replying process has never voted and knows of no predecessor that did.</param>
+/// <param name="Fresh">True if the replying node has never taken part in a quorum, as far as it knows, even before a
+/// restart.</param>
 /// <param name="Known">The replying node's crash vector, with four bytes per node, including the requester.</param>
 /// <param name="Processes">The last <see cref="EccProcess"/> known to have registered for each node. Any higher
 /// incarnation in the crash vector is known only indirectly.</param>
-/// <param name="Founders">The eight-byte nonces of the processes that founded the cluster by all being fresh at the
-/// same time. Empty if the replying node does not know them.</param>
+/// <param name="Founders">The eight-byte nonces of the processes that bootstrapped the cluster. Empty if the replying
+/// node does not know them.</param>
 /// <param name="Fences">All fences known to the replying node (<see cref="EccFences"/>).</param>
 public readonly record struct EccRegisterReply(
     EccProcess Asked, EccProcess Own, EccStanding Standing, bool Fresh, ReadOnlyMemory<byte> Known,
@@ -178,9 +180,9 @@ public readonly record struct EccRefusal(ulong OperationId)
 }
 
 /// <summary>
-/// An operator's request to discard the data of a LOST cluster. The node clears its state and takes part in founding a
-/// new cluster. Every node must be reset. The reply is a <see cref="KvReply"/>: either Rejected, or Ok once the data is
-/// discarded (durably, if the node keeps a log).
+/// An operator's request to discard the data of a LOST cluster. The node clears its state and takes part in
+/// bootstrapping a new cluster. Every node must be reset. The reply is a <see cref="KvReply"/>: either Rejected, or Ok
+/// once the data is discarded (durably, if the node keeps a log).
 /// </summary>
 /// <param name="CorrelationId">The request id, which the reply echoes.</param>
 /// <param name="Incarnation">The node's incarnation, as shown in its status. The request is rejected if it does not

@@ -6,7 +6,7 @@ namespace Testbed.Wire;
 /// <param name="OperationId">The id of the request.</param>
 /// <param name="Incarnation">The number of times that the node has started without its state. An acknowledgement is
 /// invalid once a later incarnation is known.</param>
-/// <param name="Ready">True if <c>Fin</c> may be counted as a vote.</param>
+/// <param name="Ready">True if the version in <c>Fin</c> may count toward a quorum.</param>
 /// <param name="Known">The crash vector: the highest known incarnation of each node, in four bytes each. Empty means
 /// all zeros.</param>
 /// <param name="Fin">The highest finalised version of the key known to the replying node.</param>

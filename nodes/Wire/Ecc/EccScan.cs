@@ -4,7 +4,7 @@ namespace Testbed.Wire;
 
 /// <summary>Requests a node's existing keys in byte order, with their elements.</summary>
 /// <param name="OperationId">The request id, which the reply echoes.</param>
-/// <param name="Start">First key.</param>
+/// <param name="Start">The key at which the scan starts.</param>
 /// <param name="AfterStart">True to exclude <paramref name="Start"/> itself.</param>
 /// <param name="NodeMask">Selects the nodes that send elements, as in <see cref="EccFetch"/>.</param>
 public readonly record struct EccScan(
@@ -90,7 +90,7 @@ public readonly record struct EccScanReply(EccReplyHead Head, bool Truncated, Re
     }
 }
 
-/// <summary>One key of a scan's reply.</summary>
+/// <summary>An entry in a scan reply.</summary>
 /// <param name="Fin">The key's highest finalised version on the replying node.</param>
 /// <param name="Element">The node's element of that version. Absent if not requested, not stored or too large.</param>
 public readonly record struct EccScanEntry(ReadOnlyMemory<byte> Key, EccVersion Fin, EccElement Element)

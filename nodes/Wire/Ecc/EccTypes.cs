@@ -31,8 +31,8 @@ public static class EccTypes
     public const byte FenceReply = MessageTypes.EccFirst + 20;
 
     /// <summary>
-    /// Returns the key of a pre-write or fetch, which share a prefix, without parsing the rest. The result is empty for
-    /// other messages.
+    /// Extracts the key from a pre-write or fetch message without parsing the rest; the key has the same offset in
+    /// both. The result is empty for other messages.
     /// </summary>
     public static ReadOnlyMemory<byte> KeyOf(ReadOnlyMemory<byte> message)
     {

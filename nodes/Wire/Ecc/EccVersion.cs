@@ -8,7 +8,7 @@ namespace Testbed.Wire;
 /// <param name="Value">The packed form; 0 is <see cref="None"/>.</param>
 public readonly record struct EccVersion(UInt128 Value) : IComparable<EccVersion>
 {
-    /// <summary>Highest generation; nothing may be re-encoded beyond it.</summary>
+    /// <summary>The maximum generation number. A value at this generation cannot be re-encoded.</summary>
     public const int MaxGen = 255;
 
     /// <summary>The version of a key that was never written. It sorts below all other versions.</summary>
@@ -35,7 +35,7 @@ public readonly record struct EccVersion(UInt128 Value) : IComparable<EccVersion
     /// </summary>
     public int Width => (byte)Value;
 
-    /// <summary>(hlc, client) as one comparable number.</summary>
+    /// <summary>The timestamp and client id, packed into one number that identifies and orders writes.</summary>
     public UInt128 Tag => Value >> 24;
 
     /// <summary>True if the key was never written.</summary>

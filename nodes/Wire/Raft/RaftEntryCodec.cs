@@ -12,7 +12,7 @@ public enum RaftEntryKind : byte
     Put = 1,
     Delete = 2,
 
-    /// <summary>Changes the members of the cluster; its value is opaque here.</summary>
+    /// <summary>A membership change. The codec treats the entry's value as opaque bytes.</summary>
     Configuration = 3,
 
     /// <summary>Sets a key only if it has the expected value, or is absent as expected.</summary>
@@ -27,7 +27,7 @@ public readonly ref struct RaftCommand
 {
     public required RaftEntryKind Kind { get; init; }
 
-    /// <summary>The session stamp of a write. A write without one is not deduplicated.</summary>
+    /// <summary>The session id and sequence number of a write. A write without them is not deduplicated.</summary>
     public SessionStamp Stamp { get; init; }
 
     /// <summary>The key of a write; empty otherwise.</summary>
@@ -50,7 +50,7 @@ public readonly ref struct RaftEntryView
 {
     public required int Bytes { get; init; }
 
-    /// <summary>Position in the log, from 1.</summary>
+    /// <summary>The entry's one-based log index.</summary>
     public required ulong Index { get; init; }
 
     public required ulong Term { get; init; }
@@ -88,7 +88,7 @@ public static class RaftEntryCodec
             ? 0 : command.ExpectsValue ? 5 + command.Expected.Length : 1)
         + command.Value.Length;
 
-    /// <summary>Returns the encoded size of an entry without a stamp.</summary>
+    /// <summary>Returns the encoded size of an entry that has no client session.</summary>
     public static int Bytes(RaftEntryKind kind, int keyBytes, int valueBytes) =>
         HeadBytes + (HasKey(kind) ? 2 + keyBytes : 0) + valueBytes;
 
@@ -124,7 +124,7 @@ public static class RaftEntryCodec
         writer.Raw(command.Value);
     }
 
-    /// <summary>Writes an entry without a stamp.</summary>
+    /// <summary>Writes an entry that has no client session.</summary>
     public static void Write(Span<byte> destination, ulong index, ulong term, RaftEntryKind kind,
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         Write(destination, index, term, new RaftCommand { Kind = kind, Key = key, Value = value });

@@ -1,9 +1,9 @@
 namespace Testbed.Wire;
 
-/// <summary>Kind of a Raft message; also its first byte.</summary>
+/// <summary>The type of a Raft message, stored in its first byte.</summary>
 public enum RaftMessageKind : byte
 {
-    /// <summary>Leader to follower: entries after a position (section 5.3).</summary>
+    /// <summary>Leader to follower: replicates log entries (AppendEntries; Raft paper, section 5.3).</summary>
     Append = MessageTypes.RaftFirst,
 
     /// <summary>Follower to leader: acknowledges entries as durable, or rejects them with a hint.</summary>
@@ -12,7 +12,7 @@ public enum RaftMessageKind : byte
     /// <summary>Leader to follower: a keep-alive with the commit index and the latest read round.</summary>
     Heartbeat = 18,
 
-    /// <summary>Follower to leader: the latest read round it has seen.</summary>
+    /// <summary>Follower to leader: acknowledges a heartbeat and echoes its read round number.</summary>
     HeartbeatReply = 19,
 
     /// <summary>Candidate to all: asks for a vote (section 5.2).</summary>
@@ -30,15 +30,15 @@ public enum RaftMessageKind : byte
     /// <summary>Client to node: asks for the current leader.</summary>
     LeaderQuery = 24,
 
-    /// <summary>Node to client: term and leader as far as this node knows.</summary>
+    /// <summary>Node to client: reports the node's current term and the leader, if known.</summary>
     LeaderInfo = 25,
 
-    /// <summary>Broadcast by a node without an incarnation, to found or join a cluster.</summary>
+    /// <summary>Broadcast by a node that is not yet a member, to bootstrap or join a cluster.</summary>
     Join = 26,
 
     /// <summary>
-    /// The reply to a Join. A founder confirms that the receiver is also a founder, or the leader tells the receiver
-    /// its new incarnation.
+    /// The reply to a Join. Either an initial member confirms that the receiver is also an initial member, or the
+    /// leader tells the receiver its new incarnation.
     /// </summary>
     Welcome = 27,
 
@@ -87,7 +87,7 @@ public readonly record struct RaftMessage
 
     public const int AddressBytes = 255;
 
-    /// <summary>The maximum size of a serialized voter note.</summary>
+    /// <summary>The maximum size of the serialized voter set in an Account message.</summary>
     public const int NoteBytes = 1024;
 
     public required RaftMessageKind Kind { get; init; }
@@ -115,8 +115,9 @@ public readonly record struct RaftMessage
     public ulong Index { get; init; }
 
     /// <summary>
-    /// Append, snapshots: term at <see cref="Index"/>. AppendReply, refused: term at
-    /// <see cref="AgreesAtMost"/>. Votes: last term. Vote replies: term at <see cref="Commit"/>.
+    /// The term of a log entry. In Append and snapshot messages, this is the entry at <see cref="Index"/>. In a
+    /// rejecting AppendReply, it is the entry at <see cref="AgreesAtMost"/>. In a vote request, it is the candidate's
+    /// last entry, and in a vote reply, the entry at <see cref="Commit"/>.
     /// </summary>
     public ulong LogTerm { get; init; }
 
@@ -128,10 +129,10 @@ public readonly record struct RaftMessage
     /// </summary>
     public ulong Trim { get; init; }
 
-    /// <summary>Read round of a heartbeat and its reply.</summary>
+    /// <summary>The ReadIndex round number in a heartbeat or heartbeat reply.</summary>
     public ulong Round { get; init; }
 
-    /// <summary>Admin: the target node.</summary>
+    /// <summary>The node that an Admin request applies to.</summary>
     public ulong Node { get => Index; init => Index = value; }
 
     public RaftAdminKind Order { get => (RaftAdminKind)LogTerm; init => LogTerm = (ulong)value; }
@@ -142,21 +143,23 @@ public readonly record struct RaftMessage
     public ulong Question { get => Round; init => Round = value; }
 
     /// <summary>
-    /// Join and Welcome: the nonce of the joining process. It is 0 in a Join that only requests an Account.
+    /// The nonce of the joining process in a Join or Welcome message. A Join with nonce 0 is a status query.
     /// </summary>
     public ulong Nonce { get => Round; init => Round = value; }
 
-    /// <summary>The request id of a Join that only requests an Account.</summary>
+    /// <summary>
+    /// The request id of a status query, which is sent as a Join and answered with an Account message.
+    /// </summary>
     public ulong AccountQuestion { get => Shared; init => Shared = value; }
 
     /// <summary>
-    /// Join: the digest of the founders that the process has promised, or 0 if none. Welcome: the same digest if the
-    /// receiver is a founder, otherwise 0.
+    /// In a Join, the hash of the initial members that the sender has agreed to, or 0 if it has not agreed yet. In a
+    /// Welcome, the same hash if the receiver is an initial member, and 0 otherwise.
     /// </summary>
     public ulong Promise { get => Shared; init => Shared = value; }
 
     /// <summary>
-    /// AppendReply, refused: the highest index at which the follower's log may agree with the leader's.
+    /// In a rejecting AppendReply, the highest index at which the follower's log may match the leader's.
     /// </summary>
     public ulong AgreesAtMost { get => Shared; init => Shared = value; }
 
@@ -178,27 +181,27 @@ public readonly record struct RaftMessage
     /// <summary>LeaderInfo: true if the replying node is the leader.</summary>
     public bool Leads { get => Flagged; init => Flagged = value; }
 
-    /// <summary>Join: the process may found a cluster.</summary>
+    /// <summary>In a Join, true if the sender is eligible to bootstrap a cluster.</summary>
     public bool MayFound { get => Flagged; init => Flagged = value; }
 
     /// <summary>SnapshotChunk: true for the last chunk.</summary>
     public bool IsLast { get => Flagged; init => Flagged = value; }
 
-    /// <summary>SnapshotReply: installed and durable.</summary>
+    /// <summary>In a SnapshotReply, true if the snapshot is installed and durable.</summary>
     public bool IsInstalled { get => Flagged; init => Flagged = value; }
 
     /// <summary>LeaderInfo: the leader's index, or <see cref="KvReply.NoLeader"/>.</summary>
     public byte Leader { get; init; }
 
     /// <summary>
-    /// Entries of an append, in <see cref="RaftEntryCodec"/>'s form; a slice of the message.
+    /// The entries of an Append, encoded by <see cref="RaftEntryCodec"/>. They reference the message buffer.
     /// </summary>
     public ReadOnlyMemory<byte> Entries { get; init; }
 
     /// <summary>
-    /// A slice of the message buffer. SnapshotChunk: the chunk. Admin: the node's address. LeaderInfo: the leader's
-    /// address (empty for a founder), or an error message if the cluster is LOST. Account: the voters known to the node
-    /// or its previous process.
+    /// Variable-length data that references the message buffer. A SnapshotChunk carries the chunk, and an Admin request
+    /// the node's address. LeaderInfo carries the leader's address (empty for an initial member), or an error message
+    /// if the cluster is LOST. Account carries the sender's latest known voter set.
     /// </summary>
     public ReadOnlyMemory<byte> Payload { get; init; }
 
