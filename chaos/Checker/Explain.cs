@@ -29,7 +29,7 @@ internal sealed class Explain(HistoryTexts? texts)
         in HistoryOperation read, in HistoryOperation failed,
         IReadOnlyList<HistoryOperation> witness) => Make(
         ViolationKind.FailedWriteVisible, read, [read, failed, .. witness], null, null,
-        $"{Sentence(read)} The only operation that explains it was reported as failed: "
+        $"{Sentence(read)} The only operation that could have produced this result was reported as failed: "
         + $"{Clause(failed)}.");
 
     public Violation Overwritten(
@@ -122,11 +122,11 @@ internal sealed class Explain(HistoryTexts? texts)
         var proof = newer is { } shown ? Clause(shown) : "the key had an initial value";
         var (kind, why) = promise switch
         {
-            Promise.ReadYourWrites => (ViolationKind.OwnWriteMissing, "Its own write was newer"),
-            Promise.MonotonicReads => (ViolationKind.NonMonotonicRead, "It had already read something newer"),
+            Promise.ReadYourWrites => (ViolationKind.OwnWriteMissing, "The same client had already written a newer value"),
+            Promise.MonotonicReads => (ViolationKind.NonMonotonicRead, "The same client had already read a newer value"),
             Promise.Staleness => (ViolationKind.StaleRead,
                 $"That result had been overwritten {Span(ageNanos ?? 0)} before the read began"),
-            _ => (ViolationKind.LostAcknowledgedWrite, "That was the key's last read, and a newer write is gone"),
+            _ => (ViolationKind.LostAcknowledgedWrite, "That was the key's last read, and it does not reflect a newer write"),
         };
         return Make(kind, read, witness, ageNanos, null, $"{Sentence(read)} {why}: {proof}. "
             + (origin is { } write ? $"The result comes from an earlier operation: {Clause(write)}."

@@ -180,13 +180,13 @@ public sealed class StreamingChecker
         var at = Find(state, value);
         if (at == None)
         {
-            return "its value had been overwritten before it began, or was never written";
+            return "the observed value had been overwritten before the operation began, or was never written";
         }
 
         ref var cluster = ref _clusters.At(at);
         if (end < cluster.WriteStart)
         {
-            return "the write of its value began only after it had ended";
+            return "the read ended before the write of its value began";
         }
 
         cluster.Read = true;
@@ -208,7 +208,7 @@ public sealed class StreamingChecker
         {
             if (cluster.Read)
             {
-                return "it was reported as failed, but its value had been read";
+                return "the write was reported as failed, but its value had already been read";
             }
 
             _clusters.Remove(ref state.FirstCluster, at);
@@ -264,7 +264,7 @@ public sealed class StreamingChecker
         {
             if (OutlivesDelete(state, _clusters.At(at)))
             {
-                return "the value it deleted was read before it began and after it had ended";
+                return "the same value was observed both before and after the delete";
             }
         }
 
@@ -277,7 +277,7 @@ public sealed class StreamingChecker
     /// </summary>
     private string? Absent(ref StreamingKey state, long start)
     {
-        const string Why = "the key held a value before it began, and no delete could have occurred in between";
+        const string Why = "the key held a value before the read began, and no delete could have occurred in between";
         if (!state.Deleted)
         {
             state.LatestAbsentStart = Math.Max(state.LatestAbsentStart, start);
@@ -313,12 +313,12 @@ public sealed class StreamingChecker
             ref var other = ref _clusters.At(at);
             if (at != changed && cluster.FirstEnd < other.LastStart && other.FirstEnd < cluster.LastStart)
             {
-                return "two values were each read or written before and after the other";
+                return "two values were observed in conflicting orders";
             }
         }
 
         return !state.Deleted && cluster.FirstEnd < state.LatestAbsentStart
-            ? "a read that began later had found nothing, and the key was never deleted"
+            ? "a later read found the key absent, although the key was never deleted"
             : OutlivesDelete(state, cluster) ? "the value had been deleted in between"
             : null;
     }

@@ -88,7 +88,7 @@ public sealed class AnomalyText(TransactionHistory history, IsolationAnomaly ano
                 $"T1 read {value} in {key}, but it is not preceded by the value that {other} appended first.",
             AnomalyKind.Internal => $"T1's read of {key} does not agree with its own append of {value}.",
             AnomalyKind.G1a => $"T1 read {value} in {key}, but {other}, which appended it, was aborted.",
-            _ => $"T1 read {key} up to {value}, but {other} went on to append more to it.",
+            _ => $"T1 read {key} ending in {value}, an intermediate state: {other} appended more values afterwards.",
         };
     }
 }

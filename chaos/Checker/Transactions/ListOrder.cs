@@ -295,8 +295,8 @@ internal sealed class ListOrder
             long? before = length > 0 ? order[length - 1] : null;
             if (length == order.Length && _unseen.Count > maxUnseen)
             {
-                Undecided ??= $"a list has over {maxUnseen} reads, and as many appends that none of them saw; "
-                    + "keep lists shorter, and read them at the end";
+                Undecided ??= $"a list has over {maxUnseen} reads and over {maxUnseen} appends that no read observed; "
+                    + "use shorter lists, and read each list at the end of the test";
             }
 
             ReadOnlySpan<Append> next = length < order.Length

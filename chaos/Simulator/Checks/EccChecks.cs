@@ -331,7 +331,7 @@ internal sealed class EccChecks : IClusterChecks
             if (replica.Held.VersionAt(i) <= fin && !replica.Held.IsPinnedAt(i))
             {
                 throw new SimulationViolation(
-                    $"E3: n{node} holds a version of key {key} that is not above fin");
+                    $"E3: n{node} holds an unpinned version of key {key} that is not newer than the finalised version");
             }
         }
     }
@@ -388,7 +388,7 @@ internal sealed class EccChecks : IClusterChecks
         if (candidates >= _code.Quorum && min < fin.Width)
         {
             throw new SimulationViolation(
-                $"E4: a quorum of {_code.Quorum} nodes can report {fin} of key {key} but "
+                $"E4: a quorum of {_code.Quorum} nodes can report version {fin} of key {key} but "
                     + $"holds only {min} of its elements ({by})");
         }
     }
