@@ -43,12 +43,13 @@ public static class HistoryNames
 }
 
 /// <summary>
-/// An operation on one key. Values are numeric identities, and 0 means absent. The check is fast if every write and
-/// compare-and-set on a key has a unique, non-zero value.
+/// An operation on one key. Values are represented by numeric IDs, where 0 means that the key is absent. The check is
+/// fast if every write and compare-and-set on a key has a unique, non-zero value.
 /// </summary>
 /// <param name="Process">The logical client. It has one outstanding operation at a time, and is not reused after an
 /// unknown outcome.</param>
-/// <param name="Value">The identity written, read or appended. Zero for a delete or a read that found nothing.</param>
+/// <param name="Value">The ID of the value written, read or appended. Zero for a delete or a read that found
+/// nothing.</param>
 /// <param name="InvokeNanos">The invocation time, in nanoseconds since the start of the run.</param>
 /// <param name="CompleteNanos">The completion time or, for an unknown outcome, the time the client gave up.</param>
 /// <param name="Outcome">Ok means that the write took effect or the read returned a result, possibly "absent". Failed
@@ -63,16 +64,18 @@ public readonly record struct HistoryOperation(
     private readonly int _session;
     private readonly byte _node;
 
-    /// <summary>Identity a compare-and-set expects; 0 when it expects the key to be absent.</summary>
+    /// <summary>The ID of the value that a compare-and-set expects, or 0 if it expects the key to be absent.</summary>
     public ulong Expected { get; init; }
 
     /// <summary>
-    /// The client session, or null if there is none. Unlike a process, it continues after an unknown outcome.
+    /// The client session ID, or null if there is none. Unlike the process ID, it stays the same after an operation
+    /// with an unknown outcome.
     /// </summary>
     public int? Session { get => _session == 0 ? null : _session - 1; init => _session = value + 1 ?? 0; }
 
     /// <summary>
-    /// The node (0 to 254) that responded or, without a response, was sent the request. Null if unknown.
+    /// The index (0 to 254) of the node that responded. If there was no response, this is the node to which the request
+    /// was sent. Null if unknown.
     /// </summary>
     public int? Node { get => _node == 0 ? null : _node - 1; init => _node = (byte)(value + 1 ?? 0); }
 

@@ -3,9 +3,9 @@ using System.Globalization;
 namespace Testbed.Checker;
 
 /// <summary>
-/// Maps a history's non-numeric keys and values to numbers and back. Each distinct value gets an identity under the
-/// highest writer ID. Strings are compared in full, never by hash alone. One thread fills the table, after which it is
-/// safe for concurrent lookups.
+/// Maps a history's non-numeric keys and values to numeric IDs and back. Value IDs come from the range reserved by
+/// <c>ValueIdentity.MaxWriter</c>. Strings are compared in full, never by hash alone. One thread fills the table, after
+/// which it is safe for concurrent lookups.
 /// </summary>
 public sealed class HistoryTexts
 {
@@ -20,7 +20,9 @@ public sealed class HistoryTexts
     /// </summary>
     public bool CountsEvents { get; set; }
 
-    /// <summary>The time shown as 0 in explanations. For a run, this is the start of the measured time.</summary>
+    /// <summary>
+    /// The timestamp that explanations show as time 0. For a run, this is the start of the measurement phase.
+    /// </summary>
     public long OriginNanos { get; set; }
 
     /// <summary>Maps a key number to the key's name in the store. Null if the mapping is unknown.</summary>
@@ -69,12 +71,12 @@ public sealed class HistoryTexts
             : string.Create(CultureInfo.InvariantCulture, $"{escaped}... ({text.Length} characters)");
     }
 
-    /// <summary>Returns a string's identity, assigning one if needed. The empty string maps to 0 (absent).</summary>
+    /// <summary>Returns a string's value ID, assigning one if needed. The empty string maps to 0 (absent).</summary>
     public ulong Intern(string text) => text.Length == 0 ? 0 : Identity(_values.Of(text));
 
     /// <summary>
-    /// Returns the identity of a non-string value. Only equal values may have the same <paramref name="canonical"/>
-    /// form.
+    /// Returns the ID of a non-string value, such as a list. Two values get the same ID if they have the same
+    /// <paramref name="canonical"/> form.
     /// </summary>
     public ulong InternStructure(string canonical, string spelling)
     {
@@ -84,15 +86,16 @@ public sealed class HistoryTexts
     }
 
     /// <summary>
-    /// Records the first spelling of a value in the history, to be shown instead of the default format.
+    /// Records the text with which a value first appeared in the history file, so that messages show the value in the
+    /// same form.
     /// </summary>
     public void Spell(ulong identity, string spelling) => _spellings.TryAdd(identity, spelling);
 
-    /// <summary>Returns the string for an identity, or null if the identity is not from this table.</summary>
+    /// <summary>Returns the string for a value ID, or null if the ID is not from this table.</summary>
     public string? TextOf(ulong identity) => ValueIdentity.Writer(identity) == ValueIdentity.MaxWriter
         ? _values.NameOf((long)ValueIdentity.Sequence(identity) + NameTable.First - 1) : null;
 
-    /// <summary>Returns a value as it is written in the history, or null for absent.</summary>
+    /// <summary>Returns a value's text as it appears in the history file, or null for 0 (key absent).</summary>
     public static string? Spelling(HistoryTexts? texts, ulong value) =>
         value == 0 ? null
         : texts is not null && texts._spellings.TryGetValue(value, out var spelling) ? spelling

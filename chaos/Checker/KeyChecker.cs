@@ -39,11 +39,13 @@ public sealed class KeyChecker
         _culprits = new CounterexampleBuilder(_clusters, _absence, _chains, _weaker.Lost, _explain);
     }
 
-    /// <summary>The violations of weaker guarantees in all keys checked so far.</summary>
+    /// <summary>
+    /// The violations of consistency guarantees weaker than linearizability, for all keys checked so far.
+    /// </summary>
     public Breaches Breaches => _weaker.Breaches;
 
     /// <summary>
-    /// The number of deletes with an unknown outcome that were needed to explain the last key's reads.
+    /// The number of deletes with an unknown outcome that must have taken effect on the most recently checked key.
     /// </summary>
     internal int IndefiniteDeletesSeen { get; private set; }
 
@@ -330,8 +332,8 @@ public sealed class KeyChecker
     }
 
     /// <summary>
-    /// Returns true if an older value was read after the write completed. Without deletes, "absent" is older than every
-    /// write.
+    /// Returns true if an older value was read after the write completed. If the key was never deleted, a read that
+    /// finds it absent also counts as reading an older value.
     /// </summary>
     private bool IsOlderReadAfter(in HistoryOperation write) =>
         _clusters.LatestStart(_clusters.EndedBefore(write.InvokeNanos)) > write.CompleteNanos
@@ -380,7 +382,7 @@ public sealed class KeyChecker
         return new KeyResult(key, Verdict.Invalid, counts, [_explain.NoOrder(key, found.Stuck)]);
     }
 
-    /// <summary>Returns true for a delete or the equivalent write of "absent".</summary>
+    /// <summary>Returns true for a delete, or for a write of value 0, which also removes the key.</summary>
     internal static bool IsDelete(in HistoryOperation operation) =>
         operation.Kind == HistoryKind.Delete || (operation.Kind == HistoryKind.Write && operation.Value == 0);
 

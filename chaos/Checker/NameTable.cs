@@ -20,8 +20,8 @@ public sealed class NameTable
     public long Of(string name) => Of(_numbers, name, name);
 
     /// <summary>
-    /// Returns the number of a non-string value, using its first spelling as its name. Only equal values may have the
-    /// same <paramref name="canonical"/> form.
+    /// Returns the number assigned to a non-string value. Values with the same <paramref name="canonical"/> form share
+    /// a number, and the first text seen for them becomes their display name.
     /// </summary>
     public long Of(string spelling, string canonical) => Of(_structures, canonical, spelling);
 

@@ -37,7 +37,8 @@ internal sealed class OrderSearch
     private readonly bool[] _taken;
 
     /// <summary>
-    /// For each operation, an ID shared by operations with the same effect. <c>_ends</c> holds its deadline.
+    /// For each operation, <c>_does</c> holds an ID shared by all operations with the same effect, and <c>_ends</c>
+    /// holds the latest time at which the operation can take effect.
     /// </summary>
     private readonly int[] _does;
     private readonly long[] _ends;
@@ -245,8 +246,8 @@ internal sealed class OrderSearch
     }
 
     /// <summary>
-    /// Returns true if the earliest-ending remaining observation can no longer be explained, either by the current
-    /// state or by a remaining write that began before the observation ended.
+    /// Returns true if this search branch cannot succeed: the next read or compare-and-set to complete observed a value
+    /// that neither the current state nor any remaining write can produce in time.
     /// </summary>
     private bool IsHopeless()
     {
@@ -303,7 +304,8 @@ internal sealed class OrderSearch
     }
 
     /// <summary>
-    /// Returns the operation that could not be linearized before its end, and the first few remaining operations.
+    /// Returns the operations to report when the search fails: the one that could not be linearized, followed by the
+    /// first few remaining operations.
     /// </summary>
     private List<HistoryOperation> Stuck(int end)
     {

@@ -1,7 +1,8 @@
 namespace Testbed.Checker;
 
 /// <summary>
-/// The guarantees that a store can promise, in report order: single-key guarantees, then isolation levels.
+/// The consistency guarantees that a store can declare, in the order that reports list them: single-key guarantees
+/// first, then isolation levels.
 /// </summary>
 public enum Promise
 {
@@ -20,11 +21,15 @@ public enum Promise
     NoLostWrites,
 
     /// <summary>
-    /// The replicas eventually agree. Linearizability does not imply this, because quorums hide differences.
+    /// The replicas eventually agree. Linearizability does not imply this, because quorum reads can mask replicas that
+    /// have diverged.
     /// </summary>
     Converges,
 
-    /// <summary>Any read may miss, but a hit is current, or within the bound of <see cref="Staleness"/>.</summary>
+    /// <summary>
+    /// Cache semantics: any read may miss, but a hit must return the current value, or a value within the
+    /// <see cref="Staleness"/> bound.
+    /// </summary>
     Cache,
 
     // The isolation levels, from weakest to strongest.
@@ -34,23 +39,25 @@ public enum Promise
     StrictSerializable,
 }
 
-/// <summary>A set of promises.</summary>
+/// <summary>The set of consistency guarantees that a store declares.</summary>
 public sealed record Promises
 {
     public static Promises Nothing { get; } = new();
 
     public static Promises Linearizable { get; } = Nothing.With(Promise.Linearizable);
 
-    /// <summary>The bound for <see cref="Promise.Staleness"/>, or null if bounded staleness is not promised.</summary>
+    /// <summary>
+    /// The bound for <see cref="Promise.Staleness"/>, or null if the store does not guarantee bounded staleness.
+    /// </summary>
     public long? MaxStalenessNanos { get; private init; }
 
     public IEnumerable<Promise> All => Enum.GetValues<Promise>().Where(Has);
 
-    /// <summary>The strongest promised isolation level, or null if none is promised.</summary>
+    /// <summary>The strongest isolation level that the store guarantees, or null if there is none.</summary>
     public Isolation? Isolation => All.Max(LevelOf);
 
     /// <summary>
-    /// True if the store may evict keys. Its other promises then apply only to reads that return a value.
+    /// True if the store may evict keys. Its other guarantees then apply only to reads that return a value.
     /// </summary>
     public bool AllowsMisses => Has(Promise.Cache);
 
@@ -58,7 +65,9 @@ public sealed record Promises
 
     public static Promise Of(Isolation level) => Promise.ReadCommitted + (int)level;
 
-    /// <summary>Returns the promise's isolation level, or null for a single-key promise.</summary>
+    /// <summary>
+    /// Returns the isolation level that corresponds to a guarantee, or null for a single-key guarantee.
+    /// </summary>
     public static Isolation? LevelOf(Promise promise) =>
         promise >= Promise.ReadCommitted ? (Isolation)(promise - Promise.ReadCommitted) : null;
 

@@ -13,12 +13,13 @@ namespace Testbed.Checker;
 /// cut, and every later operation ends at or after it. Each segment must end with the value that the next one starts
 /// with. Concatenating the segments' linearizations therefore gives a linearization of the whole history.
 /// </remarks>
-/// <param name="maxDelayNanos">The maximum time by which an operation's start may precede its own end, or the end of
-/// any operation added before it.</param>
+/// <param name="maxDelayNanos">A bound on how late operations are added. Each operation must have started at most this
+/// long before the latest completion time seen so far, including its own.</param>
 public sealed class SegmentChecker(long key, CheckOptions options, int segmentLength, long maxDelayNanos)
 {
     /// <summary>
-    /// The initial value of a segment in which no operation may observe a value from an earlier segment.
+    /// A sentinel that no read can return. It is used as a segment's initial value when no value carries over from the
+    /// previous segment.
     /// </summary>
     private const ulong Unreadable = ulong.MaxValue;
 
@@ -63,7 +64,8 @@ public sealed class SegmentChecker(long key, CheckOptions options, int segmentLe
         _pending.Add(operation);
         MaxPending = Math.Max(MaxPending, _pending.Count);
 
-        // Wait until the operations left over from the last cut have doubled, to keep the running time linear.
+        // Try the next split only after the number of pending operations has doubled, to keep the total running time
+        // linear.
         if (_pending.Count >= Math.Max(segmentLength, 2L * _carried))
         {
             if (_cut.Find(CollectionsMarshal.AsSpan(_pending), _initial, _cutNanos, maxDelayNanos))
@@ -126,8 +128,8 @@ public sealed class SegmentChecker(long key, CheckOptions options, int segmentLe
         Check(_segment);
         _initial = _cut.Value ?? Unreadable;
 
-        // Carry over unused deletes with an unknown outcome, since they may still take effect. They have all begun, so
-        // they are interchangeable.
+        // Deletes with an unknown outcome may still take effect later, so move those that this segment did not need to
+        // the next segment. They have all started already, so it does not matter which ones are moved.
         var deletes = _segment.FindAll(one => one.Outcome != Outcome.Ok && KeyChecker.IsDelete(one));
         _pending.AddRange(deletes.Skip(_checker.IndefiniteDeletesSeen));
     }

@@ -4,8 +4,9 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// Finds a time at which a linearizable key's operations can be split into two linearizable segments. A hot key is
-/// never idle, so each operation in flight at that time goes to the segment that its value belongs to.
+/// Finds a cut: a time at which a linearizable key's history can be split into two linearizable segments. A hot key
+/// always has operations in flight. Each of these is assigned to a segment according to the value that it reads or
+/// writes.
 /// </summary>
 /// <remarks>
 /// A chain is a written value followed by the values that replaced it through compare-and-sets (see
@@ -23,7 +24,9 @@ internal sealed class SegmentCut
 
     public long Nanos { get; private set; }
 
-    /// <summary>The key's value at the cut, or null if no operation after the cut observes an earlier value.</summary>
+    /// <summary>
+    /// The key's value at the split point, or null if no operation after that point observes a value written before it.
+    /// </summary>
     public ulong? Value { get; private set; }
 
     private Span<Version> Versions => CollectionsMarshal.AsSpan(_versions);
@@ -34,7 +37,10 @@ internal sealed class SegmentCut
     public bool MayPrecede(int operation) =>
         _versionOfOperation[operation] == None || Versions[_versionOfOperation[operation]].PrecedesCut;
 
-    /// <summary>Finds the next cut. Returns false if no cut is possible after the previous one.</summary>
+    /// <summary>
+    /// Finds the next point at which to split the history. Returns false if there is none after the previous split
+    /// point.
+    /// </summary>
     public bool Find(ReadOnlySpan<HistoryOperation> operations, ulong initial, long lastCutNanos, long maxDelayNanos)
     {
         Nanos = LatestTime(operations, maxDelayNanos);
@@ -53,13 +59,14 @@ internal sealed class SegmentCut
         operation.Kind == HistoryKind.Delete || operation.Value == 0;
 
     /// <summary>
-    /// Returns the latest safe cut time: the start of an operation that reads or writes a value and overlaps no delete
-    /// or absent read. An absent read does not identify the delete it observed, but both must be on the same side of
-    /// such an operation.
+    /// Returns the latest time at which the history can be split safely. This is the start of a read or write of a
+    /// value that overlaps neither a delete nor a read that found the key absent. Splitting there keeps each such read
+    /// in the same segment as the delete that it observed, whichever delete that was.
     /// </summary>
     private static long LatestTime(ReadOnlySpan<HistoryOperation> operations, long maxDelayNanos)
     {
-        // All operations that overlap the chosen one, and all that overlap those, must already have been added.
+        // Stay two maximum delays behind the latest completion. By then, every operation that overlaps a candidate,
+        // directly or through one other operation, has been added.
         var horizon = operations[^1].CompleteNanos - (2 * (Int128)maxDelayNanos);
         var absences = new List<(long Start, long End)>();
         foreach (ref readonly var operation in operations)
@@ -138,7 +145,8 @@ internal sealed class SegmentCut
     }
 
     /// <summary>
-    /// Links versions into chains. A value takes effect before its replacement, so end times propagate to parents.
+    /// Links versions into compare-and-set chains. A value takes effect before the value that replaces it, so each
+    /// parent's end time is capped at its child's.
     /// </summary>
     private void LinkChains()
     {
@@ -171,7 +179,8 @@ internal sealed class SegmentCut
             Value = versions[at].Value;
         }
 
-        // A chain that took effect before the last observation of the spanning chain must precede that chain.
+        // One chain of values spans the split point. Any other chain that took effect before the spanning chain was
+        // last observed must be ordered before it, and so belongs in the first segment.
         for (var head = 0; head < versions.Length; head++)
         {
             if (head != spanning && versions[head].Parent == None && versions[head].FirstEnd < inForceUntil)
@@ -185,8 +194,8 @@ internal sealed class SegmentCut
     }
 
     /// <summary>
-    /// Returns the chain that spans the cut and its latest start time. If there is no such chain, returns <c>None</c>
-    /// and the cut time.
+    /// Returns the compare-and-set chain that has operations both before and after the split point, and the start time
+    /// of its latest operation. If there is no such chain, returns <c>None</c> and the split time.
     /// </summary>
     private (int Head, long LastStart) SpanningChain()
     {

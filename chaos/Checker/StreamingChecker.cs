@@ -41,13 +41,15 @@ public sealed class StreamingChecker
 
     private struct StreamingKey()
     {
-        /// <summary>Earliest end of an operation that wrote or returned a value.</summary>
+        /// <summary>The earliest completion time of any operation that wrote or returned a value.</summary>
         public long EarliestEnd = Forever;
 
-        /// <summary>Latest start of a read that found nothing, as long as the key was never deleted.</summary>
+        /// <summary>
+        /// The latest start time of a read that found the key absent. Updated only until the first delete.
+        /// </summary>
         public long LatestAbsentStart = Never;
 
-        /// <summary>Latest end of a delete that may have happened.</summary>
+        /// <summary>The latest completion time of any delete that may have taken effect.</summary>
         public long LatestDeleteEnd = Never;
 
         /// <summary>The start and end of the acknowledged delete that began last.</summary>
@@ -62,7 +64,9 @@ public sealed class StreamingChecker
         public bool LeftOut;
     }
 
-    /// <summary>A cluster that may still be read or be involved in a conflict.</summary>
+    /// <summary>
+    /// A write and its reads (a value cluster), tracked for as long as the value can still be read or cause a conflict.
+    /// </summary>
     private struct Live
     {
         public ulong Value;
@@ -303,7 +307,10 @@ public sealed class StreamingChecker
         return present != Never && state.LatestDeleteEnd < present ? Why : null;
     }
 
-    /// <summary>Checks an updated cluster for conflicts. Returns a description of the conflict, or null.</summary>
+    /// <summary>
+    /// Checks an updated value cluster for ordering conflicts. Returns a description of the conflict, or null if there
+    /// is none.
+    /// </summary>
     private string? Judge(ref StreamingKey state, int changed)
     {
         ref var cluster = ref _clusters.At(changed);

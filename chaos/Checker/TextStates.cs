@@ -75,8 +75,8 @@ internal sealed class TextStates : SearchStates
     }
 
     /// <summary>
-    /// Returns the lower bound, or the upper bound if <c>after</c> is true, of the strings in the range that continue
-    /// with the appended text.
+    /// Binary-searches the range for the strings in which the appended text follows the current prefix. Returns the
+    /// index of the first match or, if <c>after</c> is true, the index after the last match.
     /// </summary>
     private int Search(Beginning range, string appended, bool after)
     {

@@ -1,6 +1,6 @@
 namespace Testbed.Checker;
 
-/// <summary>The write of one value and all reads that returned it.</summary>
+/// <summary>A value cluster: the write of one value, together with all reads that returned that value.</summary>
 internal struct ValueCluster
 {
     public ulong Value;
@@ -17,7 +17,8 @@ internal struct ValueCluster
     public bool Seen;
 
     /// <summary>
-    /// The earliest end time of the cluster's operations, called m. The write took effect by this time.
+    /// The earliest completion time of the write and its reads (m in the description of the algorithm). The write took
+    /// effect by this time.
     /// </summary>
     public long FirstEnd;
 
@@ -25,7 +26,8 @@ internal struct ValueCluster
     public int FirstEndBy;
 
     /// <summary>
-    /// The latest start time of the cluster's operations, called M. The key held the value at or after this time.
+    /// The latest start time of the write and its reads (M in the description of the algorithm). The key held the value
+    /// at or after this time.
     /// </summary>
     public long LastStart;
 
@@ -39,7 +41,8 @@ internal struct ValueCluster
     public bool Merged;
 
     /// <summary>
-    /// True if the cluster has a forward zone: the key must hold its value throughout (FirstEnd, LastStart).
+    /// True if the key must have held this value throughout the interval (FirstEnd, LastStart). Such an interval is
+    /// called a forward zone.
     /// </summary>
     public readonly bool Forward => FirstEnd < LastStart;
 }
@@ -55,7 +58,7 @@ internal sealed class ValueClusters
     /// <summary>A timestamp later than any operation.</summary>
     public const long Forever = long.MaxValue;
 
-    /// <summary>The average number of moves per cluster at which insertion sort gives up.</summary>
+    /// <summary>Insertion sort is abandoned once it exceeds this average number of moves per element.</summary>
     private const int MaxStepsEach = 8;
 
     private ValueCluster[] _clusters = new ValueCluster[16];
@@ -69,10 +72,10 @@ internal sealed class ValueClusters
     private int _mask = 31;
     private int _added;
 
-    /// <summary>Sorted clusters; valid after <see cref="Sort"/>.</summary>
+    /// <summary>The value clusters, ordered by earliest completion time. Valid only after <see cref="Sort"/>.</summary>
     public Span<ValueCluster> Sorted => _sorted.AsSpan(0, Count);
 
-    /// <summary>Number of sorted clusters.</summary>
+    /// <summary>The number of entries in <c>Sorted</c>.</summary>
     public int Count { get; private set; }
 
     /// <summary>Resets the state for a new key.</summary>
@@ -153,7 +156,8 @@ internal sealed class ValueClusters
     }
 
     /// <summary>
-    /// Sorts the clusters, dropping unread writes with an unknown outcome. Removing them never invalidates an order.
+    /// Sorts the value clusters by earliest completion time. Writes with an unknown outcome that were never read are
+    /// dropped, because they cannot affect linearizability.
     /// </summary>
     public void Sort()
     {
@@ -268,7 +272,9 @@ internal sealed class ValueClusters
         return low;
     }
 
-    /// <summary>Latest start among the first <paramref name="count"/> sorted clusters.</summary>
+    /// <summary>
+    /// Returns the latest operation start time in the first <paramref name="count"/> sorted value clusters.
+    /// </summary>
     public long LatestStart(int count) => count == 0 ? Never : _latestStart[count - 1];
 
     /// <summary>

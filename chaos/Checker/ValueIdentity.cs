@@ -3,10 +3,10 @@ using System.Globalization;
 namespace Testbed.Checker;
 
 /// <summary>
-/// Identifies a written value by its writer and that writer's sequence number, formatted as <c>writer.sequence</c>.
-/// Identity 0 means absent, so either writers or sequence numbers start at 1. The two highest writer IDs are reserved
-/// for imported histories: one for integers and one for values stored in <see cref="HistoryTexts"/>. Different values
-/// therefore never share an identity.
+/// Encodes the ID of a written value as a writer ID and that writer's sequence number, formatted as
+/// <c>writer.sequence</c>. ID 0 means absent, so either writer IDs or sequence numbers must start at 1. The two highest
+/// writer IDs are reserved for imported histories: one for integers and one for values stored in
+/// <see cref="HistoryTexts"/>. Different values therefore never share an ID.
 /// </summary>
 public static class ValueIdentity
 {
@@ -33,7 +33,7 @@ public static class ValueIdentity
 
     public static ulong Sequence(ulong value) => value & MaxSequence;
 
-    /// <summary>Formats an identity. Zero is formatted as "absent".</summary>
+    /// <summary>Formats a value ID. Zero is formatted as "absent".</summary>
     public static string Format(ulong value) =>
         value == 0 ? "absent"
         : Writer(value) == WholeNumbers ? Sequence(value).ToString(CultureInfo.InvariantCulture)

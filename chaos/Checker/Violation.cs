@@ -3,7 +3,7 @@ namespace Testbed.Checker;
 /// <summary>The ways in which a history can violate linearizability.</summary>
 public enum ViolationKind : byte
 {
-    /// <summary>A read returned a value nobody ever wrote.</summary>
+    /// <summary>A read returned a value that was never written.</summary>
     Phantom = 0,
 
     /// <summary>A read ended before the write of its value began.</summary>
@@ -23,7 +23,7 @@ public enum ViolationKind : byte
     /// <summary>The final reads of a key miss an acknowledged write that no later write could have replaced.</summary>
     LostAcknowledgedWrite = 5,
 
-    /// <summary>A deleted value came back after its absence had been seen.</summary>
+    /// <summary>A deleted value reappeared after a read had found the key absent.</summary>
     ResurrectedValue = 6,
 
     /// <summary>An acknowledged delete had no effect: the last reads still return the value.</summary>
@@ -48,8 +48,8 @@ public enum ViolationKind : byte
 }
 
 /// <summary>
-/// A counterexample: operations of one key that no order explains. Its operations alone, without the rest of
-/// the history, are already not linearizable (except for <see cref="ViolationKind.NoOrder"/>).
+/// A counterexample to linearizability: a small set of operations on one key. These operations are not linearizable
+/// even without the rest of the history (except for <see cref="ViolationKind.NoOrder"/>).
 /// </summary>
 /// <param name="Operations">Up to six operations, plus any compare-and-sets that link them, in invocation
 /// order.</param>
@@ -66,14 +66,16 @@ public sealed record Violation(
     public string KindText => Describe(Kind);
 
     /// <summary>
-    /// True if the result is not just stale, but a value that had not been successfully written to the key.
+    /// True if the operation observed a value that had not been successfully written to the key, as opposed to a stale
+    /// value.
     /// </summary>
     public bool IsWrongData => Kind switch
     {
         ViolationKind.Phantom or ViolationKind.FutureRead or ViolationKind.WrongKey => true,
         ViolationKind.CorruptRead => true,
 
-        // If a key is absent after a failed delete, the store may simply have lost it.
+        // A key that is absent after a failed delete does not count as wrong data, because the store may have lost the
+        // key instead.
         ViolationKind.FailedWriteVisible => Offending is not { Kind: HistoryKind.Read, Value: 0 },
         _ => false,
     };

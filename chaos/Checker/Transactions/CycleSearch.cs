@@ -24,7 +24,8 @@ internal readonly record struct CycleRule(CycleShape Shape, bool HasRealtime)
 
 /// <summary>
 /// Finds dependency cycles that match a rule. Tarjan's algorithm finds the strongly connected components in linear
-/// time, and breadth-first search then finds a short cycle in each. Only the shortening has a step limit.
+/// time, and breadth-first search then finds a short cycle in each. A step limit applies only to the search for shorter
+/// cycles, so detection is always complete.
 /// </summary>
 /// <remarks>
 /// The search uses three states per node. The first is the node itself. The second is the node when reached through an

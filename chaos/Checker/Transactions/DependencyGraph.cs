@@ -17,7 +17,8 @@ internal sealed class DependencyGraph
     private readonly int[] _firstEdges;
     private readonly int[] _edges;
 
-    /// <param name="dependencies">The edges not implied by timestamps, using the history's transaction numbers.</param>
+    /// <param name="dependencies">The edges that cannot be derived from timestamps. Transactions are identified by
+    /// their index in the history.</param>
     public DependencyGraph(TransactionHistory history, List<(int From, int Edge)> dependencies)
     {
         _transactions = [.. Enumerable.Range(0, history.Count)];

@@ -10,7 +10,8 @@ public enum Isolation : byte
 }
 
 /// <summary>
-/// Adya's phenomena (Weak Consistency, 1999) and reads that no execution can explain, most severe first.
+/// The kinds of isolation anomaly, most severe first. They comprise impossible read results and the phenomena defined
+/// by Adya (Weak Consistency, 1999).
 /// </summary>
 public enum AnomalyKind : byte
 {
@@ -37,7 +38,7 @@ public enum AnomalyKind : byte
     /// <summary>A read contains a value appended by an aborted transaction.</summary>
     G1a,
 
-    /// <summary>A read ends in the middle of another transaction's appends.</summary>
+    /// <summary>Intermediate read: a read sees some but not all of another transaction's appends to a key.</summary>
     G1b,
 
     /// <summary>A cycle of write and read dependencies.</summary>
@@ -96,15 +97,17 @@ public sealed record IsolationAnomaly(AnomalyKind Kind, IReadOnlyList<int> Trans
 
 /// <summary>The count and an example for one kind of anomaly.</summary>
 /// <param name="Count">The number of offending reads or, for cycles, of strongly connected components.</param>
-/// <param name="Example">The earliest of the examples with the fewest transactions.</param>
+/// <param name="Example">The occurrence that involves the fewest transactions. Ties go to the earliest
+/// occurrence.</param>
 public sealed record AnomalyTally(long Count, IsolationAnomaly Example);
 
 /// <param name="Anomalies">The anomalies found, most severe kind first.</param>
 /// <param name="Undecided">The reason anomalies may have been missed, or null if the check was complete.</param>
-/// <param name="Counts">The counts, with transactions counted as operations and appends as writes.</param>
+/// <param name="Counts">The check's statistics. Each transaction counts as an operation, and each append as a
+/// write.</param>
 public sealed record IsolationResult(IReadOnlyList<AnomalyTally> Anomalies, string? Undecided, CheckCounts Counts)
 {
-    /// <summary>The strongest level that the history satisfies, or null if it satisfies none.</summary>
+    /// <summary>The strongest isolation level that the history satisfies, or null if it satisfies none.</summary>
     public Isolation? Strongest => Anomalies is [var gravest, ..]
         ? gravest.Example.Kind.Breaks() is var broken and > Isolation.ReadCommitted ? broken - 1 : null
         : Isolation.StrictSerializable;

@@ -243,7 +243,7 @@ internal sealed class ListOrder
         return null;
     }
 
-    // No read diverges here, so _walk and _writers still describe the longest read.
+    // At this point every read is a prefix of the longest read, so _walk and _writers still describe that read.
     private void Order(int key, Action<Dependency> depend, Action<IsolationAnomaly> report)
     {
         var longest = _history.Longest(key);
@@ -272,7 +272,8 @@ internal sealed class ListOrder
             }
             else if (read.FirstOwn == read.NextOwn)
             {
-                // Only reads before the transaction's own appends add edges. For later reads, the append implies them.
+                // Add edges only for a read that precedes its transaction's own appends. For a later read, the edges of
+                // the append already imply the same ordering.
                 if (length > 0)
                 {
                     var last = longest[length - 1];
@@ -289,7 +290,8 @@ internal sealed class ListOrder
             }
         }
 
-        // Adds an edge from a transaction that wrote or read a list of this length to the next appender.
+        // Adds an edge from the transaction that wrote or read a list of the given length to the transaction that
+        // appended the next element.
         void Precedes(int first, DependencyKind kind, ReadOnlySpan<long> order, int length, int maxUnseen)
         {
             long? before = length > 0 ? order[length - 1] : null;

@@ -13,7 +13,10 @@ public sealed class Breaches
     private readonly List<Anomaly> _stale = [];
     private readonly List<Anomaly> _lost = [];
 
-    /// <summary>Keys that are not known to be linearizable, and whose reads cannot be traced to writes.</summary>
+    /// <summary>
+    /// The number of keys that were not proven linearizable and could not be checked for weaker guarantees, because
+    /// their reads cannot be matched to unique writes.
+    /// </summary>
     public long UntracedKeys { get; internal set; }
 
     /// <summary>
@@ -65,7 +68,10 @@ public sealed class Breaches
 
     internal void AddLost(in HistoryOperation write) => _lost.Add(new Anomaly(write.CompleteNanos, 0, write.Node));
 
-    /// <summary>Adds violations. Keeping the lowest-ranked example makes the result independent of key order.</summary>
+    /// <summary>
+    /// Adds to a guarantee's violation count and keeps the example with the lowest rank, so that the result does not
+    /// depend on the order in which keys are checked.
+    /// </summary>
     internal void Add(Promise promise, long count, (long, long, long) rank, Func<Violation> describe)
     {
         _counts[promise] = Count(promise) + count;

@@ -15,7 +15,8 @@ namespace Testbed.Checker;
 internal sealed class SessionGuarantees(VersionOrder order, SessionTies ties)
 {
     /// <summary>
-    /// A copy of each session's steps. Sessions interleave, so looking steps up in the history would miss the cache.
+    /// A contiguous copy of each session's operations. Sessions are interleaved in the history, so reading them from
+    /// there would cause CPU cache misses.
     /// </summary>
     private readonly List<List<Step>> _steps = [];
 
@@ -99,8 +100,8 @@ internal sealed class SessionGuarantees(VersionOrder order, SessionTies ties)
     }
 
     /// <summary>
-    /// Places a read's version as early as possible after all versions that the session has read. Returns -1 on
-    /// success, or the index of the earlier read that makes this impossible.
+    /// Checks one read for monotonicity, by ordering its version as early as possible after all versions that the
+    /// session has already read. Returns -1 on success, or the index of the earlier read that conflicts with it.
     /// </summary>
     private int Advance(ReadOnlySpan<HistoryOperation> operations, ref View view, Step step)
     {
@@ -140,8 +141,8 @@ internal sealed class SessionGuarantees(VersionOrder order, SessionTies ties)
         view.Version = version;
         view.VersionBy = read;
 
-        // Earlier versions in the compare-and-set chain are older too. The floor already excludes the more distant
-        // ones.
+        // Mark the version's ancestors in the compare-and-set chain as superseded too. Ancestors that ended before
+        // view.Floor need no mark, because the check against view.Floor already rejects them.
         for (var at = order[version].Parent; at >= 0 && order[at].End >= view.Floor; at = order[at].Parent)
         {
             _passed[at] = (view.Session, read);

@@ -10,7 +10,8 @@ namespace Testbed.Checker;
 internal sealed class SessionTies(VersionOrder order)
 {
     /// <summary>
-    /// Keeps the running time linear. If more deletes than this are tied, the read is assumed to be valid.
+    /// The maximum number of deletes with tied timestamps to examine per read, which keeps the running time linear.
+    /// Beyond this limit, the read is assumed to be valid.
     /// </summary>
     private const int MaxTiedDeletes = 256;
 
@@ -25,7 +26,10 @@ internal sealed class SessionTies(VersionOrder order)
     /// </summary>
     private Dictionary<(long Session, int Version), int> _knownBy = [];
 
-    /// <summary>True if the current key has a tie. Otherwise timestamps alone determine the order.</summary>
+    /// <summary>
+    /// True if an operation on the current key starts at the same timestamp at which its session's previous operation
+    /// ended. Otherwise timestamps alone determine the order.
+    /// </summary>
     public bool Any { get; private set; }
 
     /// <summary>Returns an ID for the operation's session, or for its process if it has no session.</summary>

@@ -10,7 +10,10 @@ internal sealed class Staleness(VersionOrder order)
 {
     private readonly List<int> _overwrittenBy = [];
 
-    /// <summary>Records every stale read. The rank of the result is the negated maximum age.</summary>
+    /// <summary>
+    /// Records every stale read, and returns their count and the stalest one. The returned <c>Rank</c> is that read's
+    /// age, negated.
+    /// </summary>
     public Breach Check(ReadOnlySpan<HistoryOperation> operations, Breaches breaches)
     {
         _overwrittenBy.Clear();
@@ -40,8 +43,9 @@ internal sealed class Staleness(VersionOrder order)
         order.FirstBegunAfter(time) is var at && at < order.ByEnd.Length ? order.ByEnd[at] : -1;
 
     /// <summary>
-    /// Returns the newer version that ended first. If two writes overlap and both are read afterwards, the reads of one
-    /// must be stale, and the order that gives the smaller age is chosen.
+    /// Returns the first version to overwrite the given version, or -1 if there is none. If two writes overlap and both
+    /// are read afterwards, the reads of one must be stale. The writes are then ordered so as to minimize the
+    /// staleness.
     /// </summary>
     private int Successor(int version)
     {

@@ -41,7 +41,7 @@ internal struct KeyVersion(int write, long start, long end)
 /// </remarks>
 internal sealed class VersionOrder
 {
-    /// <summary>The version of all reads that found nothing.</summary>
+    /// <summary>The pseudo-version assigned to reads that found the key absent.</summary>
     public const int Absent = 0;
 
     private const long Never = ValueClusters.Never;
@@ -73,8 +73,8 @@ internal sealed class VersionOrder
     public int Of(int operation) => _of[operation];
 
     /// <summary>
-    /// Clears a table. This takes time proportional to its capacity, so a table left oversized by a hot key is replaced
-    /// instead.
+    /// Clears a dictionary. Clearing takes time proportional to the capacity, so a dictionary that grew large for a hot
+    /// key is replaced instead.
     /// </summary>
     public static void Clear<TKey>(ref Dictionary<TKey, int> table, int operations)
         where TKey : notnull
@@ -84,7 +84,8 @@ internal sealed class VersionOrder
     }
 
     /// <summary>
-    /// Builds the order. Returns false if reads cannot be traced to writes, or no write order is possible.
+    /// Builds the version order. Returns false if reads cannot be matched to unique writes, or if no order of the
+    /// writes is possible.
     /// </summary>
     public bool Build(ReadOnlySpan<HistoryOperation> operations, ulong initial)
     {
@@ -284,7 +285,8 @@ internal sealed class VersionOrder
         _parentsFirst.Clear();
         for (var first = 1; first < Count; first++)
         {
-            // A parent of 0 marks a version on the path; each is linked once.
+            // Parent is temporarily set to 0 to mark the versions on the current path, so that each version is linked
+            // only once.
             var at = first;
             while (at >= 0 && this[at] is { Parent: -1, Write: >= 0, Start: not Forever } version
                 && operations[version.Write] is { Kind: HistoryKind.Cas, Expected: not 0 and var expected })

@@ -7,7 +7,7 @@ namespace Testbed.Checker;
 /// </summary>
 internal sealed class WeakerChecker
 {
-    /// <summary>Maximum compare-and-sets shown between two versions.</summary>
+    /// <summary>The maximum number of intermediate compare-and-sets to include in a counterexample.</summary>
     private const int MaxLinks = 16;
 
     private readonly VersionOrder _order = new();
@@ -26,7 +26,7 @@ internal sealed class WeakerChecker
     }
 
     /// <summary>
-    /// Enables the check for lost writes. False for a cache, where the last hit does not show a key's final state.
+    /// Enables the check for lost writes. It is disabled for caches, where a missing write may have been evicted.
     /// </summary>
     public bool FindsLosses { get; init; } = true;
 
@@ -61,8 +61,8 @@ internal sealed class WeakerChecker
     }
 
     /// <summary>
-    /// Checks a key that is linearizable by its timestamps for a read that violates session order among operations with
-    /// tied timestamps. Returns null if there is none.
+    /// Looks for a read that violates session order among operations with equal timestamps, which the timestamp-based
+    /// linearizability check treats as concurrent. Returns null if there is no such read.
     /// </summary>
     public Violation? CheckTies(ReadOnlySpan<HistoryOperation> operations, ulong initial)
     {

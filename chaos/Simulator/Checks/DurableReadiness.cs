@@ -4,7 +4,8 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// Tracks the hash slots in which a node would vote if it restarted from the durable state on its disk.
+/// Tracks the hash slots for which a node would take part in quorums if it restarted from the durable state on its
+/// disk.
 /// </summary>
 internal sealed class DurableReadiness
 {
@@ -12,14 +13,18 @@ internal sealed class DurableReadiness
     private readonly ulong[] _slots = new ulong[Words];
     private bool _isWhole = true;
 
-    /// <summary>Records that the disk was wiped, so the node may not vote until it has rebuilt its slots.</summary>
+    /// <summary>
+    /// Records that the disk was wiped, so the node cannot take part in quorums until it has rebuilt its hash slots.
+    /// </summary>
     public void Wiped()
     {
         _isWhole = false;
         Array.Clear(_slots);
     }
 
-    /// <summary>Applies a log record about the node's own state. Returns false if the record is about keys.</summary>
+    /// <summary>
+    /// Applies a log record that holds node metadata. Returns false if the record holds key data instead.
+    /// </summary>
     public bool Takes(byte type, ReadOnlySpan<byte> payload)
     {
         switch (type)
@@ -43,7 +48,7 @@ internal sealed class DurableReadiness
         }
     }
 
-    /// <summary>Returns true if the node would vote on a key with the given hash.</summary>
+    /// <summary>Returns true if the node would take part in quorums for a key with the given hash.</summary>
     public bool Votes(ulong hash)
     {
         var slot = EccSlotScan.SlotOf(hash);

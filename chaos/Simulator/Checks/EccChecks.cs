@@ -98,8 +98,8 @@ internal sealed class EccChecks : IClusterChecks
     {
         CheckIncarnation(node);
 
-        // A full check after every batch would be too slow, so each completed operation checks only its own key. All
-        // keys are checked when a node starts voting in a new slot.
+        // Checking all keys after every batch would be too slow. Check them only when the node has finished rebuilding
+        // another hash slot. Otherwise each completed operation checks its own key.
         var slots = node.Ecc!.Readiness.ReadySlots;
         if (slots > _readySlots[node.Index])
         {
@@ -109,7 +109,8 @@ internal sealed class EccChecks : IClusterChecks
         _readySlots[node.Index] = slots;
     }
 
-    // E7: at durability level memory, every process that acknowledges anything has a unique incarnation.
+    // Invariant E7: at durability level "memory", every process that acknowledges a request has a unique incarnation
+    // number.
     private void CheckIncarnation(SimNode node)
     {
         var readiness = node.Ecc!.Readiness;
@@ -145,7 +146,8 @@ internal sealed class EccChecks : IClusterChecks
         {
             lost += node.Ecc is { IsLost: true } ? 1 : 0;
 
-            // The peers of a refused node cannot rule out a newer process of it, so they must not adopt its data.
+            // Count the nodes whose incarnation was rejected by their peers. A newer incarnation of such a node may
+            // exist, so its data cannot be used for recovery.
             refused += node.Ecc is { IsRefused: true } ? 1 : 0;
             empty += node.Ecc is null or { Readiness.IsStarting: true } ? 1 : 0;
         }
@@ -169,7 +171,7 @@ internal sealed class EccChecks : IClusterChecks
     {
         foreach (var node in _cluster.Nodes)
         {
-            // E9: pre-writes orphaned by dead writers must be cleaned up too.
+            // Invariant E9: pre-writes left behind by crashed writers must also be cleaned up.
             if (node.Ecc is not { IsIdle: true } core || core.Replica.NarrowKeys > 0
                 || core.Replica.Held.Count > core.Replica.Held.PinnedCount)
             {
@@ -320,7 +322,8 @@ internal sealed class EccChecks : IClusterChecks
         }
     }
 
-    // E3: any version held besides the finalised one (fin) is newer than it, or is pinned by a reader.
+    // Invariant E3: every extra version that a replica holds is either newer than its finalised version or pinned by a
+    // reader.
     private void CheckHeld(Replica replica, int node, int key)
     {
         var name = _cluster.Key(key).Span;
@@ -364,8 +367,8 @@ internal sealed class EccChecks : IClusterChecks
         }
     }
 
-    // Checks the worst-case quorum whose highest finalised version is fin. It contains one replica that has finalised
-    // this version, and as many as possible that lack their element of it.
+    // Checks that the version "fin" can be decoded from the worst-case quorum. That quorum contains one replica that
+    // has finalised the version, and as many replicas as possible that lack their coded element of it.
     private void CheckDecodes(
         Replica?[] replicas, ReadOnlySpan<byte> name, ulong hash, EccVersion fin, int key, string by)
     {
@@ -398,7 +401,8 @@ internal sealed class EccChecks : IClusterChecks
         || (replica.Store.TryGet(key, out var header, out _) && header.Version == version.Value
             && !Replica.IsMissing(header));
 
-    // E10: one element per node and key, at full width.
+    // Invariant E10: once the cluster is idle, each node holds one coded element per key, encoded with the full number
+    // of data elements.
     private void CheckWhole(SimNode node, int key)
     {
         var replica = node.Ecc!.Replica;
@@ -435,7 +439,7 @@ internal sealed class EccChecks : IClusterChecks
             "orphans_dropped", "finalises_refused", "renewals",
         ];
 
-        // Tombstones are retained, so their gauge can serve as a counter. Other gauges do not count events.
+        // Tombstones are never removed, so their gauge can be treated as a counter. All other gauges are ignored.
         public void Gauge(string name, long value) =>
             cluster.Count(name, name == "tombstone_keys" ? value : 0);
 

@@ -10,7 +10,7 @@ internal interface IClusterChecks
 {
     /// <summary>
     /// Resets the checker's view of a node's disk before recovery. The log's records are then reported again, starting
-    /// at <c>firstSequence</c>. Earlier records were released.
+    /// at <c>firstSequence</c>. Earlier records have been removed by log compaction.
     /// </summary>
     void Forget(int node, ulong firstSequence);
 
@@ -42,17 +42,26 @@ internal interface IClusterChecks
     void Completed(KvKind kind, int key, ulong identity, EccVersion version);
 
     /// <summary>
-    /// Returns true if enough nodes would keep their state if this node, or all nodes, lost memory or disk.
+    /// Returns true if the cluster can survive the given node (or every node, if <c>all</c> is set) losing its
+    /// in-memory state or its disk.
     /// </summary>
     bool SurvivesLoss(int node, bool all, bool ofDisk);
 
-    /// <summary>Returns true if such a loss would make the nodes unknowingly bootstrap a new, empty cluster.</summary>
+    /// <summary>
+    /// Returns true if losing the state of the given node (or of all nodes) would erase every trace of the cluster, so
+    /// that the nodes would bootstrap a new, empty one.
+    /// </summary>
     bool StartsAnew(int node, bool all) => false;
 
-    /// <summary>Returns true if too few nodes completed the bootstrap, so that all must be restarted.</summary>
+    /// <summary>
+    /// Returns true if the bootstrap is stuck because too few nodes completed it. All nodes must then be restarted.
+    /// </summary>
     bool IsUnborn() => false;
 
-    /// <summary>Returns true if the cluster is legitimately LOST. Called after all faults are healed.</summary>
+    /// <summary>
+    /// Returns true if the cluster reports the LOST state and the injected faults justify that. Called after all faults
+    /// are healed.
+    /// </summary>
     bool IsLost();
 
     bool IsMember(int node) => true;

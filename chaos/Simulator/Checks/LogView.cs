@@ -65,7 +65,7 @@ internal sealed class LogView
     {
         if (index > Last + 1 || (index <= Base && !IsAnchored))
         {
-            // The earlier entries were released, so a snapshot must follow.
+            // The earlier entries were compacted away, so a snapshot that covers them must follow.
             _entries.Clear();
             (Base, IsAnchored) = (index - 1, false);
         }

@@ -6,7 +6,8 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// Tracks members and incarnations, and decides which nodes can lose their state without losing the cluster.
+/// Tracks members and incarnations, and determines which nodes can lose their state without making the cluster
+/// unrecoverable.
 /// </summary>
 internal sealed partial class RaftChecks
 {
@@ -20,7 +21,8 @@ internal sealed partial class RaftChecks
     private readonly Roster?[] _inForce;
 
     /// <summary>
-    /// The configuration that each node would recover after a crash. Operators wait for it to be durable.
+    /// The configuration that each node would recover after a crash. The simulated operator waits until a membership
+    /// change appears here.
     /// </summary>
     private readonly Roster?[] _durable;
 
@@ -29,17 +31,22 @@ internal sealed partial class RaftChecks
     /// </summary>
     private readonly Dictionary<ulong, List<MembershipEntry>> _open = [];
 
-    /// <summary>The owner of each incarnation: a process at durability level memory, otherwise a disk.</summary>
+    /// <summary>
+    /// Maps each incarnation to the disk that uses it or, at durability level <c>memory</c>, to the process that uses
+    /// it.
+    /// </summary>
     private readonly Dictionary<MemberId, long> _users = [];
 
-    /// <summary>The founders' promise that identifies the cluster's bootstrap, or 0 until a process knows it.</summary>
+    /// <summary>
+    /// The ID that the initial members agreed on when they bootstrapped the cluster, or 0 until a node has learned it.
+    /// </summary>
     private ulong _founded;
 
     public bool SurvivesLoss(int node, bool all, bool ofDisk) => Survives(node, all)
         && (_founded != 0 || !_cluster.Shape.Volatile || CanBeFounded(node, all, ofDisk));
 
-    // A process with no record of its predecessor bootstraps a cluster only if enough other founders know that no
-    // cluster existed before.
+    // A node that restarts without any state can bootstrap a cluster only if enough other initial members confirm that
+    // no cluster existed before.
     private bool CanBeFounded(int node, bool all, bool ofDisk)
     {
         var know = 0;
