@@ -29,7 +29,7 @@ public static class Fnv
         return signed < 0 ? unchecked(-signed) : signed;
     }
 
-    /// <summary>Starts a hash over bytes.</summary>
+    /// <summary>Returns the initial hash value to pass to <c>Append</c>.</summary>
     public static ulong Begin() => OffsetBasis;
 
     public static ulong Append(ulong hash, ReadOnlySpan<byte> bytes)

@@ -7,12 +7,11 @@ namespace Testbed.Workloads;
 /// Generates a run's operations. The same spec and seed give the same stream on any machine, regardless of the store
 /// and the number of clients. Drawing an operation does not allocate. Not thread-safe.
 /// </summary>
-/// <remarks>
-/// YCSB bounds "latest", "exponential" and the redrawing of nonexistent records by the highest acknowledged insert,
-/// which depends on timing. Here an insert counts as acknowledged after <see cref="AcknowledgementLag"/> more
-/// operations have been drawn. This keeps the stream deterministic, and is long enough for the insert to complete
-/// except during an outage. A read that still arrives too early finds nothing, which is a valid result.
-/// </remarks>
+/// <remarks>YCSB selects only records up to the highest acknowledged insert, and bases its "latest" and "exponential"
+/// distributions on that record, so its keys depend on timing. Here an insert counts as acknowledged after
+/// <see cref="AcknowledgementLag"/> more operations have been generated. This keeps the stream deterministic, and is
+/// long enough for the insert to complete except during an outage. A read that still arrives too early finds nothing,
+/// which is a valid result.</remarks>
 public sealed class OperationStream : IOperationStream
 {
     /// <summary>The number of operations drawn after an insert before its record may be requested.</summary>

@@ -8,7 +8,7 @@ internal sealed class RecordCounter(long start)
 {
     public long NextNumber { get; private set; } = start;
 
-    /// <summary>This number and all below it count as acknowledged.</summary>
+    /// <summary>The highest record number up to which all inserts are considered acknowledged.</summary>
     public long Limit { get; private set; } = start - 1;
 
     public long Take() => NextNumber++;

@@ -41,7 +41,9 @@ public static class RecordValue
     private const ulong WordStep = 0x9E3779B97F4A7C15UL;
     private const ulong WordFactor = 0xD6E8FEB86659FD93UL;
 
-    /// <summary>Returns the identity of a write. It is 0 only if both arguments are 0.</summary>
+    /// <summary>
+    /// Returns the unique ID of a write, combining its writer and sequence number. The ID is 0 only if both are 0.
+    /// </summary>
     public static ulong Identity(uint writer, long sequence) => ((ulong)writer << 40) | (ulong)sequence;
 
     public static ulong HashKey(ReadOnlySpan<byte> key)
@@ -88,7 +90,8 @@ public static class RecordValue
     }
 
     /// <summary>
-    /// Verifies a value read from a key in one pass, and outputs its identity, or 0 if it is corrupt.
+    /// Verifies in one pass that a value is intact and belongs to the key. Sets <c>identity</c> to the ID of the write
+    /// that produced the value, or to 0 if the value is corrupt.
     /// </summary>
     public static RecordCheck Check(ReadOnlySpan<byte> value, ulong keyHash, out ulong identity)
     {
@@ -108,7 +111,7 @@ public static class RecordValue
     }
 
     /// <summary>
-    /// Returns the identity in a value's header without verifying it, or null if there is no valid header.
+    /// Returns the write ID from a value's header without verifying the checksum, or null if there is no valid header.
     /// </summary>
     public static ulong? Claimed(ReadOnlySpan<byte> head) =>
         head.Length >= HeaderBytes && BinaryPrimitives.ReadUInt32LittleEndian(head) == Magic

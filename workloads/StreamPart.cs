@@ -9,7 +9,8 @@ namespace Testbed.Workloads;
 public sealed class StreamPart(IOperationStream stream, int part = 0, int parts = 1)
 {
     /// <summary>
-    /// After this many consecutive operations for other generators, this one is assumed to have none.
+    /// The maximum number of consecutive operations to skip before concluding that the stream has no operations for
+    /// this load generator.
     /// </summary>
     private const int MaxPassed = 1_000_000;
 

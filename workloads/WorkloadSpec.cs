@@ -53,7 +53,7 @@ public sealed record WorkloadSpec
 {
     public const long MaxRecordBytes = 16 * 1024 * 1024;
 
-    /// <summary>Name of the file, or of the shipped workload.</summary>
+    /// <summary>The name of the workload file or built-in workload.</summary>
     public required string Name { get; init; }
 
     /// <summary>The class named by the <c>workload</c> property, or null for YCSB's CoreWorkload.</summary>
@@ -70,7 +70,7 @@ public sealed record WorkloadSpec
     /// </summary>
     public required long OperationCount { get; init; }
 
-    /// <summary>First record of the load phase.</summary>
+    /// <summary>The number of the first record that the load phase inserts.</summary>
     public required long InsertStart { get; init; }
 
     /// <summary>The number of records inserted in the load phase.</summary>
@@ -87,14 +87,17 @@ public sealed record WorkloadSpec
 
     public required int FieldCount { get; init; }
 
-    /// <summary>Length of a field, or of the record when <see cref="LengthIsOfRecord"/>.</summary>
+    /// <summary>
+    /// The length distribution of each field, or of the whole record if <see cref="LengthIsOfRecord"/> is true.
+    /// </summary>
     public required LengthSpec Length { get; init; }
 
     /// <summary>True when <c>valuesize</c> gives the length of the whole record.</summary>
     public required bool LengthIsOfRecord { get; init; }
 
     /// <summary>
-    /// True if an update writes the whole record. Otherwise it reads it, replaces one field and writes it back.
+    /// True if an update overwrites the whole record. If false, an update reads the record, replaces one field and
+    /// writes the record back.
     /// </summary>
     public required bool WriteAllFields { get; init; }
 
@@ -123,11 +126,15 @@ public sealed record WorkloadSpec
     public required double HotspotOperationFraction { get; init; }
 
     /// <summary>
-    /// Percentage of requests to the newest <see cref="ExponentialFraction"/> of the records.
+    /// The percentage of requests that the exponential distribution sends to recent records.
+    /// <see cref="ExponentialFraction"/> defines which records are recent.
     /// </summary>
     public required double ExponentialPercentile { get; init; }
 
-    /// <summary>See <see cref="ExponentialPercentile"/>.</summary>
+    /// <summary>
+    /// The fraction of records, counted from the newest, that receives <see cref="ExponentialPercentile"/> percent of
+    /// the requests.
+    /// </summary>
     public required double ExponentialFraction { get; init; }
 
     public required LengthSpec ScanLength { get; init; }
@@ -143,7 +150,7 @@ public sealed record WorkloadSpec
     /// <summary>The delay before retrying an insert. If null, the caller's default applies.</summary>
     public required double? InsertRetrySeconds { get; init; }
 
-    /// <summary>Largest record this workload writes.</summary>
+    /// <summary>The size in bytes of the largest record that this workload writes.</summary>
     public int MaxValueBytes =>
         (int)Math.Max(RecordValue.HeaderBytes, LengthIsOfRecord ? Length.Max : Length.Max * FieldCount);
 
@@ -156,9 +163,9 @@ public sealed record WorkloadSpec
     public KeyFormat CreateKeyFormat() => new(OrderedKeys, ZeroPadding, KeyPrefix);
 
     /// <summary>
-    /// Reads a workload file and <c>name=value</c> overrides (the last one wins). <paramref name="readText"/>
-    /// gives the text of a file the workload names (<c>fieldlengthhistogram</c>), or null when it cannot be
-    /// read.
+    /// Parses a workload file and applies <c>name=value</c> overrides. If a property is set more than once, the last
+    /// value is used. <paramref name="readText"/> returns the contents of a file that the workload references
+    /// (<c>fieldlengthhistogram</c>), or null if the file cannot be read.
     /// </summary>
     public static WorkloadParseResult Parse(
         WorkloadFile file, IReadOnlyList<string> overrides, Func<string, string?>? readText = null,

@@ -60,7 +60,7 @@ internal sealed class NodeHost : IAsyncDisposable
         }
         catch (IOException taken) when (taken.InnerException is AddressInUseException or SocketException)
         {
-            // If the main port is not the one in use, it is the metrics port.
+            // If the error does not mention the main port, the conflict is on the metrics port.
             return NodeExit.With(NodeExit.PortInUse,
                 taken.Message.Contains($":{_options.Listen.Port}", StringComparison.Ordinal)
                     ? $"cannot listen on {_options.Listen}: port in use" : taken.Message);
@@ -191,8 +191,8 @@ internal sealed class NodeHost : IAsyncDisposable
         return NodeExit.Ok;
     }
 
-    // A node that restarts empty depends on its peers to readmit it. This is attempted only with at least three Raft
-    // nodes, or a code with at least two parity elements.
+    // True if the peers could readmit this node after it discards its log. That requires at least three Raft nodes, or
+    // an erasure code with at least two parity elements.
     private bool CanDoWithoutUs => _options.Nodes.Count - Math.Max(1, _options.DataElements) >= 2;
 
     private (INodeCore Core, INodeLog Log, long Recovered) OpenLog(

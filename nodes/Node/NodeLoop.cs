@@ -79,13 +79,14 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
     public bool ReadsClockBeforeFlush { get; init; }
 
     /// <summary>
-    /// Called on the loop when the core first participates in a cluster, and whenever its note for a later process
-    /// changes. It runs before the batch's output is sent.
+    /// Called on the event loop when the core first participates in a cluster, and whenever the recovery metadata that
+    /// it needs to persist changes. The callback runs before the batch's messages are sent.
     /// </summary>
     public Action<ReadOnlyMemory<byte>>? TookPart { get; init; }
 
     /// <summary>
-    /// Called with true when the core detects that the cluster is LOST, and with false when it recovers.
+    /// Called with true when the core detects that too many nodes have lost their data (the LOST state), and with false
+    /// when the cluster recovers.
     /// </summary>
     public Action<bool>? Lost { get; init; }
 
@@ -175,8 +176,8 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
 
     Span<byte> ICoreOutput.Begin(Endpoint to, int maxBytes) => Begin(to, maxBytes, held: false);
 
-    // If all appended records are durable, no earlier message is being held, so this one can be sent immediately. At
-    // level memory, messages are never held.
+    // If all appended records are durable, no earlier message is waiting for the log, so this one can be sent
+    // immediately. At durability level "memory", messages never wait.
     Span<byte> ICoreOutput.BeginAfterDurable(Endpoint to, int maxBytes) =>
         Begin(to, maxBytes, held: _log.Appended.Value > _announced && !_log.IsVolatile);
 
@@ -410,7 +411,8 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
         input.Stream?.Unhandled.Leave(input.Frame.Length);
     }
 
-    // Releases the messages that waited for the disk before notifying the core, so that they precede its new messages.
+    // Sends the messages that were waiting for the disk and then notifies the core. This order keeps them ahead of any
+    // new messages from the core.
     private void AnnounceDurable()
     {
         var durable = _log.Durable;

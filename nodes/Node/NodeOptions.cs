@@ -56,11 +56,12 @@ internal sealed partial record NodeOptions
     public NodeId Id { get; }
     public CoreDescription Core { get; }
 
-    /// <summary>host:port of every node, in node order.</summary>
+    /// <summary>The host:port address of every node, indexed by node ID.</summary>
     public IReadOnlyList<string> Nodes { get; }
 
     /// <summary>
-    /// The number of leading entries of <see cref="Nodes"/> that found the cluster. The others join later.
+    /// The number of initial cluster members, which are the first entries of <see cref="Nodes"/>. The remaining nodes
+    /// join later.
     /// </summary>
     public int Founders { get; }
 
@@ -71,7 +72,10 @@ internal sealed partial record NodeOptions
     public bool IsVolatile => Durability == Durability.Memory;
     public bool IsSynced => Durability == Durability.Fsync;
 
-    /// <summary>The data directory. It is empty if omitted, which is allowed only at level <c>memory</c>.</summary>
+    /// <summary>
+    /// The path of the data directory, or an empty string if none was given. It is optional only at durability level
+    /// <c>memory</c>.
+    /// </summary>
     public string DataDirectory { get; init; }
 
     /// <summary>The certificate directory, or null if TLS is disabled.</summary>
@@ -103,7 +107,9 @@ internal sealed partial record NodeOptions
     /// </summary>
     public bool Amnesia { get; init; }
 
-    /// <summary>The note that an earlier process left for a successor that starts without its state.</summary>
+    /// <summary>
+    /// The recovery metadata that an earlier process saved in case the node restarts without its state.
+    /// </summary>
     public ReadOnlyMemory<byte> FormerNote { get; init; }
 
     /// <summary>

@@ -58,21 +58,21 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
     /// <summary>The cluster name from the options or the data directory, or null if there is none.</summary>
     public string? Cluster { get; set; } = options.Cluster;
 
-    /// <summary>The loop; null while the node recovers its log.</summary>
+    /// <summary>The event loop, or null during log recovery.</summary>
     public NodeLoop? Loop => Volatile.Read(ref _loop);
 
     /// <summary>The handler for unary calls, or null during log recovery.</summary>
     public UnaryCalls? Unary => Volatile.Read(ref _unary);
 
-    /// <summary>The log; null while the node recovers it.</summary>
+    /// <summary>The log, or null during log recovery.</summary>
     public INodeLog? Log { get; private set; }
 
     /// <summary>The time since the node started.</summary>
     public TimeSpan Uptime => Time.GetElapsedTime(_started);
 
     /// <summary>
-    /// Returns the reason for rejecting a handshake, or null if it is acceptable. A side without a cluster name, such
-    /// as a client or node of the first release, matches any cluster.
+    /// Returns the reason for rejecting a handshake, or null if it is acceptable. Cluster names are compared only if
+    /// both this node and the caller have one. Clients and nodes from the first release do not send a name.
     /// </summary>
     public string? Refusal(in FrameHello hello, string cluster) =>
         Hello.Refusal(hello) ?? (cluster.Length > 0 && Cluster is { } ours && cluster != ours

@@ -5,9 +5,10 @@ namespace Testbed.Store;
 /// linear probing and keeps the slots sorted by hash, so searches end early and resizing is one pass that reads no
 /// keys. An empty slot is 0, which is never a valid reference.
 /// </summary>
-/// <remarks>A snapshot, called a round here, visits each reference that existed at its start exactly once. A reference
-/// is waiting to be visited if its mark differs from the round's mark. New references get the round's mark. All marks
-/// are equal when a round ends, so the next round only flips the meaning of the bit.</remarks>
+/// <remarks>A snapshot visits each reference that existed at its start exactly once. A reference still has to be
+/// visited if its mark bit differs from the snapshot's mark. New references get the snapshot's mark. All marks are
+/// equal when a snapshot ends, so starting the next one (<c>BeginRound</c>) only flips the meaning of the
+/// bit.</remarks>
 internal sealed class HashIndex
 {
     /// <summary>The number of bits in a hash.</summary>
@@ -69,13 +70,13 @@ internal sealed class HashIndex
         set => _slots[place] = (_slots[place] & 0xFFFFFFFF_00000000) | value;
     }
 
-    /// <summary>Starts a snapshot round. The previous round must have ended.</summary>
+    /// <summary>Starts a snapshot by marking all entries as unvisited. The previous snapshot must have ended.</summary>
     public void BeginRound() => _settled ^= Mark;
 
     /// <summary>Returns true if the snapshot has yet to visit this slot.</summary>
     public bool Waits(int place) => ((_slots[place] ^ _settled) & Mark) != 0;
 
-    /// <summary>Marks a waiting slot as visited.</summary>
+    /// <summary>Marks a slot as visited by the current snapshot. The slot must be unvisited.</summary>
     public void Settle(int place) => _slots[place] ^= Mark;
 
     /// <summary>

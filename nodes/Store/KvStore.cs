@@ -9,8 +9,9 @@ namespace Testbed.Store;
 /// </summary>
 public sealed partial class KvStore
 {
-    // When a size class has too many free blocks, one of its slabs is evacuated. One move per freed block is enough for
-    // a slab that is at most half full. Two are allowed because the slab may be fuller than average.
+    // The maximum number of records that compaction moves per write. When a size class has too many free blocks, one of
+    // its slabs is evacuated. One move per freed block is enough for a slab that is at most half full. Two moves are
+    // allowed because the slab may be fuller than average.
     private const int MovesPerChange = 2;
 
     private readonly int _maxSegments;

@@ -8,10 +8,10 @@ namespace Testbed.Store;
 /// </summary>
 internal sealed class OrderedIndex(RecordMemory records)
 {
-    // 16 levels of at least 8 entries hold more than the 2^32 references that exist.
+    // With at least 8 entries per node, 16 levels can hold all 2^32 possible references.
     private const int MaxLevels = 16;
 
-    // Small enough that a short scan prefetches few records unnecessarily.
+    // The prefetch batch size for scans. It is small so that short scans waste little work.
     private const int FetchedAtOnce = 16;
 
     private readonly NodePool _nodes = new();

@@ -75,9 +75,10 @@ internal sealed class RecordMemory(int maxSegments)
     }
 
     /// <summary>
-    /// Returns a sort key that orders records for repacking. The upper 32 bits are the first reference of the record's
-    /// group of segments, and the lower 32 bits order it within the group. Records allocated in whole units are sorted
-    /// longest first so that equal sizes share segments. Some mixes of sizes would waste a tenth of each segment.
+    /// Returns a sort key that orders records for defragmentation. The upper 32 bits identify the record's group of 64
+    /// segments, and the lower 32 bits order the record within that group. Records allocated in 1 KiB units are sorted
+    /// longest first so that equal sizes share segments. Otherwise some size combinations would waste a tenth of each
+    /// segment.
     /// </summary>
     public ulong PackingOrder(uint reference)
     {

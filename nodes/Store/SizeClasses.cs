@@ -8,10 +8,10 @@ namespace Testbed.Store;
 /// </summary>
 internal static class SizeClasses
 {
-    /// <summary>Granularity of references and records.</summary>
+    /// <summary>The alignment of records in bytes. References store offsets in multiples of this size.</summary>
     public const int Grain = 8;
 
-    /// <summary>Granularity of spans within a segment.</summary>
+    /// <summary>The allocation unit, in bytes, for records that are too large for a slab.</summary>
     public const int UnitBytes = 1024;
 
     public const int SegmentBytes = SpanMap.Units * UnitBytes;
@@ -23,7 +23,7 @@ internal static class SizeClasses
     /// <summary>The largest record that is stored in a slab. Sixteen of them fill one slab.</summary>
     public const int LargestSlabRecord = (SlabBytes - SlabHeaderBytes) / 16 / Grain * Grain;
 
-    /// <summary>Largest record that shares a segment.</summary>
+    /// <summary>The maximum size of a record in a shared segment. Larger records get their own array.</summary>
     public const int LargestSegmentRecord = 256 * 1024;
 
     private static readonly byte[] ClassOfGrains = new byte[(LargestSlabRecord / Grain) + 1];
@@ -31,7 +31,9 @@ internal static class SizeClasses
 
     public static int Count => Shapes.Length;
 
-    /// <summary>The class of a record of at most <see cref="LargestSlabRecord"/> bytes.</summary>
+    /// <summary>
+    /// Returns the size class of a record, which must not exceed <see cref="LargestSlabRecord"/> bytes.
+    /// </summary>
     public static int Of(int bytes) => ClassOfGrains[(bytes + Grain - 1) / Grain];
 
     public static SlabShape Shape(int sizeClass) => Shapes[sizeClass];
@@ -44,8 +46,8 @@ internal static class SizeClasses
     };
 
     /// <summary>
-    /// Returns the address space that a record of this size consumes: its share of a segment full of equal records, or
-    /// at least a whole segment if it has its own array.
+    /// Returns the address space that a record of this size consumes, including the space wasted when a segment is
+    /// filled with such records. A record with its own array consumes at least one whole segment.
     /// </summary>
     public static int Occupied(int bytes) => bytes switch
     {

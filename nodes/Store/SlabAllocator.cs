@@ -7,7 +7,7 @@ namespace Testbed.Store;
 /// Allocates memory for records. A reference is a nonzero 32-bit value made of a segment number and an offset in
 /// multiples of 8 bytes, so it can address 32 GiB. Small records use slabs of equal blocks, larger ones use runs of 1
 /// KiB units, and the largest get their own arrays. Any size class can reuse a free slab. A record's first byte must be
-/// below 128, which marks free blocks.
+/// below 128, because the value 128 marks a free block.
 /// </summary>
 /// <param name="maxSegments">The maximum number of segments, including the unused segment 0.</param>
 internal sealed class SlabAllocator(int maxSegments)
@@ -134,12 +134,15 @@ internal sealed class SlabAllocator(int maxSegments)
         throw new InvalidOperationException("a slab without records was not released");
     }
 
-    /// <summary>Returns true if the record is in a segment that is divided into units.</summary>
+    /// <summary>
+    /// Returns true if the record was allocated as a run of 1 KiB units, rather than in a slab or its own array.
+    /// </summary>
     public bool IsInUnits(uint reference) => _maps[reference >> PlaceBits] is not null;
 
     /// <summary>
-    /// Releases the segments from that of <c>from</c> up to, but excluding, that of <c>upTo</c>. Used while repacking.
-    /// Afterwards the allocator supports only reads of the remaining segments.
+    /// Releases a range of segments during defragmentation. The range starts at the segment containing <c>from</c> and
+    /// ends before the segment containing <c>upTo</c>. Afterwards the allocator supports only reads of the remaining
+    /// segments.
     /// </summary>
     public void Forget(uint from, uint upTo) =>
         _memory.AsSpan((int)(from >> PlaceBits)..(int)(upTo >> PlaceBits)).Clear();
@@ -256,8 +259,8 @@ internal sealed class SlabAllocator(int maxSegments)
         return Reference(number, slab * (SizeClasses.SlabBytes / SizeClasses.UnitBytes));
     }
 
-    // One empty segment of each kind is kept, so that a store that shrinks and grows at the edge of a segment
-    // allocates nothing.
+    // Keep one empty segment of each type in reserve, so that a store whose size fluctuates around a segment boundary
+    // does not allocate repeatedly.
     private void ReleaseSlab(uint slab)
     {
         var number = (int)(slab >> PlaceBits);
@@ -383,8 +386,8 @@ internal sealed class SlabAllocator(int maxSegments)
         public uint FirstWithRoom;
         public uint LastWithRoom;
 
-        // The slab being evacuated (0 if none), and its first block that may still hold a record. It is not in the
-        // list.
+        // The slab being evacuated (0 if none), and its first block that may still hold a record. This slab is excluded
+        // from the list above.
         public uint Leaving;
         public int LeavingBlock;
 

@@ -1,7 +1,8 @@
 namespace Testbed.Workloads.Distributions;
 
 /// <summary>
-/// Draws bucket i with its weight and returns its upper end, (i + 1) x block size.
+/// Selects a histogram bucket i with probability proportional to its weight, and returns the bucket's upper bound, (i +
+/// 1) * blockSize.
 /// </summary>
 internal sealed class HistogramDistribution : Distribution
 {

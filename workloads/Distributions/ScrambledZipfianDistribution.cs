@@ -6,8 +6,9 @@ namespace Testbed.Workloads.Distributions;
 /// </summary>
 /// <param name="min">The smallest value.</param>
 /// <param name="max">The largest value, or its initial setting if <paramref name="growing"/> is given.</param>
-/// <param name="growing">The record counter, or null for a fixed range. The range doubles whenever the records outgrow
-/// it. A value whose record does not exist yet maps to its value in the previous range (linear hashing).</param>
+/// <param name="growing">The record counter, or null for a fixed range. The range doubles whenever the record count
+/// exceeds it. If the selected record does not exist yet, the hash is reduced modulo the previous range instead (linear
+/// hashing).</param>
 internal sealed class ScrambledZipfianDistribution(long min, long max, RecordCounter? growing = null)
     : Distribution
 {

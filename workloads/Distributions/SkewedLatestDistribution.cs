@@ -1,6 +1,9 @@
 namespace Testbed.Workloads.Distributions;
 
-/// <summary>YCSB's "latest": zipfian distances from the newest acknowledged record.</summary>
+/// <summary>
+/// YCSB's "latest" distribution. It selects a record at a zipfian-distributed distance from the newest acknowledged
+/// record.
+/// </summary>
 internal sealed class SkewedLatestDistribution(RecordCounter records) : Distribution
 {
     private readonly ZipfianDistribution _distance = new(0, Math.Max(records.Limit - 1, 0));

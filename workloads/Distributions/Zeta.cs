@@ -1,7 +1,7 @@
 namespace Testbed.Workloads.Distributions;
 
 /// <summary>
-/// Generalised harmonic numbers: the sum of i^-theta for i from 1 to n, theta being YCSB's 0.99.
+/// Computes generalised harmonic numbers: the sum of i^-theta for i from 1 to n, where theta is 0.99 as in YCSB.
 /// </summary>
 internal static class Zeta
 {

@@ -1,9 +1,9 @@
 namespace Testbed.Workloads.Distributions;
 
 /// <summary>
-/// YCSB's zipfian: the approximation of Gray et al., "Quickly generating billion-record synthetic databases"
-/// (SIGMOD 1994), with theta 0.99. The first two ranks are exact, the others follow a continuous curve. The
-/// most popular number is min.
+/// YCSB's zipfian distribution with theta = 0.99, using the approximation from Gray et al., "Quickly generating
+/// billion-record synthetic databases" (SIGMOD 1994). The probabilities of the first two ranks are exact, and the rest
+/// are approximated by a continuous function. The most frequent value is <c>min</c>.
 /// </summary>
 internal sealed class ZipfianDistribution : Distribution
 {

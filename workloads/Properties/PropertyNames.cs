@@ -40,8 +40,9 @@ internal static class PropertyNames
     public static string? OptionFor(string name) => WithoutEffect.GetValueOrDefault(name);
 
     /// <summary>
-    /// Returns the property that a misspelled name probably means, allowing edits to a quarter of its letters, up to
-    /// three. Returns null for an unrelated name, such as a setting of a database binding.
+    /// Returns the known property closest to a misspelled name. The edit distance may be at most 3, and at most a
+    /// quarter of the property name's length. Returns null for an unrelated name, such as a setting of a database
+    /// binding.
     /// </summary>
     public static string? Meant(string name)
     {
@@ -67,7 +68,8 @@ internal static class PropertyNames
         string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
 
     /// <summary>
-    /// The candidate with the smallest edit distance; null when none is within half its length.
+    /// Returns the candidate with the smallest edit distance to the name, ignoring candidates whose distance exceeds
+    /// half their length. Returns null if no candidate is close enough.
     /// </summary>
     public static string? Nearest(string name, IReadOnlyList<string> candidates) => candidates
         .Where(candidate => EditDistance(name.ToLowerInvariant(), candidate) <= candidate.Length / 2)

@@ -163,7 +163,8 @@ internal sealed class SpecReader(
             _ => 0,
         };
 
-        // A non-YCSB proportion is resolved only if it is set, so runs stay comparable with earlier releases.
+        // Proportions that YCSB does not define are recorded in the manifest only if they are set, so that runs stay
+        // comparable with those from earlier releases.
         var isOfYcsb = type is not (OperationType.CompareAndSet or OperationType.Append);
         var weight = isOfYcsb || _bag.Has(name) ? _bag.Real(name, fallback, 0, 1e9, FromZero, ofHundred: 1) : 0;
         if (weight > 0 && !(known?.Types.Contains(type) ?? isOfYcsb))

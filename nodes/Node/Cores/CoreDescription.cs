@@ -13,7 +13,7 @@ internal abstract class CoreDescription
     /// <summary>The <c>--help</c> lines for the options specific to this core.</summary>
     public abstract string Help { get; }
 
-    /// <summary>The names of the bugs that tests can plant in this core.</summary>
+    /// <summary>The names of the bugs that tests can inject into this core.</summary>
     public abstract IReadOnlyList<string> Plants { get; }
 
     /// <summary>The versions of the core's storage formats, by name.</summary>

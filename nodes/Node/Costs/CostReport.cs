@@ -19,7 +19,8 @@ internal static class CostReport
     private const int Nodes = 5;
     private const int Keys = 16;
 
-    // The warm-up operations fill pools and grow the stores. The measured ones amortise infrequent costs.
+    // The numbers of warm-up and measured operations. The warm-up fills the buffer pools and grows the stores.
+    // Measuring many operations amortises infrequent costs.
     private const int Unmeasured = 128;
     private const int Measured = 256;
 
@@ -72,7 +73,7 @@ internal static class CostReport
     }
 
     /// <summary>
-    /// Returns the total cost of the measured operations, or null if the core does not support this kind.
+    /// Returns the total cost of the measured operations, or null if the core does not support this operation type.
     /// </summary>
     internal static CostTally? Count(LockstepCluster cluster, KvKind kind, int valueBytes)
     {

@@ -5,10 +5,10 @@ internal sealed class CostTally
 {
     public long Operations { get; set; }
 
-    /// <summary>Rounds of messages that the client waited for.</summary>
+    /// <summary>The number of message round trips that the client waited for.</summary>
     public long Rounds { get; set; }
 
-    /// <summary>Messages between client and nodes and among nodes.</summary>
+    /// <summary>The number of messages sent, both between the client and the nodes and between nodes.</summary>
     public long Messages { get; set; }
 
     public long MessageBytes { get; set; }

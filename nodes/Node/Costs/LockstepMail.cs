@@ -1,6 +1,8 @@
 namespace Testbed.Node.Costs;
 
-/// <summary>A message in transit. The client's index follows that of the last node.</summary>
+/// <summary>
+/// A message in transit. In a cluster of n nodes, indices 0 to n - 1 are the nodes and index n is the client.
+/// </summary>
 internal readonly record struct Letter(int From, int To, ReadOnlyMemory<byte> Message);
 
 /// <summary>

@@ -14,10 +14,13 @@ internal sealed record DirectoryIdentity
 {
     public const string FileName = "node.json";
 
-    /// <summary>The advice given when a directory from level <c>memory</c> is opened at a durable level.</summary>
+    /// <summary>
+    /// The error text for opening a directory at a persistent durability level after it was used with <c>--durability
+    /// memory</c>.
+    /// </summary>
     public const string IsOver = "its data was never persisted; use an empty --data directory";
 
-    /// <summary>The reason given when a directory that contains a log is opened at level <c>memory</c>.</summary>
+    /// <summary>The error text for using <c>--durability memory</c> with a directory that contains a log.</summary>
     public const string HidesLog = "level memory would ignore the stored data";
 
     private const string CurrentSchema = "testbed.node/1";
@@ -30,7 +33,7 @@ internal sealed record DirectoryIdentity
     public required int Node { get; init; }
     public required string Strategy { get; init; }
 
-    /// <summary>The number of nodes that founded the cluster. In ECC, this is all n nodes.</summary>
+    /// <summary>The number of initial members of the cluster. In ECC, all n nodes are initial members.</summary>
     public required int Founders { get; init; }
 
     /// <summary>The number of data elements, k, or 0 for full replication.</summary>
@@ -39,7 +42,7 @@ internal sealed record DirectoryIdentity
     /// <summary>The durability level at the last start.</summary>
     public required string Durability { get; init; }
 
-    /// <summary>The storage format versions by name. Empty at level <c>memory</c>.</summary>
+    /// <summary>The storage format versions by name. Empty if the durability level is <c>memory</c>.</summary>
     public required SortedDictionary<string, int> Formats { get; init; }
 
     [JsonIgnore]
@@ -94,7 +97,8 @@ internal sealed record DirectoryIdentity
 
     /// <summary>
     /// Throws <see cref="DirectoryRefusedException"/> unless the node described by <paramref name="asked"/> may use
-    /// this directory. Levels os and fsync are compatible, and a directory without a cluster name accepts any name.
+    /// this directory. The durability levels <c>os</c> and <c>fsync</c> are compatible, and a directory without a
+    /// cluster name accepts any name.
     /// </summary>
     public void Admit(DirectoryIdentity asked)
     {

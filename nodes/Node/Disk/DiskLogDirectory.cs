@@ -148,8 +148,8 @@ internal sealed class DiskLogDirectory : ILogDirectory, IDisposable
         return to;
     }
 
-    // The parent of an existing data directory may be unreadable or virtual, such as an automount point. Those errors
-    // are ignored unless isOurs is set.
+    // Syncs a directory. The parent of an existing data directory may be unreadable or virtual (an automount point, for
+    // example), so "access denied" and "not supported" errors are ignored unless isOurs is set.
     private static void Sync(string directory, bool isOurs = true)
     {
         if (OperatingSystem.IsWindows())

@@ -7,7 +7,8 @@ namespace Testbed.Node.Disk;
 internal interface INodeLog
 {
     /// <summary>
-    /// True at level <c>memory</c>, where records count as durable immediately but do not outlive the process.
+    /// True if the durability level is <c>memory</c>. Records are then reported as durable immediately, but are lost
+    /// when the process exits.
     /// </summary>
     bool IsVolatile { get; }
 
@@ -38,8 +39,7 @@ internal interface INodeLog
     void HandOver();
 
     /// <summary>
-    /// Makes all appended records durable and closes the log. The caller must have taken permanent ownership of the
-    /// loop.
+    /// Makes all appended records durable and closes the log. The caller must have stopped the node's event loop first.
     /// </summary>
     void Stop();
 }

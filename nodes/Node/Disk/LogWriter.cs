@@ -11,7 +11,7 @@ namespace Testbed.Node.Disk;
 /// </summary>
 internal sealed class LogWriter : INodeLog
 {
-    // Beyond this the loop takes no more input until the disk has caught up.
+    // When more than this many bytes are buffered, the event loop stops taking input until the disk catches up.
     private const int FullBytes = 64 * 1024 * 1024;
 
     private readonly WriteAheadLog _log;
@@ -26,14 +26,15 @@ internal sealed class LogWriter : INodeLog
     private long _appended;
     private long _released;
 
-    // Guarded by _lock: the group being written, the spare group, and the sequence numbers handed over with the former.
+    // Guarded by _lock. These fields hold the record group being written, the spare group, and the last appended and
+    // released sequence numbers at the time of the handover.
     private LogGroup? _handed;
     private LogGroup? _spare = new();
     private long _handedUpTo;
     private long _handedRelease;
     private bool _stopping;
 
-    // Accessed by the writer thread, and by the loop's owner after that thread has exited.
+    // Accessed by the writer thread and, once that thread has exited, by the thread that calls Stop.
     private bool _hasFailed;
 
     private long _durable;
@@ -66,8 +67,8 @@ internal sealed class LogWriter : INodeLog
 
     public bool IsFull => Volatile.Read(ref _openBytes) > FullBytes;
 
-    // An empty group that carries only a release does not advance Durable, so the loop needs this check to notice that
-    // the writer is idle again.
+    // A handover that only truncates the log writes no records and does not advance Durable. The event loop therefore
+    // needs this separate check to notice that the writer is idle again.
     public bool IsKeptWaiting => Volatile.Read(ref _openBytes) > 0 && Volatile.Read(ref _spare) is not null;
 
     public long LogBytes => Volatile.Read(ref _logBytes);
@@ -83,10 +84,11 @@ internal sealed class LogWriter : INodeLog
 
     public void Release(LogSequence upTo) => _released = Math.Max(_released, upTo.Value);
 
-    // A release is handed over with the open group, even an empty one, so that it runs after all earlier appends.
+    // A pending truncation (Release) is passed to the writer thread with the current group, even if that group is
+    // empty, so that it runs after all earlier appends.
     public void HandOver()
     {
-        // Only the loop's owner writes _handedRelease, so it can read it without the lock.
+        // No lock is needed to read _handedRelease, because only the event loop writes it.
         if (_open.Count == 0 && _released == _handedRelease)
         {
             return;

@@ -1,9 +1,9 @@
 namespace Testbed.Node.Disk;
 
 /// <summary>
-/// A marker file that records that this node has been part of a cluster. At level memory no data is persisted, so
-/// without it nodes that all restarted at once would found a new cluster and hide the data loss. The file also holds
-/// the core's note for a later process that has lost its state or log.
+/// A marker file that records that this node has been part of a cluster. At durability level <c>memory</c> no data is
+/// persisted, so without the marker, nodes that all restarted at once would bootstrap a new cluster and hide the data
+/// loss. The file also stores recovery metadata that the core needs if it restarts without its state or log.
 /// </summary>
 /// <param name="directory">The data directory, or an empty string if there is none.</param>
 /// <param name="sync">Syncs the directory. Null if the marker does not need to survive a power failure.</param>
@@ -17,13 +17,14 @@ internal sealed class MembershipMarker(string directory, Action? sync = null)
     public bool IsThere => _path is not null && File.Exists(_path);
 
     /// <summary>
-    /// The note left by an earlier process, or empty if there is none. The first release wrote no notes.
+    /// The recovery metadata saved by an earlier process, or empty if there is none. The first release always left the
+    /// file empty.
     /// </summary>
     public ReadOnlyMemory<byte> Note => IsThere ? File.ReadAllBytes(_path!) : default;
 
     /// <summary>
-    /// Writes the marker so that it survives a process crash. If the disk is full, writes an empty marker, because a
-    /// stale note would be trusted.
+    /// Writes the marker so that it survives a process crash. If the disk is full, empties the file instead, so that
+    /// the next process does not rely on stale recovery metadata.
     /// </summary>
     public void Leave(ReadOnlyMemory<byte> note)
     {

@@ -24,8 +24,8 @@ internal sealed class NodeDirectory : IDisposable
     public string? Cluster => _identity.Cluster;
 
     /// <summary>
-    /// True if a log must exist, because <c>node.json</c> (which is written after the log is created) exists and no log
-    /// has been moved aside.
+    /// True if the directory must contain a log. That is the case if <c>node.json</c> exists, since it is written after
+    /// the log is created, unless a corrupt log has been moved aside.
     /// </summary>
     public bool MustHaveLog => _written is not null && !Files.HasPutAside;
 

@@ -4,8 +4,8 @@ using Testbed.Wire;
 namespace Testbed.Node.Disk;
 
 /// <summary>
-/// The log for level <c>memory</c>. It numbers records but does not store them, so the node's state is lost when it
-/// exits.
+/// The log for durability level <c>memory</c>. It assigns sequence numbers to records but does not store them, so the
+/// node's state is lost when the process exits.
 /// </summary>
 internal sealed class VolatileLog : INodeLog
 {

@@ -62,8 +62,8 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
     }
 
     /// <summary>
-    /// Starts a power failure by blocking all syncs, so any write that the node still acknowledges will be lost. At a
-    /// level that never syncs, earlier writes are assumed to have been flushed by the OS.
+    /// Starts a simulated power failure by blocking all syncs, so any write that the node still acknowledges will be
+    /// lost. If the durability level never syncs, earlier writes are assumed to have been flushed by the OS.
     /// </summary>
     public void BeginPowerFailure()
     {
@@ -170,7 +170,8 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
         return (int)Math.Ceiling(Math.Max(0, Math.Max(left.TotalMilliseconds, turn.TotalMilliseconds)));
     }
 
-    // The caller that cut the power should kill the process. If it does not, this exception stops the node.
+    // After injecting a power failure, the harness should kill the process. If it does not, this exception stops the
+    // node.
     private void StopIfOff()
     {
         if (_isOff)

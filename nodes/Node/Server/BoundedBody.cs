@@ -36,7 +36,7 @@ internal sealed class BoundedBody(HttpContext context, PipeReader body, Incoming
         var read = await body.ReadAsync(cancellationToken).ConfigureAwait(false);
         var (length, came) = (LengthOf(read.Buffer), read.Buffer.Length - HeaderBytes);
 
-        // The server keeps the request of a unary call until its body ends.
+        // A unary request stays buffered until its body ends, so it remains charged to the budget until then.
         if (read.IsCompleted || (isStream && came >= length))
         {
             incoming.Finish();

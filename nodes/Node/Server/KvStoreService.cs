@@ -123,7 +123,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
         catch (Exception broken) when (
             broken is OperationCanceledException or IOException or InvalidOperationException)
         {
-            // One side closed the stream. The code below determines which.
+            // Either the caller or this node closed the stream. The checks below distinguish the two cases.
         }
         finally
         {

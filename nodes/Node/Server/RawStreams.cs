@@ -9,9 +9,9 @@ using Testbed.Transport;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// Serves raw streams on the gRPC port, because HTTP/2 and gRPC cost more per message than the store itself.
-/// Connections without the raw preamble go to HTTP/2, as do all connections with <c>--transport grpc</c>. TLS wraps
-/// both kinds.
+/// Serves raw (non-HTTP) streams on the gRPC port, because HTTP/2 and gRPC cost more per message than the store itself.
+/// Connections without the raw preamble go to HTTP/2, as do all connections with <c>--transport grpc</c>. If TLS is
+/// enabled, it applies to both raw and HTTP/2 connections.
 /// </summary>
 internal sealed class RawStreams(NodeRuntime node)
 {
@@ -56,7 +56,8 @@ internal sealed class RawStreams(NodeRuntime node)
         catch (Exception broken) when (broken is OperationCanceledException or IOException or SocketException
                                            or InvalidOperationException or AuthenticationException)
         {
-            // The client is gone, so the error cannot be reported. A network outage raises a separate exception type.
+            // The client has disconnected or the network is down, so the error cannot be reported. These cases raise
+            // different exception types.
         }
     }
 

@@ -57,8 +57,8 @@ internal sealed class ResponseBudget(TimeProvider time) : IOutboxBudget
     /// </summary>
     public long TakePeak() => Interlocked.Exchange(ref _peak, Waiting.Bytes);
 
-    // This blocks the core's loop, and therefore the other nodes too. It scans the readers without copying them, once
-    // per disconnected client.
+    // Disconnects stalled clients until the response fits. This blocks the event loop and so delays the other nodes
+    // too. To keep it fast, the readers are scanned in place, once per disconnected client.
     private bool CutOffSlowest(int bytes)
     {
         lock (_cutting)

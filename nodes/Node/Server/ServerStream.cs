@@ -37,7 +37,7 @@ internal sealed class ServerStream : IFrameSink, IAnswerReader, IDisposable
     /// </summary>
     public Outbox? Outbox { get; }
 
-    /// <summary>Bytes received that the loop has not handled.</summary>
+    /// <summary>Counts the received bytes that the event loop has not processed yet.</summary>
     public ByteGate Unhandled { get; } = new(UnhandledLimitBytes);
 
     /// <summary>Cancelled when the stream has closed or this node wants to close it.</summary>

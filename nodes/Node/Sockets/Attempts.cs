@@ -11,8 +11,8 @@ internal sealed class Attempts(Func<int> attempt) : IValueTaskSource<int>, IThre
 {
     public const int NotReady = -1;
 
-    // News means that an event arrived since the last attempt began. Otherwise the state is Waiting if an operation is
-    // blocked, and NoNews if not.
+    // The values of _state. News means that a readiness event has arrived since the last I/O attempt began. NoNews
+    // means that none has. Waiting means that an operation is blocked until the next event.
     private const int News = 0;
     private const int NoNews = 1;
     private const int Waiting = 2;
@@ -20,8 +20,8 @@ internal sealed class Attempts(Func<int> attempt) : IValueTaskSource<int>, IThre
     private ManualResetValueTaskSourceCore<int> _result;
     private int _state;
 
-    // Most callers pass the same token every time, so it stays registered. The token lives only as long as the
-    // connection.
+    // The cancellation registration is reused, because most callers pass the same token every time. This does not leak,
+    // because the token lives only as long as the connection.
     private CancellationToken _token;
     private CancellationTokenRegistration _registration;
 
