@@ -1,8 +1,9 @@
 namespace Testbed.Harness;
 
 /// <summary>
-/// Reads the output of another process on a thread of its own. On Windows these pipes are synchronous, so each
-/// "asynchronous" read would block a thread of the pool (dotnet/runtime#81896), and a few nodes would starve it.
+/// Reads the output of another process on a dedicated thread. On Windows these pipes are synchronous, so each
+/// "asynchronous" read would block a thread pool thread (dotnet/runtime#81896), and a few nodes would be enough to
+/// starve the pool.
 /// </summary>
 internal static class BlockingPipe
 {

@@ -54,7 +54,7 @@ internal static class CachedDirectories
                 return;
             }
 
-            // Another process started using it just before the rename.
+            // Another process started using the directory just before the rename, so move it back.
             Directory.Move(away, directory);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

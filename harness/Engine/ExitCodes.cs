@@ -7,7 +7,7 @@ internal static class ExitCodes
 {
     public const int Ok = VerdictTable.OkExitCode;
 
-    /// <summary>A threshold was missed; for <c>get</c>: the key is absent.</summary>
+    /// <summary>A threshold was not met, or the <c>get</c> command did not find the key.</summary>
     public const int Missed = VerdictTable.MissedExitCode;
 
     /// <summary>The history is not linearizable.</summary>
@@ -17,8 +17,8 @@ internal static class ExitCodes
     public const int Undecided = VerdictTable.UndecidedExitCode;
 
     /// <summary>
-    /// The run proves nothing: the load was late, a fault was not applied, or the cluster did not start. For other
-    /// commands, the cluster cannot currently perform the request.
+    /// The run is inconclusive because the load fell behind schedule, a fault was not applied, or the cluster did not
+    /// start. Other commands use this code if the cluster cannot currently perform the request.
     /// </summary>
     public const int Void = VerdictTable.VoidExitCode;
 

@@ -33,11 +33,14 @@ public interface IStoreClient
 public interface ILocalReader
 {
     /// <summary>
-    /// Returns the local, possibly stale value on the client's single node, or null if the key is absent there.
+    /// Reads the key from the one node that this client is connected to. The value may be stale. Returns null if that
+    /// node does not have the key.
     /// </summary>
     Task<byte[]?> ReadLocalAsync(string key, CancellationToken cancel);
 }
 
-/// <summary>Thrown by an <see cref="IStoreClient"/>: the operation had no effect, and will have none.</summary>
+/// <summary>
+/// Thrown by an <see cref="IStoreClient"/> to indicate that the operation did not take effect and never will.
+/// </summary>
 /// <param name="message">The reason. Failures with the same message are counted together.</param>
 public sealed class OperationFailedException(string message) : Exception(message);

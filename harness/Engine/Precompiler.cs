@@ -5,8 +5,8 @@ using System.Runtime.CompilerServices;
 namespace Testbed.Harness;
 
 /// <summary>
-/// Compiles code before its first use. Error handling first runs at a fault, so without this the JIT compiler's time
-/// would be measured as part of the store's stall.
+/// JIT-compiles code before its first use. Error handling first runs when a fault is injected, so the compilation time
+/// would otherwise be counted as downtime of the store.
 /// </summary>
 internal static class Precompiler
 {
@@ -19,12 +19,13 @@ internal static class Precompiler
     /// <summary>Compiles the methods of these types, including their lambdas and async state machines.</summary>
     public static void Compile(IEnumerable<Type> types)
     {
-        // Sockets attach a stack trace to their errors. The first one loads the symbol reader, which takes some 50 ms.
+        // Socket exceptions capture a stack trace, and the first capture spends about 50 ms loading the symbol reader.
+        // Pay that cost now.
         _ = new StackTrace(fNeedFileInfo: true).ToString();
         Parallel.ForEach(types.SelectMany(WithNested).Distinct().ToList(), CompileMethods);
     }
 
-    /// <summary>Returns our own types that are reachable through the fields of these types.</summary>
+    /// <summary>Returns the Testbed types that are reachable through the fields of the given types.</summary>
     public static IEnumerable<Type> Reachable(IEnumerable<Type> roots)
     {
         HashSet<Type> seen = [];

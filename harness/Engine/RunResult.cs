@@ -10,7 +10,7 @@ public sealed class RunResult
 
     internal RunResult(FinishedRun run) => _run = run;
 
-    /// <summary>The verdict on the history.</summary>
+    /// <summary>The overall verdict of the run.</summary>
     public TestVerdict Verdict => (TestVerdict)_run.Summary.Verdict;
 
     /// <summary>A one-line explanation of the verdict.</summary>
@@ -30,8 +30,8 @@ public sealed class RunResult
         each => new OperationMetrics(each))];
 
     /// <summary>
-    /// Whether each guarantee held, including those that the store does not promise. Keys are names without a bound,
-    /// such as <c>staleness</c>. A null value means that the guarantee could not be checked.
+    /// Whether each consistency guarantee held, including guarantees that the store does not claim. Keys are guarantee
+    /// names without parameters, such as <c>staleness</c>. A null value means that the guarantee could not be checked.
     /// </summary>
     public IReadOnlyDictionary<string, bool?> Promises => _run.Summary.Promises.ToDictionary(
         each => Reports.PromiseText.Of(each.Promise), each => each.Held);
@@ -47,7 +47,8 @@ public sealed class RunResult
     public void EnsureValid() => Ensure(Verdict == TestVerdict.Valid);
 
     /// <summary>
-    /// Like <c>EnsureValid</c>, but also accepts <see cref="TestVerdict.Found"/>, since no promise was broken.
+    /// Like <c>EnsureValid</c>, but also accepts <see cref="TestVerdict.Found"/>, which means that the anomalies
+    /// violate none of the store's guarantees.
     /// </summary>
     public void EnsurePromisesKept() => Ensure(Verdict is TestVerdict.Valid or TestVerdict.Found);
 
@@ -69,13 +70,13 @@ public enum TestVerdict
     /// <summary>The history is linearizable or, for a cache, every hit returned the current value.</summary>
     Valid = VerdictKind.Valid,
 
-    /// <summary>The history has anomalies, but the store's promises allow them.</summary>
+    /// <summary>The history has anomalies, but the store's declared guarantees allow them.</summary>
     Found = VerdictKind.Found,
 
-    /// <summary>The store violated one of its promises.</summary>
+    /// <summary>The store violated one of its declared guarantees.</summary>
     Invalid = VerdictKind.Invalid,
 
-    /// <summary>The check could not decide.</summary>
+    /// <summary>The checker could not determine whether the history is valid.</summary>
     Unknown = VerdictKind.Unknown,
 
     /// <summary>

@@ -14,7 +14,7 @@ public sealed partial record RunSpec
     /// <summary>All values. A derived value comes after the value that it overrides.</summary>
     internal IReadOnlyList<FlagValue> Values { get; private init; } = [];
 
-    /// <summary>One-line notes for the user on how the options were interpreted.</summary>
+    /// <summary>One-line messages that tell the user how the options were interpreted.</summary>
     internal IReadOnlyList<string> Notes { get; private init; } = [];
 
     /// <summary>This spec without derived values.</summary>
@@ -44,7 +44,10 @@ public sealed partial record RunSpec
         .GroupBy(option => option.Value, option => option.Key)
         .Select(place => $"{string.Join(", ", place)} from {place.Key}")) : null;
 
-    /// <summary>Reads one source; throws <see cref="UsageException"/> with a line for each mistake.</summary>
+    /// <summary>
+    /// Parses the options from one source, such as a config file. Throws <see cref="UsageException"/> with one line per
+    /// error.
+    /// </summary>
     /// <param name="texts">The unparsed option values.</param>
     /// <param name="directory">The base directory for relative paths.</param>
     internal static RunSpec Read(IEnumerable<FlagText> texts, string directory)
@@ -71,7 +74,7 @@ public sealed partial record RunSpec
 
     internal bool Has(Flag flag) => ValueOf(flag) is not null;
 
-    /// <summary>True for a value that is neither a command's default nor derived.</summary>
+    /// <summary>Returns true if the user set the option, as opposed to a command default or a derived value.</summary>
     internal bool IsExplicit(Flag flag) => Said.OriginOf(flag) is { Kind: not OriginKind.Default };
 
     /// <summary>

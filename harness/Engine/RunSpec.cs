@@ -20,7 +20,9 @@ public sealed partial record RunSpec
         init => Values = With(Flags.Strategy, value.Description).Values;
     }
 
-    /// <summary>The number of nodes to start. The default is 5, or as many as the store's description allows.</summary>
+    /// <summary>
+    /// The number of nodes to start. The default is 5, adjusted to the range that the store supports.
+    /// </summary>
     public int? Nodes
     {
         get => Get(Flags.Nodes)?.Count;
@@ -76,8 +78,8 @@ public sealed partial record RunSpec
     }
 
     /// <summary>
-    /// The guarantees to check, such as <c>read-your-writes</c> or <c>staleness &lt;= 500ms</c>. The default is the
-    /// store's own promises.
+    /// The guarantees to check, such as <c>read-your-writes</c> or <c>staleness &lt;= 500ms</c>. Defaults to the
+    /// guarantees that the store declares.
     /// </summary>
     public IReadOnlyList<string> Promises
     {

@@ -27,7 +27,8 @@ public static class Runner
 
     /// <summary>Starts the nodes, drives the load, injects the faults, and checks the history.</summary>
     /// <param name="spec">The specification of the run.</param>
-    /// <param name="log">An optional callback that receives a line for each phase, fault and note.</param>
+    /// <param name="log">An optional callback that receives a line for each phase change, fault and informational
+    /// message.</param>
     /// <param name="cancel">Cancels the run and stops its nodes.</param>
     /// <exception cref="UsageException">The spec is invalid or unsupported.</exception>
     /// <exception cref="RunFailedException">The run could not start, for example because a program is

@@ -30,7 +30,7 @@ public sealed class StoreSpec
     /// <summary>
     /// Loads a store from a JSON description and uses your class as its client, so the file need not define one.
     /// </summary>
-    /// <param name="path">The path of the description.</param>
+    /// <param name="path">The path of the store description file.</param>
     /// <param name="connect">Creates a client from the nodes' host:port addresses.</param>
     public static StoreSpec FromFile(string path, Func<IReadOnlyList<string>, IStoreClient> connect) =>
         new(ExternalSystems.Load(path, options => connect(options.OwnNodes)));
@@ -39,7 +39,7 @@ public sealed class StoreSpec
     /// Loads a store from a JSON description, for a client class that needs additional node ports, such as those of
     /// Redis Sentinel.
     /// </summary>
-    /// <param name="path">The path of the description.</param>
+    /// <param name="path">The path of the store description file.</param>
     /// <param name="connect">Creates a client from the nodes' main addresses and their addresses for each named port.
     /// For example, the key <c>sentinel</c> maps to the addresses for <c>{sentinel_port}</c>. These lists are empty for
     /// an attached cluster.</param>
@@ -49,15 +49,16 @@ public sealed class StoreSpec
         new(ExternalSystems.Load(path, options => connect(options.OwnNodes, options.Ports)));
 
     /// <summary>
-    /// Defines a store that promises linearizability and is accessed only through the given client. No nodes are
+    /// Defines a store that is accessed only through the given client and is checked for linearizability. No nodes are
     /// started, so no faults can be injected.
     /// </summary>
     public static StoreSpec FromClient(string name, Func<IStoreClient> connect) =>
         new(ExternalSystems.OfClient(name, _ => connect()));
 
     /// <summary>
-    /// Defines an embedded store that promises linearizability and durability. It runs in a separate process, which
-    /// faults can kill, pause and power off. Calls in that process start one at a time and are never cancelled.
+    /// Defines an embedded store that is checked for linearizability and durability. It runs in a separate process, so
+    /// kill, pause and power-off faults can be injected. Calls in that process start one at a time and are never
+    /// cancelled.
     /// </summary>
     /// <typeparam name="TStore">A class whose public constructor takes the data directory and opens the
     /// store.</typeparam>

@@ -32,7 +32,7 @@ internal enum TrialStep
     PowerOff,
 }
 
-/// <summary>A one-line finding of <c>doctor</c>.</summary>
+/// <summary>The one-line result of a <c>harness doctor</c> check.</summary>
 internal sealed record Diagnosis(Severity Severity, string Text)
 {
     /// <summary>The step that produced the finding, or null if the finding concerns the machine.</summary>

@@ -68,7 +68,7 @@ internal sealed class GeneratorGroup(
     /// <summary>The generator failures that make the metrics unrepresentative of the requested load.</summary>
     public IReadOnlyList<string> Problems => _problems;
 
-    /// <summary>A summary note with the number of generators and their clock error.</summary>
+    /// <summary>A line for the run summary that gives the number of generators and their clock error.</summary>
     public string Note => string.Create(CultureInfo.InvariantCulture,
         $"the load came from {count} generator{(count == 1 ? "" : "s")}, each with records of its own; ")
         + string.Create(CultureInfo.InvariantCulture,
@@ -125,7 +125,7 @@ internal sealed class GeneratorGroup(
             _clocks[generator].AheadNanos, startNanos, durationNanos, countFromNanos))))
             .ConfigureAwait(false);
 
-        // Give up on an unresponsive generator once all should have finished. This also applies after Ctrl-C.
+        // Stop waiting for unresponsive generators after the scheduled end of the load (or Ctrl-C) plus a grace period.
         var timeout = Grace + _operationTimeout;
         using var late = new CancellationTokenSource(timeout + TimeSpan.FromMicroseconds(
             Math.Max(0, startNanos + durationNanos - now()) / 1000));

@@ -12,7 +12,8 @@ internal static class GeneratorHost
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
     /// <summary>
-    /// Shorter than the harness's response timeout, so that an idle connection cannot lock the harness out.
+    /// How long a new connection has to send a job. This is shorter than the harness's response timeout, so that an
+    /// idle connection from another program cannot block the harness.
     /// </summary>
     private static readonly TimeSpan s_greetingTimeout = TimeSpan.FromSeconds(5);
 

@@ -13,10 +13,12 @@ internal sealed record GeneratorJob
 
     public string Key { get; init; } = "";
 
-    /// <summary>The system under test: its name, or the file that describes it.</summary>
+    /// <summary>The name of the system under test, or the path of its store description file.</summary>
     public required string SystemName { get; init; }
 
-    /// <summary>The description's text as of the start of the run. If null, the generator reads the file.</summary>
+    /// <summary>
+    /// The contents of the store description when the run started. If null, the generator reads the file itself.
+    /// </summary>
     public string? Description { get; init; }
 
     /// <summary>The values of the store-specific options, by key.</summary>
@@ -49,7 +51,8 @@ internal sealed record GeneratorJob
     /// <param name="generator">The zero-based index of the generator.</param>
     public GeneratorJob PartOf(int generator, int generators) => this with
     {
-        // Each client needs its own identity, or versions would not be unique.
+        // Give each generator's client a distinct seed. The seed determines the client id, which keeps write versions
+        // unique.
         Client = Client with { Seed = unchecked(Client.Seed + (ulong)generator + 1) },
         Load = Load with
         {

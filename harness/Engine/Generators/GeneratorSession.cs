@@ -136,7 +136,7 @@ internal sealed class GeneratorSession(
         BinaryPrimitives.WriteInt64LittleEndian(answer, clock.Nanos);
         await stream.SendAsync(MessageKind.Clock, answer, CancellationToken.None).ConfigureAwait(false);
 
-        // Update the count for the next response only now, so that counting does not delay the clock reading.
+        // Refresh the byte count after responding, so that collecting the counters does not delay the clock response.
         _sentBytes = _client?.Counters().GetValueOrDefault(SentBytes) ?? 0;
     }
 

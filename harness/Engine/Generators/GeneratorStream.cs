@@ -14,16 +14,16 @@ internal enum MessageKind : byte
     /// <summary>A clock probe from the harness, or the generator's response. See <see cref="ClockAnswer"/>.</summary>
     Clock = 3,
 
-    /// <summary>Sent by the harness, with a <see cref="RunOrder"/>.</summary>
+    /// <summary>Sent by the harness to start the load. The payload is a <see cref="RunOrder"/>.</summary>
     Run = 4,
 
     /// <summary>Sent by the harness to stop the generator from issuing operations.</summary>
     Stop = 5,
 
-    /// <summary>Sent by the generator, with an <see cref="EventBatch"/>.</summary>
+    /// <summary>Sent by the generator to report operations. The payload is an <see cref="EventBatch"/>.</summary>
     Events = 6,
 
-    /// <summary>Sent by the generator after its last events, with a <see cref="GeneratorEnd"/>.</summary>
+    /// <summary>Sent by the generator after its last events. The payload is a <see cref="GeneratorEnd"/>.</summary>
     End = 7,
 }
 

@@ -29,7 +29,10 @@ internal sealed class GeneratorTrail(int generator, int generators)
     /// <summary>Returns the writer id embedded in a generator's values. Id 1 is the harness.</summary>
     public static uint WriterOf(int generator) => (uint)generator + 2;
 
-    /// <summary>Maps one of the harness's own process numbers to its number in the history.</summary>
+    /// <summary>
+    /// Maps a logical process id of the harness to an id in the merged history that cannot collide with a generator's
+    /// ids.
+    /// </summary>
     public static int OfHarness(int process, int generators) => process * (generators + 1);
 
     /// <summary>Returns true if a process number in the history belongs to the harness.</summary>

@@ -21,7 +21,7 @@ internal static class ClusterReset
     /// not LOST or a node cannot be reset, and <see cref="UsageException"/> if the store does not support reset or the
     /// addresses do not match the cluster.
     /// </summary>
-    /// <param name="addresses">host:port of every node.</param>
+    /// <param name="addresses">The host:port address of every node.</param>
     /// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
     /// <param name="cancel">Cancels the operation. Nodes that were already reset stay reset.</param>
     public static async Task<string> RunAsync(

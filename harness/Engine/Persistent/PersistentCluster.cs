@@ -95,8 +95,8 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts an additional node and returns once it is a voting member. The index of a removed node is reused first,
-    /// with its old address, where peers and clients expect it.
+    /// Starts an additional node and returns once it is a voting member. If a node was removed earlier, the new node
+    /// reuses its index and address, which peers and clients already know.
     /// </summary>
     public async Task<string> AddAsync(Action<string> note, CancellationToken cancel)
     {
@@ -178,8 +178,8 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
             $"{cluster[node].Name} was removed from the cluster; add it again with: harness cluster add");
 
     /// <summary>
-    /// Returns the description's membership commands, or null for a built-in store. Throws if the description lacks the
-    /// given step.
+    /// Returns the membership commands from the store description, or null for a built-in store. Throws if the store
+    /// description does not define the requested command.
     /// </summary>
     private DescribedMembers? Described(string key, Func<MembersSection, Probe?> step) =>
         System is not ExternalSystem store || step(store.File.Members) is not null ? cluster.Members.Described
@@ -205,7 +205,8 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     }
 
     /// <summary>
-    /// Throws if the step is unsafe. Otherwise returns a warning about an outage, or an empty string.
+    /// Throws if the action on the node is unsafe. Otherwise returns a warning if the action causes an outage, or an
+    /// empty string.
     /// </summary>
     private async Task<string> AskRuleAsync(Step step, int node, string done, CancellationToken cancel)
     {

@@ -25,7 +25,8 @@ internal sealed class PersistentHost(string path, ClusterState state) : INodeHos
     public ClusterState State { get; private set; } = state;
 
     /// <summary>
-    /// The start in progress, which disposing rolls back. If null, the nodes keep running after disposal.
+    /// Set while the cluster is starting, so that disposing this host rolls the startup back. If null, the nodes keep
+    /// running after disposal.
     /// </summary>
     public StartMode? Start { get; set; }
 

@@ -34,7 +34,10 @@ internal static class StateLock
         }
     }
 
-    /// <summary>ERROR_SHARING_VIOLATION, or EWOULDBLOCK of flock(2).</summary>
+    /// <summary>
+    /// The error code that means another process holds the lock: ERROR_SHARING_VIOLATION on Windows, EWOULDBLOCK from
+    /// flock(2) elsewhere.
+    /// </summary>
     private static int HeldByAnother =>
         OperatingSystem.IsWindows() ? unchecked((int)0x80070020) : OperatingSystem.IsLinux() ? 11 : 35;
 }

@@ -20,24 +20,24 @@ internal enum Step
 
 internal enum Ruling
 {
-    /// <summary>The step loses no data.</summary>
+    /// <summary>The action is safe and loses no data.</summary>
     Allowed,
 
-    /// <summary>The step is unsafe now, but will be safe once the recovering nodes have caught up.</summary>
+    /// <summary>The action is unsafe now, but will be safe once the recovering nodes have caught up.</summary>
     TooEarly,
 
-    /// <summary>The step would leave too few nodes with the data.</summary>
+    /// <summary>The action would leave too few nodes that hold the data.</summary>
     Refused,
 }
 
 /// <summary>
-/// Decides whether an operator's step is safe. A step must not lose data, or leave too few caught-up nodes to rebuild a
-/// new member. A mere outage is allowed with a warning, since causing outages is the purpose of a chaos tool. Has no
-/// side effects.
+/// Decides whether it is safe to stop, restart, replace or remove a node. The action must not lose data, or leave too
+/// few caught-up nodes to rebuild a new member. An outage without data loss is allowed with a warning, since causing
+/// outages is the purpose of a chaos tool. Has no side effects.
 /// </summary>
 internal static class StepRule
 {
-    /// <summary>Returns the decision and a clause that explains it. The clause may be empty.</summary>
+    /// <summary>Returns whether the action is allowed, and an explanation, which may be empty.</summary>
     public static (Ruling Ruling, string Why) Judge(ClusterHealth picture, Step step, int node)
     {
         var share = picture.Nodes[node];
@@ -83,8 +83,8 @@ internal static class StepRule
         Why(picture, picture.Needed, picture.Others(node, ClusterHealth.Holds), node);
 
     /// <summary>
-    /// Returns the number of nodes needed after the step. Removing a voter requires a majority of the remaining voters.
-    /// The last voter rejects its own removal and reports why.
+    /// Returns the number of up-to-date nodes that must remain after the action. Removing a voter requires a majority
+    /// of the remaining voters. Removing the last voter is rejected by the node itself.
     /// </summary>
     private static int NeededAfter(ClusterHealth picture, Step step, NodeShare share)
     {
