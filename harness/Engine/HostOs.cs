@@ -23,7 +23,7 @@ internal sealed record HostOs(string Name, IReadOnlyList<OsFeature> Features)
 
     /// <summary>Returns an error message with a remedy, or null if the feature is supported.</summary>
     public string? WhyNot(OsFeature feature) =>
-        Has(feature) ? null : $"{feature.What} is not possible on {Name}; {Remedy}";
+        Has(feature) ? null : $"{feature.What} is not supported on {Name}; {Remedy}";
 
     /// <summary>Throws <see cref="UsageException"/> if the feature is unsupported.</summary>
     public void Require(OsFeature feature)

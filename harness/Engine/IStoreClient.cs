@@ -16,14 +16,14 @@ public interface IStoreClient
 
     /// <summary>Removes a key if it exists. Required only for workloads with deletes.</summary>
     Task DeleteAsync(string key, CancellationToken cancel) =>
-        throw new OperationFailedException("the client has no DeleteAsync");
+        throw new OperationFailedException("the client does not implement DeleteAsync");
 
     /// <summary>
     /// Writes the value if the key currently holds <paramref name="expected"/>, where null means absent. Returns false
     /// if the comparison fails. Required only for workloads with compare-and-set.
     /// </summary>
     Task<bool> CompareAndSetAsync(string key, byte[]? expected, byte[] value, CancellationToken cancel) =>
-        throw new OperationFailedException("the client has no CompareAndSetAsync");
+        throw new OperationFailedException("the client does not implement CompareAndSetAsync");
 }
 
 /// <summary>

@@ -8,7 +8,7 @@ internal sealed record OsFeature(string What, string Otherwise = "rejected befor
     public static OsFeature Pause { get; } = new("pausing or starving a process");
 
     public static OsFeature OrderlyStop { get; } =
-        new("gracefully stopping a process of an external store or of a kept cluster");
+        new("gracefully stopping a node of an external store or a persistent cluster");
 
     public static OsFeature EmbeddedStores { get; } = new("testing an embedded store");
 
@@ -19,9 +19,9 @@ internal sealed record OsFeature(string What, string Otherwise = "rejected befor
     public static OsFeature PacketLoss { get; } = new("dropping packets");
 
     public static OsFeature SyncWatch { get; } =
-        new("watching syncs (for file events, and an external store's disk faults and power failures)");
+        new("intercepting fsync calls (for file events, and an external store's disk faults and power failures)");
 
-    public static OsFeature KeptSidecars { get; } = new("keeping a cluster that has sidecars");
+    public static OsFeature KeptSidecars { get; } = new("running a persistent cluster with sidecars");
 
     public static OsFeature ChildProcesses { get; } =
         new("measuring the CPU time and memory of child processes", "marked incomplete; cannot pass a gate");
@@ -29,7 +29,7 @@ internal sealed record OsFeature(string What, string Otherwise = "rejected befor
     public static OsFeature DiskWrites { get; } =
         new("counting the bytes that a process writes to disk", "not measured");
 
-    public static OsFeature Disturbance { get; } = new("detecting that other programs disturb a run", "not measured");
+    public static OsFeature Disturbance { get; } = new("detecting CPU interference from other processes", "not measured");
 
     public static OsFeature PreciseTimers { get; } =
         new("timing delays and CPU use more finely than 15.6 ms", "short delays overshoot");

@@ -111,7 +111,7 @@ public sealed partial record RunSpec
     public RunSpec WithOption(string name, params string[] values)
     {
         var flag = Flags.Find(name) ?? throw new UsageException(
-            $"a run has no option {name}{Suggestions.Hint(name, Flags.All.Select(each => each.Name))}");
+            $"unknown run option {name}{Suggestions.Hint(name, Flags.All.Select(each => each.Name))}");
         UsageException.ThrowIf(values.Length == 0 && !flag.Form.IsSwitch, $"{name} needs a value");
         UsageException.ThrowIf(values.Length > 1 && !flag.Form.IsRepeatable, $"{name} takes one value");
         return Reading(flag, values.DefaultIfEmpty(""));

@@ -41,7 +41,7 @@ public static class Runner
         var other = spec.Get(Flags.Cluster) is ClusterKind.Docker or ClusterKind.Kubernetes ? Flags.Cluster
             : Array.Find([Flags.Generators, .. Flags.In(Flags.OfOutput)], spec.Has);
         UsageException.ThrowIf(other is not null,
-            $"{spec.Where(value => value.Flag == other)} needs the command line: use harness run");
+            $"{spec.Where(value => value.Flag == other)} is available only on the command line; use 'harness run'");
         var directory = Environment.CurrentDirectory;
         var options = RunResolver.Resolve(
             spec.Over(Defaults),

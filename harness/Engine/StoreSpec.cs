@@ -21,7 +21,7 @@ public sealed class StoreSpec
     /// Returns a store that Testbed knows by name, such as <c>raft</c>, <c>ecc</c>, <c>etcd</c> or <c>redis</c>.
     /// </summary>
     public static StoreSpec Named(string name) => new(KnownSystems.Find(name.ToLowerInvariant())
-        ?? throw new UsageException($"there is no store '{name}', only {string.Join(", ", Forms.StoreNames)}; "
+        ?? throw new UsageException($"unknown store '{name}'; expected one of {string.Join(", ", Forms.StoreNames)}; "
             + $"for your own store, use {nameof(FromFile)}"));
 
     /// <summary>Loads a store from a JSON description.</summary>

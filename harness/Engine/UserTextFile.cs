@@ -18,7 +18,7 @@ internal static class UserTextFile
     {
         try
         {
-            return Directory.Exists(path) ? throw Wrong("is a directory; name a file")
+            return Directory.Exists(path) ? throw Wrong("is a directory; expected a file")
                 : SavedText.ReadShort(path, maxKibibytes, Wrong);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)

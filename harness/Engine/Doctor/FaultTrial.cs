@@ -48,7 +48,7 @@ internal sealed class FaultTrial(
             var requests = new RequestTrial(client, run.System.StartTimeout / 2, cancel);
             if (await requests.WriteAsync('a').ConfigureAwait(false) is { } why)
             {
-                throw new ClusterStartException("no write succeeds: " + why);
+                throw new ClusterStartException("all writes failed: " + why);
             }
 
             foreach (var sample in samples)

@@ -70,10 +70,10 @@ internal sealed class GeneratorGroup(
 
     /// <summary>A line for the run summary that gives the number of generators and their clock error.</summary>
     public string Note => string.Create(CultureInfo.InvariantCulture,
-        $"the load came from {count} generator{(count == 1 ? "" : "s")}, each with records of its own; ")
+        $"the load came from {count} generator{(count == 1 ? "" : "s")}, each using separate records; ")
         + string.Create(CultureInfo.InvariantCulture,
-            $"clocks agreed to {_before / 1e6:0.###} ms before, {_during / 1e6:0.###} ms during and ")
-        + string.Create(CultureInfo.InvariantCulture, $"{_after / 1e6:0.###} ms after it");
+            $"clock error was at most {_before / 1e6:0.###} ms before, {_during / 1e6:0.###} ms during and ")
+        + string.Create(CultureInfo.InvariantCulture, $"{_after / 1e6:0.###} ms after the load");
 
     /// <summary>Adds the generators' client counters to the harness's own. Call this after they finish.</summary>
     public IReadOnlyDictionary<string, long> WithCounters(IReadOnlyDictionary<string, long> own) =>

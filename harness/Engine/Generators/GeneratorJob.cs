@@ -43,7 +43,7 @@ internal sealed record GeneratorJob
     {
         if (key is not null && key != Key)
         {
-            throw new UsageException("it was started by another harness");
+            throw new UsageException("the generator was started by another harness");
         }
     }
 

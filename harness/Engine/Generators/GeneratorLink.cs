@@ -92,13 +92,13 @@ internal sealed class GeneratorLink : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            throw new ClusterStartException("it stopped responding after it received its job");
+            throw new ClusterStartException("the generator stopped responding after it received its job");
         }
 
         if (_end.Task.IsCompleted)
         {
             var end = await _end.Task.ConfigureAwait(false);
-            throw new ClusterStartException(end?.Problem ?? "it exited when it received its job");
+            throw new ClusterStartException(end?.Problem ?? "the generator exited when it received its job");
         }
     }
 

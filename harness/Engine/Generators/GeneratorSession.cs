@@ -23,7 +23,7 @@ internal sealed class GeneratorSession(
 
     private const string SentBytes = "network_tx_bytes";
     private const string OtherBuild =
-        "it is a different build from this harness; if it runs from an image, rebuild that with: harness image";
+        "the generator is a different build from this harness; if it runs from an image, rebuild the image with: harness image";
 
     private const int PractisingClients = 8;
     private const int MaxPractice = 500;

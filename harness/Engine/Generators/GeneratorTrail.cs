@@ -79,7 +79,7 @@ internal sealed class GeneratorTrail(int generator, int generators)
                 IntendedNanos = e.TimeNanos,
                 StartNanos = e.TimeNanos,
                 EndNanos = Math.Max(HeardNanos, e.TimeNanos),
-                Reason = "its generator was lost",
+                Reason = "the load generator was lost",
             }),
         ];
     }

@@ -69,7 +69,7 @@ internal static class ClusterReset
             if (statuses[i] is null)
             {
                 throw new NodeControlException(
-                    $"no node responds at {addresses[i]}; nothing was reset, because a reset needs every node");
+                    $"no response from {addresses[i]}; nothing was reset, because a reset needs every node");
             }
         }
 
@@ -82,7 +82,7 @@ internal static class ClusterReset
         if (names != addresses.Count || statuses.Any(s => s?.Number("nodes") != addresses.Count))
         {
             throw new UsageException(Invariant(
-                $"--nodes: {names} nodes respond at {addresses.Count} addresses, but the cluster has ")
+                $"--nodes: found {names} distinct nodes at {addresses.Count} addresses, but the cluster has ")
                 + statuses[0]?.Text("nodes") ?? "");
         }
 

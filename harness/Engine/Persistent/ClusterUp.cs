@@ -17,7 +17,7 @@ internal static class ClusterUp
 {
     public static readonly Flag<string?> Data = new(
         "--data", Forms.AbsolutePath("DIR")!,
-        "Directory of the cluster's data and logs; a cluster that is stored there is resumed.")
+        "Directory for the cluster's data and logs. If it already contains a cluster, that cluster is resumed.")
     { DefaultText = "next to the state file; in /var/tmp if the nodes run as another user" };
 
     /// <summary>
@@ -87,7 +87,7 @@ internal static class ClusterUp
         UsageException.ThrowIf(system.IsEmbedded,
             $"{system.Name} is an embedded store, which cannot outlive the harness; use harness run");
         UsageException.ThrowIf(system.MaxNodes == 0,
-            $"the description of {system.Name} has no \"start\", so there is no cluster to start");
+            $"the store description of {system.Name} has no \"start\", so there is no cluster to start");
         if (system is ExternalSystem { File.Start.Sidecars.Count: > 0 })
         {
             run.Context.Os.Require(OsFeature.KeptSidecars);
@@ -151,8 +151,8 @@ internal static class ClusterUp
             : level == Durability.Memory ? "--durability memory"
             : null;
         UsageException.ThrowIf(wrong is not null,
-            $"{wrong} contradicts {state.Shape} at level {state.Durability}, whose data is in {state.DirectoryPath}: "
-            + "leave the option out to resume, choose another --data, or delete the data with: harness cluster down");
+            $"{wrong} conflicts with {state.Shape} (durability {state.Durability}), whose data is in {state.DirectoryPath}: "
+            + "omit the option to resume, choose another --data, or delete the data with: harness cluster down");
         return state with
         {
             Cluster = state.Cluster ?? NewName(),

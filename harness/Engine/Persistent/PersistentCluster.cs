@@ -106,7 +106,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
         var isNew = node == State.Members.Count;
         if (isNew)
         {
-            UsageException.ThrowIf(node >= System.MaxNodes, $"{System.Cluster} has at most {System.MaxNodes} nodes");
+            UsageException.ThrowIf(node >= System.MaxNodes, $"{System.Cluster} supports at most {System.MaxNodes} nodes");
             var ports = new Queue<int>(Ports.Choose(State.Ports.Count + 2).Except(State.Ports));
             Host.Remember(State with
             {
@@ -183,7 +183,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     /// </summary>
     private DescribedMembers? Described(string key, Func<MembersSection, Probe?> step) =>
         System is not ExternalSystem store || step(store.File.Members) is not null ? cluster.Members.Described
-            : throw new UsageException($"the description of {store.Name} does not define this operation; add members.{key}");
+            : throw new UsageException($"the store description of {store.Name} does not define this operation; add members.{key}");
 
     private MemberChanges Changes() => System.ChangesMembers ? cluster.Members.Changes
         : throw new UsageException(

@@ -196,8 +196,8 @@ internal sealed class PersistentHost(string path, ClusterState state) : INodeHos
         var left = former.Take(written).Where((port, i) => port != free[i]).FirstOrDefault();
         return left == 0 ? state.WithPorts(free)
             : throw new ClusterStartException(
-                $"{(system.UsesBundledNode ? "a cluster whose members changed" : system.Cluster)} has to keep its addresses; "
-                + (basePort > 0 ? "leave --base-port out" : $"stop the process that listens at {Ports.Loopback(left)}"));
+                $"cannot change the addresses of {(system.UsesBundledNode ? "a cluster whose members changed" : system.Cluster)}; "
+                + (basePort > 0 ? "omit --base-port" : $"stop the process that is listening on {Ports.Loopback(left)}"));
     }
 
     private void RemoveFiles()
