@@ -89,7 +89,7 @@ internal static class HtmlWriter
 
     private static string Write(List<Column> all, int rows)
     {
-        // A narrow screen shows the first columns, so verdicts come right after the names.
+        // Move verdict columns right after the name column, so that they stay visible on narrow screens.
         Column[] columns = [all[0], .. all.Skip(1).OrderBy(column => column.Tones is null)];
         static string Cell(string tag, Column column, string html) =>
             $"<{tag}{(column.IsLeft ? "" : " class=\"n\"")}>{html}</{tag}>";
@@ -101,7 +101,9 @@ internal static class HtmlWriter
             + $"</tr></thead><tbody>{Each(Enumerable.Range(0, rows), i => $"<tr>{Row(i)}</tr>")}</tbody></table></div>";
     }
 
-    /// <summary>Capitalizes a note, unless it begins with a label, which may be a name such as <c>etcd:</c>.</summary>
+    /// <summary>
+    /// Capitalizes a line, unless it begins with a label such as <c>etcd:</c>, whose case must be preserved.
+    /// </summary>
     private static string Note(string line) =>
         line.Split(' ')[0].EndsWith(':') ? line : ChartNames.Sentence(line);
 

@@ -2,8 +2,8 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>A counter that differs between two builds, per operation.</summary>
-/// <param name="Operation">put, get or cas.</param>
+/// <summary>A per-operation cost counter that differs between the baseline and the candidate build.</summary>
+/// <param name="Operation">The operation type: "put", "get" or "cas".</param>
 /// <param name="Baseline">The baseline's count per operation.</param>
 /// <param name="IsWorse">True if the counter rose by more than is allowed.</param>
 public sealed record CostChange(
@@ -40,7 +40,8 @@ public static class CostComparison
     public static IReadOnlyList<string> Names { get; } = [.. Counters.Select(c => c.Name)];
 
     /// <summary>
-    /// Returns the counters that differ, regressions first. Operations that only one build supports are omitted.
+    /// Returns the cost counters that differ between the baseline and the candidate, regressions first. Operations that
+    /// only one build supports are omitted.
     /// </summary>
     /// <param name="allowed">Overrides for the allowed relative increase, by counter name.</param>
     public static IReadOnlyList<CostChange> Compare(

@@ -29,7 +29,7 @@ public sealed record CostSheet
     }
 }
 
-/// <summary>The total cost of a batch of operations of one kind, across the cluster and its client.</summary>
+/// <summary>The total cost of a batch of operations of one type, summed over the cluster and its client.</summary>
 public sealed record OperationCost(
     string Strategy, string Operation, int ValueBytes, long Operations, long Messages, long MessageBytes,
     long Rounds, long LogRecords, long LogBytes, long AllocatedBytes);

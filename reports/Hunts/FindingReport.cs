@@ -86,7 +86,8 @@ public static class FindingReport
         List<Reaction> reactions = [.. (summary.Reactions ?? []).Where(each => each.Kind != ReactionKind.Healed)];
         if (finding.Example?.Violation.Kind is ViolationKind.LostAcknowledgedWrite or ViolationKind.LostDelete)
         {
-            // Reads of lost data look stale and go back in time, which would only distract from the loss.
+            // Data loss also shows up as stale and non-monotonic reads. Omit these secondary violations so that the
+            // report focuses on the loss.
             broken.RemoveAll(each => each.Promise != finding.Cause.Promise
                 && each.Promise is Promise.Staleness or Promise.ReadYourWrites or Promise.MonotonicReads);
             reactions.RemoveAll(each => each is { Kind: ReactionKind.ServedWrongData, Nodes: [] });

@@ -1,6 +1,6 @@
 namespace Testbed.Reports;
 
-/// <summary>Reports which situations the counted runs of a hunt covered, and which they missed.</summary>
+/// <summary>Reports which scenarios a hunt's conclusive runs covered, and which they missed.</summary>
 internal static class HuntCoverage
 {
     private const int MaxEvents = 12;
@@ -92,7 +92,7 @@ internal static class HuntCoverage
         return all.Count <= MaxEvents ? all : [.. all.Take(MaxEvents), $"and {Units.Count(all.Count - MaxEvents)} more"];
     }
 
-    /// <summary>One line with all items, or no line if there are none.</summary>
+    /// <summary>Joins the items into a single line. Returns an empty array if there are no items.</summary>
     private static string[] Line(string prefix, IEnumerable<string> items) =>
         string.Join(", ", items) is { Length: > 0 } text ? [prefix + text] : [];
 }

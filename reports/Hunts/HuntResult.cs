@@ -10,16 +10,16 @@ public enum HuntOutcome
     Interrupted,
     NoRunCounted,
 
-    /// <summary>The store supports faults, but none of the counted runs had any.</summary>
+    /// <summary>The store supports fault injection, but no conclusive run included a fault.</summary>
     NoFaultTested,
 
     /// <summary>A run was still in progress at the hunt's deadline, so its result is unknown.</summary>
     RunCutOff,
 
-    /// <summary>A failure needs a repeat to count, and the hunt's deadline left no time for one.</summary>
+    /// <summary>A failure had to be confirmed by a rerun, but the hunt reached its deadline first.</summary>
     NotRepeated,
 
-    /// <summary>The only faults that counted were those that measure failover and restart times.</summary>
+    /// <summary>Faults were tested only in the calibration runs, which measure failover and restart times.</summary>
     OnlyMeasured,
 }
 
@@ -37,7 +37,9 @@ public sealed record HuntResult
     /// <summary>The faults, workloads and settings that were skipped, each with the reason.</summary>
     public required IReadOnlyList<(string Name, string Why)> Refused { get; init; }
 
-    /// <summary>The runs that passed, and those that showed a finding. Repeats are not among them.</summary>
+    /// <summary>
+    /// The conclusive runs, which either passed or produced a finding. Reruns of a failure are excluded.
+    /// </summary>
     public required IReadOnlyList<HuntRow> Counted { get; init; }
 
     /// <summary>The inconclusive runs.</summary>
@@ -56,7 +58,9 @@ public sealed record HuntResult
     /// <summary>A clause that explains why the initial trial failed, or null if it did not fail.</summary>
     public string? TrialFailure { get; init; }
 
-    /// <summary>True if at least one fault kind was available before the trial ruled any out.</summary>
+    /// <summary>
+    /// True if at least one fault type was available before the initial trial run excluded unusable types.
+    /// </summary>
     public bool ExpectsFaults { get; init; }
 
     /// <summary>True if the search stopped at its first new finding.</summary>
@@ -96,13 +100,15 @@ public sealed record HuntChoices(
     public IReadOnlyList<string> Settings { get; init; } = [];
 }
 
-/// <summary>The measurements from which a hunt times its faults. A value is null if it could not be measured.</summary>
+/// <summary>
+/// The measurements of the store that a hunt uses to schedule faults. A value is null if it could not be measured.
+/// </summary>
 /// <param name="Goodput">The closed-loop goodput in operations per second.</param>
-/// <param name="LogLines">The number of kinds of lines that the nodes logged under load.</param>
+/// <param name="LogLines">The number of distinct log line patterns that the nodes produced under load.</param>
 /// <param name="FileEvents">The number of distinct sync, rename and removal events.</param>
 public sealed record Learned(double? Goodput, long? FailoverNanos, long? RestartNanos, int LogLines, int FileEvents);
 
-/// <summary>A run that a reader may want to look at, and why.</summary>
+/// <summary>A run that is listed in the report for manual inspection, with the reason.</summary>
 /// <param name="DirectoryPath">The run's directory, or null if its files were removed.</param>
 public sealed record KeptRun(string Text, string? DirectoryPath);
 
@@ -113,36 +119,36 @@ public enum FindingState
     /// <summary>The user listed the finding in <c>--known</c>, so it does not fail the hunt.</summary>
     Known,
 
-    /// <summary>A busy machine could have caused the failure, and no repeat has confirmed it.</summary>
+    /// <summary>The failure may have been caused by other load on the machine, and no rerun has confirmed it.</summary>
     Unconfirmed,
 }
 
 /// <param name="Runs">The number of search runs that showed the finding.</param>
 public sealed record ListedFinding(Finding Finding, FindingState State, int Runs, string DirectoryPath);
 
-/// <summary>Counts the conclusive repeats of a run, and how many of them reproduced the failure.</summary>
-/// <param name="WereGivenUp">True if repeating stopped because further repeats were inconclusive.</param>
+/// <summary>The number of conclusive reruns of a failed run, and how many of them reproduced the failure.</summary>
+/// <param name="WereGivenUp">True if the hunt stopped rerunning because further reruns were inconclusive.</param>
 public sealed record Repeats(int Shown, int Runs, bool WereGivenUp);
 
 /// <param name="Write">The newest write that the node holds, or null if it holds none.</param>
 public sealed record LastWrite(string Node, HistoryOperation? Write);
 
-/// <param name="OfFirst">The repeats of the run that showed the failure first.</param>
-/// <param name="FirstFaults">The number of faults applied in that run.</param>
+/// <param name="OfFirst">The results of rerunning the original failed run.</param>
+/// <param name="FirstFaults">The number of faults applied in the original failed run.</param>
 public sealed record Recurrence(Repeats OfFirst, int FirstFaults, TimeSpan FoundAfter)
 {
-    /// <summary>The repeats of the smallest fault plan, or null if no fault could be removed.</summary>
+    /// <summary>The results of rerunning the minimized fault plan, or null if no fault could be removed.</summary>
     public Repeats? OfFewest { get; init; }
 
     /// <summary>True if shrinking finished, so no further fault could be removed.</summary>
     public bool IsSmallest { get; init; }
 }
 
-/// <param name="Seconds">The time on the report's clock. Null if before its start, and infinite if after the
-/// run.</param>
+/// <param name="Seconds">The time in seconds since measurement began. Null for a line logged before that, and infinity
+/// for a line collected after the run.</param>
 public sealed record LogLine(string Node, double? Seconds, string Text);
 
-/// <summary>A broken promise, a crash or an unresponsive store, with the details for a bug report.</summary>
+/// <summary>A violated guarantee, a crash or an unresponsive store, with the details needed for a bug report.</summary>
 /// <param name="Command">The command that reproduces the finding when run in its directory.</param>
 public sealed record Finding(string Name, Cause Cause, RunData Run, Recurrence Recurrence, string Command)
 {

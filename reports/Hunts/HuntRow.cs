@@ -40,7 +40,7 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
     /// <summary>The number of writes with an unknown outcome.</summary>
     public long UnknownWrites { get; private init; }
 
-    /// <summary>The causes that break no promise but are still worth reporting.</summary>
+    /// <summary>Problems in the run that violate no guarantee but are still worth reporting.</summary>
     public IReadOnlyList<Cause> Causes { get; private init; } = [];
 
     public static HuntRow Of(string cluster, string workload, string clients, RunData run)
@@ -73,8 +73,8 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
     }
 
     /// <summary>
-    /// Returns the faults that were fully applied. If a connection bypassed one link fault, no link fault counts,
-    /// because it may have bypassed them all.
+    /// Returns the faults that were fully applied. If any connection bypassed a link fault, all link faults are
+    /// excluded, because that connection may have bypassed the others too.
     /// </summary>
     public static IEnumerable<FaultMetrics> WholeFaults(Summary run)
     {

@@ -5,7 +5,7 @@ namespace Testbed.Reports;
 /// <summary>Selects the log lines to show in a finding. Rare lines are kept, and repeated ones are collapsed.</summary>
 public static partial class LogFolding
 {
-    /// <summary>A pattern that a node has written more often than this is routine.</summary>
+    /// <summary>If a node logs more than this many lines with the same pattern, they are collapsed into one.</summary>
     private const int MaxRareLines = 3;
 
     private const int MaxLength = 2_000;
@@ -23,8 +23,8 @@ public static partial class LogFolding
     }
 
     /// <summary>
-    /// Returns each node's last line and its lines with the rarest patterns across all logs, in log order. A routine
-    /// pattern appears only at its last occurrence, with a count.
+    /// Returns each node's last line and its lines with the rarest patterns across all logs, in log order. A frequently
+    /// repeated pattern appears only at its last occurrence, with a count.
     /// </summary>
     /// <param name="until">The time after which lines are omitted.</param>
     internal static IEnumerable<LogLine> Fold(IReadOnlyList<LogLine> logs, double until, int linesPerNode)

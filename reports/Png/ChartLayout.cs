@@ -19,13 +19,13 @@ internal sealed record ChartLayout(double Height, IReadOnlyList<PlacedPanel> Pan
 
     public const double SubtitleBaseline = 51;
 
-    /// <summary>Left edge of titles.</summary>
+    /// <summary>The left margin of titles, in CSS pixels.</summary>
     public const double Margin = 18;
 
     /// <summary>Height of a panel's title and legend.</summary>
     public const double HeaderHeight = 26;
 
-    /// <summary>Baseline of the legend, above the plotting area.</summary>
+    /// <summary>The distance from the legend's text baseline to the bottom of the panel header.</summary>
     public const double LegendLift = 9;
 
     /// <summary>The height of the label strip between the legend and the plotting area.</summary>

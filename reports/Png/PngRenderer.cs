@@ -5,7 +5,8 @@ using SkiaSharp;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Draws charts as PNG, headless: axes and data by ScottPlot, titles and legends around them by Skia.
+/// Renders charts as PNG images without a display. ScottPlot draws the axes and data, and Skia draws the titles and
+/// legends.
 /// </summary>
 public sealed class PngRenderer : ChartPainter
 {
@@ -128,7 +129,7 @@ public sealed class PngRenderer : ChartPainter
             (float)placed.Data.Left - panel.LeftPadding, (float)placed.Data.Top - AboveData,
             (float)placed.Data.Right + RightOfData, (float)(placed.Data.Bottom + below));
         plot.Layout.Fixed(new PixelPadding(panel.LeftPadding, RightOfData, (float)below, AboveData));
-        // The plotting library clears the canvas first; the clip keeps it to this panel.
+        // Clip to this panel, because ScottPlot clears the whole canvas before it draws.
         canvas.Save();
         canvas.ClipRect(room);
         plot.Render(canvas, new PixelRect(room.Left, room.Right, room.Bottom, room.Top));

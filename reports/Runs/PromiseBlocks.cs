@@ -2,19 +2,23 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Builds the report sections for promises and stale reads.</summary>
+/// <summary>Builds the report sections for consistency guarantees and stale reads.</summary>
 public static class PromiseBlocks
 {
-    /// <summary>Renders promises and stale reads as plain text for <c>harness check</c>.</summary>
+    /// <summary>
+    /// Renders the result of each guarantee, and the stale reads, as plain text for <c>harness check</c>.
+    /// </summary>
     public static string Text(IReadOnlyList<PromiseFinding> promises, IReadOnlyList<StalenessRow> stale, int width) =>
         PlainWriter.Write(new Document("", "") { Blocks = [Promises(promises), Staleness(stale)] }, width)[1..];
 
-    /// <summary>Renders promises and the most severe transaction anomaly as plain text.</summary>
+    /// <summary>Renders the result of each guarantee, and the most severe transaction anomaly, as plain text.</summary>
     public static string Text(IReadOnlyList<PromiseFinding> promises, IsolationFinding isolation, int width) =>
         PlainWriter.Write(
             new Document("", "") { Blocks = [Promises(promises), AnomalyBlocks.Of(isolation)] }, width)[1..];
 
-    /// <summary>Builds the promise table. Text and Markdown use a short list instead if no promise is broken.</summary>
+    /// <summary>
+    /// Builds the table of guarantees. If none was violated, text and Markdown use a short list instead.
+    /// </summary>
     internal static Section Promises(IReadOnlyList<PromiseFinding> findings)
     {
         bool isBrief = findings.All(finding => finding.Held != false);

@@ -3,11 +3,14 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Derives verdict causes from the promise results, for runs and for <c>harness check</c>.</summary>
+/// <summary>
+/// Converts the results of checking a store's guarantees into causes for the verdict. Used for runs and for <c>harness
+/// check</c>.
+/// </summary>
 public static class PromiseCauses
 {
     /// <param name="store">The store's display name.</param>
-    /// <param name="excuse">The reason why broken promises do not count in this run, or null if they count.</param>
+    /// <param name="excuse">The reason why violations are tolerated in this run, or null if they fail the run.</param>
     public static IEnumerable<Cause> Of(PromiseCheck judged, string store, string? excuse = null)
     {
         HistoryCheck check = judged.Check;
@@ -48,15 +51,15 @@ public static class PromiseCauses
     }
 
     /// <summary>
-    /// Returns true if the promise was made. After a power failure that left durability in doubt, no-lost-writes is
-    /// included even if the store does not promise it.
+    /// Returns true if the store declares the guarantee. If a simulated power failure could not determine which data
+    /// was durable, also returns true for <c>no-lost-writes</c>, even if the store does not declare it.
     /// </summary>
     private static bool IsAsked(PromiseFinding finding, PromiseCheck judged) =>
         finding.IsPromised || (finding.Promise == Promise.NoLostWrites && judged.Scope.DurabilityDoubt is not null);
 
     /// <summary>
-    /// Returns true if the verdict requires a result for this promise. A promise may go unjudged only if there is no
-    /// evidence against the store and the user did not request it.
+    /// Returns true if the verdict requires a result for this guarantee. A guarantee may be left unchecked only if
+    /// nothing suggests a violation and the user did not request it explicitly.
     /// </summary>
     private static bool MustBeJudged(Promise promise, PromiseCheck judged)
     {
@@ -65,7 +68,7 @@ public static class PromiseCauses
             return true;
         }
 
-        // A cache that always misses never returns a wrong value, but that proves nothing.
+        // A cache that always misses would pass vacuously, so the cache guarantee always requires a result.
         if (promise == Promise.Cache)
         {
             return true;
@@ -79,8 +82,8 @@ public static class PromiseCauses
         bool hasSilentNode = judged.Replicas?.Gaps.Any(gap => gap.Kind == ReplicaGapKind.Silent) == true;
         bool hasWrongReads = judged.Isolation is null && judged.Check.Verdict != VerdictKind.Valid;
 
-        // Stale reads put convergence in doubt. Equal final reads through all nodes resolve the doubt, as far as this
-        // client can observe.
+        // Stale reads suggest that the replicas may not converge. If the final reads through all nodes agree, the
+        // replicas have converged as far as this client can observe.
         bool agreeInTheEnd = judged.Replicas is { AgreeWithoutLocalReads: true, Gaps: [] };
         return hasSilentNode || (hasWrongReads && !agreeInTheEnd);
     }

@@ -3,13 +3,17 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Facts about a run that are not in its history but affect how promises are judged.</summary>
+/// <summary>
+/// Facts about a run that are not in its history but affect how the store's guarantees are evaluated.
+/// </summary>
 public sealed record PromiseScope
 {
-    /// <summary>True if the user requested the promises, false if they come from the system description.</summary>
+    /// <summary>
+    /// True if the user specified the guarantees to check; false if they come from the store description.
+    /// </summary>
     public bool ArePromisesRequested { get; init; }
 
-    /// <summary>The run started a single node, so the store has no replicas.</summary>
+    /// <summary>True if the run started a single node, so the store has no replicas.</summary>
     public bool IsUnreplicated { get; init; }
 
     /// <summary>The start time of the final read, or null if there was none.</summary>
@@ -23,8 +27,8 @@ public sealed record PromiseScope
 }
 
 /// <summary>
-/// Evaluates the checker's results against every promise, whether or not the store makes it. Used for both runs and
-/// standalone histories.
+/// Evaluates the checker's results against every supported guarantee (<c>Promise</c>), whether or not the store
+/// declares it. Used for both runs and standalone histories.
 /// </summary>
 public sealed class PromiseCheck
 {
@@ -52,26 +56,28 @@ public sealed class PromiseCheck
         Replicas = replicas;
         Scope = scope ?? new PromiseScope();
 
-        // The cache promise needs a separate check, which runs only if the store makes that promise.
+        // The cache guarantee needs a separate check, which runs only if the store declares that guarantee.
         IEnumerable<Promise> checkable = Isolation is null ? OfKeys.Except([Promise.Cache]) : OfTransactions;
         Findings = [.. checkable.Union(promises.All).Select(Judge)];
 
-        // If linearizability is promised, do not separately report the weaker promises that it implies.
+        // If the store guarantees linearizability, do not separately report the weaker guarantees that it implies.
         bool isImpliedNews = Isolation is not null || !promises.Has(Promise.Linearizable);
         Broken = [.. Findings.Where(finding =>
             finding is { IsPromised: true, Held: false } && (isImpliedNews || promises.Has(finding.Promise)))];
     }
 
-    /// <summary>The results for all promises that were made or can be checked on this kind of history.</summary>
+    /// <summary>
+    /// The result for each guarantee that the store declares or that can be checked on this type of history.
+    /// </summary>
     public IReadOnlyList<PromiseFinding> Findings { get; }
 
     /// <summary>The result of the isolation check, or null if there are no transactions.</summary>
     public IsolationFinding? Isolation => check.Isolation;
 
-    /// <summary>The promises that were made and broken.</summary>
+    /// <summary>The declared guarantees that the store violated.</summary>
     public IReadOnlyList<PromiseFinding> Broken { get; }
 
-    /// <summary>True if any anomaly was found, even one that the store's promises allow.</summary>
+    /// <summary>True if any anomaly was found, even one that the store's guarantees permit.</summary>
     public bool HasAnomalies => Findings.Any(finding => finding.Held == false);
 
     internal HistoryCheck Check => check;
@@ -92,7 +98,9 @@ public sealed class PromiseCheck
     private PromiseFinding Strongest => Findings.First(finding =>
         finding.Promise == (Isolation is null ? Promise.Linearizable : Promise.StrictSerializable));
 
-    /// <summary>The counterexamples. Broken promises come first, and the rest follow in order of severity.</summary>
+    /// <summary>
+    /// The counterexamples, starting with violations of declared guarantees. The rest follow in order of severity.
+    /// </summary>
     public IReadOnlyList<Counterexample> Counterexamples =>
     [
         .. Broken.Select(finding => finding.Promise)
@@ -103,7 +111,7 @@ public sealed class PromiseCheck
             .DistinctBy(one => one.Violation.Offending ?? one.Violation.Operations[0]),
     ];
 
-    /// <summary>The one example that a summary shows.</summary>
+    /// <summary>The counterexample to show in the run summary, or null if there is none.</summary>
     public string? Example
     {
         get
@@ -130,7 +138,7 @@ public sealed class PromiseCheck
     };
 
     /// <summary>
-    /// Returns a counterexample for the promise, or null if it was not broken or no response demonstrates the
+    /// Returns a counterexample for the guarantee, or null if it was not violated or no response demonstrates the
     /// violation.
     /// </summary>
     public Counterexample? CounterexampleOf(Promise promise)
@@ -181,7 +189,7 @@ public sealed class PromiseCheck
         return $"{store} broke its promise of {string.Join(" and of ", broken)}";
     }
 
-    /// <summary>Explains why the anomalies do not break any promise.</summary>
+    /// <summary>Explains why the anomalies do not violate any of the store's declared guarantees.</summary>
     public string WhyNotBroken(string store)
     {
         if (Isolation is not null)
@@ -239,7 +247,7 @@ public sealed class PromiseCheck
         };
     }
 
-    /// <summary>Explains why one of the store's promises does not apply to this run. Returns null if it does.</summary>
+    /// <summary>Explains why a declared guarantee does not apply to this run. Returns null if it applies.</summary>
     private string? WhyOutOfScope(Promise promise)
     {
         if (!promises.Has(promise))
@@ -260,7 +268,7 @@ public sealed class PromiseCheck
         return OfTransactions.Contains(promise) ? null : "the workload has only transactions";
     }
 
-    /// <summary>Returns true if the promise was made explicitly or is implied by a stronger one.</summary>
+    /// <summary>Returns true if the store declares the guarantee, or a stronger one that implies it.</summary>
     private bool IsPromised(Promise promise)
     {
         if (promises.Has(promise))
@@ -274,8 +282,9 @@ public sealed class PromiseCheck
     }
 
     /// <summary>
-    /// Judges an isolation level. Promising a level implies all weaker levels. The result lists only the anomalies that
-    /// weaker levels allow, if there are any, and uses the most severe anomaly as its example.
+    /// Evaluates an isolation level. Declaring a level implies all weaker levels. If the level was violated, the result
+    /// lists only the least severe class of violating anomalies, since the others are listed under weaker levels. The
+    /// most severe anomaly is used as the example.
     /// </summary>
     private PromiseFinding Level(Isolation level, IsolationFinding found)
     {
@@ -300,7 +309,7 @@ public sealed class PromiseCheck
         _ => (null, WhyUndecided),
     };
 
-    /// <summary>Judges the cache promise. The checker ignored misses, so its results cover only hits.</summary>
+    /// <summary>Evaluates the cache guarantee. The checker ignored misses, so its results cover only hits.</summary>
     private (bool?, string) Cache()
     {
         if (promises.Has(Promise.Staleness) && check.CorruptReads == 0)
@@ -325,7 +334,8 @@ public sealed class PromiseCheck
     };
 
     /// <summary>
-    /// Judges no-lost-writes. Losses on readable keys count even if other keys could not be read back.
+    /// Evaluates the <c>no-lost-writes</c> guarantee. Lost writes on readable keys are reported even if other keys
+    /// could not be read back.
     /// </summary>
     private (bool?, string) NoLostWrites()
     {

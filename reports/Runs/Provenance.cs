@@ -24,7 +24,7 @@ internal static class Provenance
         Table.Of(pairs.OrderBy(p => p.Key, StringComparer.Ordinal)).Text("name", p => p.Key)
             .Text("value", p => p.Value);
 
-    /// <summary>Lists the runs of a comparison and the side that each belongs to.</summary>
+    /// <summary>Lists the runs of a comparison, each with the configuration that it belongs to.</summary>
     public static Section Runs(
         IEnumerable<(string Side, Findings Run)> runs, params IReadOnlyList<Block> more) =>
         new("Runs",

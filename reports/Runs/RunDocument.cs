@@ -122,7 +122,8 @@ internal static class RunDocument
                 + (summary.ScheduleLagP99Ns is long lag ? $"; schedule lag p99 {Units.Nanos(lag)}" : "");
     }
 
-    // Nodes that stop together usually log the same lines, so show one node's. summary.json has them all.
+    // Nodes that stop together usually log the same lines, so show the log of only one node. summary.json contains the
+    // lines of all nodes.
     private static Section Reactions(IReadOnlyList<Reaction> reactions) => new("What the store did",
     [
         new LabelledList(new Labelled("reaction", [.. Few(reactions, each => each.ToString(), "summary.json")])),

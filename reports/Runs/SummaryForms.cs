@@ -62,7 +62,7 @@ public static class SummaryForms
                 suite, claim, summary.MeasuredNs / 1e9,
                 summary.Verdict.Counts() ? null : standing,
 
-                // A violation of something that the store never promised is reported as skipped.
+                // Report the test case as skipped if the anomalies violate none of the store's declared guarantees.
                 isValid ? null : standing)
             {
                 Output = isValid ? standing

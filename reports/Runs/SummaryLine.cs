@@ -47,7 +47,7 @@ public static class SummaryLine
             }
         }
 
-        // For other runs, the verdict reason already includes the failures.
+        // List failed operations only for a successful run. Otherwise the verdict reason already includes them.
         if (findings.Standing.Look == Look.Good && SuccessRule.Failures(findings.Total) is { } failures)
         {
             yield return failures;

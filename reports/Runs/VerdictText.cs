@@ -19,7 +19,7 @@ public static class VerdictText
             string[] allowed = [.. Details(CauseKind.AllowedDataLoss), .. Details(CauseKind.AllowedStop).Take(1)];
             clauses.Add(promises.WhyValid(store));
 
-            // Data loss or a stopped node already explains why some promises could not be judged.
+            // Data loss or a stopped node already explains why some guarantees could not be checked.
             clauses.AddRange(allowed.Length > 0 ? allowed : Details(CauseKind.PartlyJudged));
         }
         else if (verdict == VerdictKind.Invalid)

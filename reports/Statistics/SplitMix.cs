@@ -14,6 +14,6 @@ internal struct SplitMix(ulong seed)
         return z ^ (z >> 31);
     }
 
-    /// <summary>Uniform in [0, bound).</summary>
+    /// <summary>Returns a uniformly distributed integer in [0, bound).</summary>
     public int Below(int bound) => (int)Math.BigMul(Next(), (ulong)bound, out _);
 }

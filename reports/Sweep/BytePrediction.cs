@@ -28,7 +28,7 @@ internal sealed record BytePrediction
 
     public required int Nodes { get; init; }
 
-    /// <summary>Data elements k; Raft ignores it.</summary>
+    /// <summary>The number of data elements (k) in the erasure code. Not used for Raft.</summary>
     public required int DataElements { get; init; }
 
     public int KeyBytes { get; init; } = DefaultKeyBytes;
@@ -68,7 +68,8 @@ internal sealed record BytePrediction
     }
 
     /// <summary>
-    /// Payload that all nodes store for one value: n copies, or n elements with their prefix.
+    /// Returns the payload bytes stored across all n nodes for one value: n copies, or n coded elements with their
+    /// checksum prefixes.
     /// </summary>
     public double StoredPayload(int valueBytes) => Redundancy == Redundancy.ErasureCoding
         ? Nodes * (double)(WireBytes.ElementPrefix + ElementBytes(valueBytes))
@@ -115,7 +116,10 @@ internal sealed record BytePrediction
 
     private int ElementBytes(int valueBytes) => (valueBytes + Width(valueBytes) - 1) / Width(valueBytes);
 
-    /// <summary>Two rounds to all nodes: pre-write with an element, finalise without.</summary>
+    /// <summary>
+    /// Predicts an ECC put, which takes two rounds to all nodes: a pre-write that carries a coded element, and a
+    /// finalise request that does not.
+    /// </summary>
     private SentBounds EccPut(int valueBytes) => new(
         Flow(Nodes, WireBytes.PreWrite(KeyBytes, ElementBytes(valueBytes)))
             + Flow(Nodes, WireBytes.Finalize(KeyBytes)),

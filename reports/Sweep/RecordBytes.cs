@@ -6,17 +6,18 @@ namespace Testbed.Reports;
 /// </summary>
 internal static class RecordBytes
 {
-    // Shape, key length, flags, payload length, lower half of the version.
+    // The record header: layout byte, key length, flags, payload length and the lower half of the version.
     private const int Fields = 1 + 1 + 1 + 2 + 8;
 
-    // ECC: the upper half of the version and the element's checksum.
+    // ECC records also store the upper half of the version and the element's checksum.
     private const int UpperVersion = 6;
     private const int Checksum = 8;
 
-    // The largest length that two bytes hold; longer ones take four.
+    // The largest length that fits in a two-byte field. Larger lengths use four bytes.
     private const int ShortLength = ushort.MaxValue;
 
-    // An 8-byte slot at a load factor of 0.70 to 0.88, plus a 4-byte reference in tree nodes that are two thirds full.
+    // Index overhead per key: an 8-byte hash slot at a load factor of 0.70 to 0.88, plus a 4-byte reference in tree
+    // nodes that are two thirds full.
     private const double IndexBytes = (8 / 0.79) + (4 / 0.67);
 
     /// <summary>Returns the size of one replica, including its header, key and index overhead.</summary>

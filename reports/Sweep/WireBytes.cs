@@ -17,19 +17,19 @@ internal static class WireBytes
     private const int Checksum = 8;
     private const int Flag = 1;
 
-    // ECC: the version, the value's length, the element's checksum and length.
+    // The header of an ECC element: version, value length, element checksum and element length.
     private const int ElementHead = Version + ValueLength + Checksum + ValueLength;
     private const int NodeMask = 4;
     private const int Incarnation = 4;
 
-    // Raft: the type, the term, and the incarnations of sender and receiver.
+    // The header of a Raft peer message: type, term, and the sender's and receiver's incarnation numbers.
     private const int MemberHead = Type + Number + (2 * Incarnation);
     private const int Number = 8;
 
-    // The session, the write's sequence number, and its distance from the oldest unanswered write.
+    // A write's deduplication stamp: session ID, sequence number, and offset from the oldest unacknowledged write.
     private const int Stamp = 8 + 8 + 2;
 
-    // gRPC's prefix, and the tag and length of the one field of its message.
+    // gRPC framing overhead: the message prefix, plus the protobuf tag and length of the single payload field.
     private const int GrpcPrefix = 5;
     private const int FieldTag = 1;
     private const int HttpFrameHead = 9;
@@ -47,17 +47,22 @@ internal static class WireBytes
     /// <summary>A pre-write acknowledgement: the reply header, the echoed version and a status.</summary>
     public const int PreWriteAck = EccReply + Version + Flag;
 
-    /// <summary>An append without entries: four positions and the length of the entries.</summary>
+    /// <summary>
+    /// The size of a Raft append request without entries: the header, four 8-byte fields, and the byte length of the
+    /// entries.
+    /// </summary>
     public const int AppendHead = MemberHead + (4 * Number) + ValueLength;
 
     public const int AppendReply = MemberHead + Flag + (3 * Number);
 
-    /// <summary>A heartbeat, which also carries a read round.</summary>
+    /// <summary>The size of a Raft heartbeat, including the round number used to confirm reads.</summary>
     public const int Heartbeat = MemberHead + (4 * Number);
 
     public const int HeartbeatReply = MemberHead + Number;
 
-    /// <summary>Returns the size of a pre-write. The field for the version to rename is present but zero.</summary>
+    /// <summary>
+    /// Returns the size of a pre-write request, including a second version field that is zero in an ordinary put.
+    /// </summary>
     public static int PreWrite(int keyBytes, int elementBytes) =>
         Type + OperationId + KeyLength + keyBytes + Version + ElementHead + ElementPrefix + elementBytes;
 
@@ -72,7 +77,9 @@ internal static class WireBytes
 
     public static int ReadReply(int elementBytes) => EccReply + ElementHead + ElementPrefix + elementBytes;
 
-    /// <summary>A client's request to a Raft leader; only writes are stamped with a session.</summary>
+    /// <summary>
+    /// Returns the size of a client request to a Raft leader. Only writes carry a deduplication stamp.
+    /// </summary>
     public static int Request(int keyBytes, int valueBytes, bool isWrite) =>
         Type + OperationId + Flag + 4 + 4 + (isWrite ? Stamp : 0) + KeyLength + keyBytes + ValueLength
             + valueBytes;
@@ -81,7 +88,9 @@ internal static class WireBytes
     public static int Reply(int valueBytes) =>
         Type + OperationId + Flag + 1 + ValueLength + valueBytes + ValueLength;
 
-    /// <summary>A log entry: length, index, term, kind, stamp, key, value.</summary>
+    /// <summary>
+    /// Returns the size of a Raft log entry: length, index, term, type, deduplication stamp, key and value.
+    /// </summary>
     public static int Entry(int keyBytes, int valueBytes) =>
         4 + Number + Number + Flag + Stamp + KeyLength + keyBytes + valueBytes;
 

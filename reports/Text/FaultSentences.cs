@@ -6,7 +6,7 @@ namespace Testbed.Reports;
 /// <summary>Describes a run's faults and their effects in sentences.</summary>
 internal static class FaultSentences
 {
-    /// <summary>The time that a store may take to settle before a missing recovery is held against it.</summary>
+    /// <summary>The grace period that a store gets before it is reported as not having recovered.</summary>
     private const long SettlingNanos = 2_000_000_000;
 
     /// <summary>Describes when a fault was applied, when it was healed, and when the node caught up.</summary>
@@ -46,7 +46,9 @@ internal static class FaultSentences
             : text + $", caught up {Units.Nanos(catchUp)} later" + (metrics!.BySnapshot ? " from a snapshot" : "");
     }
 
-    /// <summary>Describes the plan of a fault that deviated from it: "planned at 2.0 s for 4.00 s".</summary>
+    /// <summary>
+    /// Formats the original schedule of a fault that deviated from it, such as "planned at 2.0 s for 4.00 s".
+    /// </summary>
     public static string Planned(PlanDeviation deviation, ReportClock clock) =>
         $"planned at {Units.Seconds(clock.Seconds(deviation.PlannedAtNs))}"
         + (deviation.PlannedForNs is long length ? $" for {Units.Nanos(length)}" : "");
@@ -152,7 +154,7 @@ internal static class FaultSentences
         : $"{Units.Percent(keys.MeanShare)} were available on average, {Units.Percent(keys.LowestShare)} in the worst "
             + $"second; some were unavailable for {Units.Count(keys.Seconds.Count, "second")}";
 
-    /// <summary>Longest stall per kind of operation: "reads 35 ms".</summary>
+    /// <summary>Formats the longest read stall and the longest write stall, such as "reads 35 ms".</summary>
     public static IEnumerable<string> Stalls(Findings findings)
     {
         if (findings.ReadStallNs is long read)

@@ -5,13 +5,13 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Parses and formats promises, such as <c>read-your-writes, staleness &lt;= 500ms</c>.</summary>
+/// <summary>Parses and formats lists of guarantees, such as <c>read-your-writes, staleness &lt;= 500ms</c>.</summary>
 public static class PromiseText
 {
     private const string Nothing = "nothing";
     private const long ExampleNanos = 500_000_000;
 
-    /// <summary>The names of all promises, for help text and error messages.</summary>
+    /// <summary>The names of all supported guarantees, for help text and error messages.</summary>
     public static IReadOnlyList<string> Words { get; } =
         [.. Enum.GetValues<Promise>().Select(promise => Of(promise, ExampleNanos)), Nothing];
 
@@ -25,7 +25,7 @@ public static class PromiseText
         string.Join(", ", promises.All.Select(one => Of(one, promises.MaxStalenessNanos)).DefaultIfEmpty(Nothing));
 
     /// <summary>
-    /// Explains why a promise does not apply to this kind of history. Returns null if all promises apply.
+    /// Returns an error message if a guarantee does not apply to this type of history, or null if all of them apply.
     /// </summary>
     /// <param name="remedy">The option that enables transactions, which the message suggests.</param>
     public static string? WhyUnfit(Promises promises, bool hasTransactions, string remedy)
@@ -50,7 +50,8 @@ public static class PromiseText
     }
 
     /// <summary>
-    /// Parses promises separated by commas or line breaks. Throws <see cref="FormatException"/> on invalid input.
+    /// Parses guarantee names separated by commas or line breaks. Throws <see cref="FormatException"/> on invalid
+    /// input.
     /// </summary>
     /// <param name="hint">Returns a "did you mean" suggestion for a misspelled name, or an empty string.</param>
     public static Promises Parse(string text, Func<string, IEnumerable<string>, string> hint)

@@ -5,7 +5,10 @@ namespace Testbed.Reports;
 /// <summary>Quotes arbitrary text so that a shell reads it as a single argument.</summary>
 public static partial class ShellWord
 {
-    /// <summary>Whether commands are written for cmd. Unit tests turn it off for their snapshots.</summary>
+    /// <summary>
+    /// True if commands are quoted for cmd.exe. Unit tests set it to false so that snapshots are the same on all
+    /// platforms.
+    /// </summary>
     internal static bool IsForCmd { get; set; } = OperatingSystem.IsWindows();
 
     /// <summary>Quotes an argument for this machine's shell, unless it is safe without quotes.</summary>

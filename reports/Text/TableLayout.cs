@@ -15,7 +15,7 @@ public static class TableLayout
     private const string Gap = "  ";
     private const string Hang = "    ";
 
-    /// <summary>The lines of a table whose first row is its header.</summary>
+    /// <summary>Formats a table as lines of text. The first row is the header.</summary>
     /// <param name="width">The maximum line width. A single wide cell may exceed it.</param>
     public static IEnumerable<string> Lines(
         IReadOnlyList<IReadOnlyList<string>> rows, Func<int, bool> isLeft, int width = Unlimited)

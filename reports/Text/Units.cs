@@ -33,18 +33,18 @@ public static class Units
         _ => Count((long)known),
     };
 
-    /// <summary>Microseconds as 85 us, 1.23 ms, 4.5 s.</summary>
+    /// <summary>Formats a duration given in microseconds, such as "85.0 us" or "1.23 ms".</summary>
     public static string Micros(double? micros) =>
         micros is double.PositiveInfinity ? NoAnswer : micros is double us ? Duration(us * 1e3) : None;
 
-    /// <summary>Nanoseconds as 85 us, 1.23 ms, 4.5 s.</summary>
+    /// <summary>Formats a duration given in nanoseconds, such as "85.0 us" or "1.23 ms".</summary>
     public static string Nanos(long? nanos) => nanos is long ns ? Duration(ns) : None;
 
     /// <summary>Formats seconds with one decimal place, such as "11.7 s".</summary>
     public static string Seconds(double seconds) =>
         seconds.ToString("0.0", CultureInfo.InvariantCulture) + " s";
 
-    /// <summary>Ticks of a latency axis: 100 us, 1 ms, 10 s.</summary>
+    /// <summary>Formats a tick label for a latency axis, such as "100 us" or "1 ms".</summary>
     public static string LatencyTick(double micros) => Duration(micros * 1e3, Three);
 
     /// <summary>Formats a size in powers of 1,000, such as "512 B" or "10.5 MB".</summary>
@@ -82,7 +82,7 @@ public static class Units
         return value.ToString("0.##", CultureInfo.InvariantCulture) + " " + units[unit];
     }
 
-    /// <summary>A ratio of sizes: 1.67x.</summary>
+    /// <summary>Formats a ratio, such as "1.67x".</summary>
     public static string Times(double? ratio) =>
         ratio is double r && double.IsFinite(r)
             ? r.ToString(r >= 99.95 ? "#,0" : r is >= 0.1 or 0 ? "0.00" : "0.0000",
@@ -103,7 +103,7 @@ public static class Units
         ? r.ToString(Math.Abs(r) is > 0 and < 9.95 ? "0.0" : "#,0", CultureInfo.InvariantCulture) + "/s"
         : None;
 
-    /// <summary>Three significant digits without an exponent.</summary>
+    /// <summary>Formats a number with three significant digits and no exponent.</summary>
     public static string Three(double value)
     {
         double size = Math.Abs(value);

@@ -59,8 +59,8 @@ public sealed record Threshold(string Text, ThresholdMetric Metric, string Compa
     }
 
     /// <summary>
-    /// Evaluates the threshold against a run. Returns the finding for the summary and a clause that describes the miss,
-    /// which is null if the threshold was met. An absent metric counts as a miss unless <see cref="MayLack"/> is set.
+    /// Evaluates the threshold against a run. Returns the result for the summary, and a failure message that is null if
+    /// the threshold was met. A missing metric fails the threshold unless <see cref="MayLack"/> is set.
     /// </summary>
     public (ThresholdFinding Finding, string? Missed) Hold(Summary run)
     {

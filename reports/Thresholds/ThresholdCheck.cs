@@ -6,9 +6,10 @@ namespace Testbed.Reports;
 public static class ThresholdCheck
 {
     /// <summary>
-    /// Adds the threshold results to the summary. If a valid run misses a threshold, its exit code and reason reflect
-    /// that. Thresholds are not judged for other runs, whose metrics are unreliable. Nor is a threshold judged if a
-    /// fault of the wrong length may have decided it. The run is then void, unless it missed another threshold.
+    /// Adds the threshold results to the summary. If a valid run fails a threshold, its exit code and reason reflect
+    /// that. Thresholds are not evaluated for other runs, whose metrics are unreliable. A threshold is also skipped if
+    /// a fault that ran too long or too short may have changed its result. The run is then VOID, unless it failed
+    /// another threshold.
     /// </summary>
     public static Summary Judge(Summary run, IReadOnlyList<Threshold> thresholds)
     {
@@ -52,8 +53,9 @@ public static class ThresholdCheck
     }
 
     /// <summary>
-    /// Finds a fault that may have decided a threshold: one that was too long if the threshold was missed, or too short
-    /// if it was met. Errors are ignored if they are small beside all faults of their kind, as in a soak test.
+    /// Finds a fault whose duration may have changed a threshold's result: one that ran too long if the threshold
+    /// failed, or too short if it passed. Deviations are ignored if their average over all faults of the same type is
+    /// small, as in a soak test.
     /// </summary>
     private static FaultMetrics? DistortingFault(Summary run, bool isMet)
     {
