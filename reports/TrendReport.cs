@@ -40,7 +40,7 @@ public static class TrendReport
         if (CsvRows.Columns(file).FirstOrDefault(c => !IsKnown(c)) is { } column)
         {
             throw new ResultsException(
-                $"{file} has a column '{column}', which would be lost; move it to another file");
+                $"cannot update {file}: its unknown column '{column}' would be lost; move that column to another file");
         }
 
         int place = rows.FindLastIndex(r => !(TimeOf(r) > TimeOf(row))) + 1;
@@ -55,7 +55,7 @@ public static class TrendReport
         List<TrendRow> rows = Read(file);
         if (rows.Count == 0)
         {
-            throw new ResultsException($"there is no trend in {file}; start one with: harness trend add");
+            throw new ResultsException($"no runs are recorded in {file}; add one with: harness trend add");
         }
 
         if (TrendSetup.Conflict(rows.Select(r => r.Setup)) is var (one, other))

@@ -83,7 +83,7 @@ internal static class HtmlWriter
 
     private static string Write(AnomalyEntry anomaly) => "<figure><figcaption>"
         + Element("b", IsolationText.Title(anomaly))
-        + Element("p", "An arrow points to a transaction that must come later. No order satisfies them all.", "muted")
+        + Element("p", "Each arrow points to a transaction that must come later. The arrows form a cycle, so no valid order exists.", "muted")
         + $"</figcaption><div class=\"scroll\">{CycleSvg.Render(anomaly)}</div>"
         + Write(new Paragraphs([.. IsolationText.Sentences(anomaly)], ParagraphStyle.Bullets)) + "</figure>";
 
@@ -133,7 +133,7 @@ internal static class HtmlWriter
     private static string Read(string name)
     {
         using StreamReader reader = new(typeof(HtmlWriter).Assembly.GetManifestResourceStream(name)
-            ?? throw new InvalidOperationException($"{name} is not in the assembly"));
+            ?? throw new InvalidOperationException($"embedded resource '{name}' was not found"));
         return string.Join('\n', reader.ReadToEnd().Split('\n').Select(line => line.Trim())
             .Where(line => line.Length > 0 && !line.StartsWith("//", StringComparison.Ordinal)
                 && !line.StartsWith("/*", StringComparison.Ordinal)));

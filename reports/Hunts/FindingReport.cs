@@ -26,7 +26,7 @@ public static class FindingReport
                 .. finding.Example is { } example ? [new ChartBlock(new CounterexampleChart(example).Build("example"))]
                     : Array.Empty<Block>(),
                 new Section("Sequence of events",
-                    new Listing("seconds since the load began; each log's rarest lines are shown at the time the harness saw them; "
+                    new Listing("times are seconds since the load began; only the rarest log lines are shown, timestamped when the harness read them; "
                         + "a value such as 1.35 is the 35th value from writer 1",
                         string.Join('\n', Events(finding, findings.Clock)))),
                 new ChartBlock(TimelineChart.Build(findings)),
@@ -63,13 +63,13 @@ public static class FindingReport
     internal static string HowOften(Recurrence recurrence)
     {
         return recurrence.OfFewest is { } fewest
-            ? $"{Words(fewest)} with the fewest faults, and {Words(recurrence.OfFirst)} with all faults"
+            ? $"{Words(fewest)} with the minimized fault plan, and {Words(recurrence.OfFirst)} with the original plan"
             : Words(recurrence.OfFirst);
 
         static string Words(Repeats repeats) => repeats switch
         {
             { Runs: 0, WereGivenUp: false } => "not repeated",
-            { Runs: 0 } => "repeated only in inconclusive runs",
+            { Runs: 0 } => "all repeats were inconclusive",
             _ => $"reproduced in {repeats.Shown} of {Units.Count(repeats.Runs, "repeat")}"
                 + (repeats.WereGivenUp ? " (further repeats were inconclusive)" : ""),
         };
@@ -178,7 +178,7 @@ public static class FindingReport
             from last in finding.LastWrites
             where last.Write is not null
             select (clock.Seconds(last.Write!.Value.InvokeNanos), "REPLICA",
-                $"write {ValueIdentity.Format(last.Write!.Value.Value)} is sent; {last.Node} ends up with no later write"));
+                $"write {ValueIdentity.Format(last.Write!.Value.Value)} is sent; it is the newest write on {last.Node} at the end of the run"));
         events.AddRange(
             from sample in HuntRow.NewLeaders(finding.Run.Nodes)
             where clock.Seconds(sample.TNs) < to

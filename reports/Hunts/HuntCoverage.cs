@@ -68,7 +68,7 @@ internal static class HuntCoverage
     {
         if (learned.Goodput is double goodput)
         {
-            yield return $"it sustains {Units.Rate(goodput)}";
+            yield return $"the store sustains {Units.Rate(goodput)}";
         }
 
         if (learned.FailoverNanos is long failover)

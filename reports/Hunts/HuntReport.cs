@@ -51,7 +51,7 @@ public static class HuntReport
                     WithCause("stops", "had a node stop for an allowed reason", CauseKind.AllowedStop, counted),
                     WithCause("unjudged", "could not check every promise", CauseKind.PartlyJudged, counted),
                     new Labelled("in logs", [.. Kept(hunt.Alarms)]),
-                    WithCause("bypassed", "had link faults that did not count", CauseKind.FaultNotAsPlanned, counted),
+                    WithCause("bypassed", "had link faults that were ineffective", CauseKind.FaultNotAsPlanned, counted),
                     new Labelled("in doubt", Listed(hunt, FindingState.Unconfirmed)),
                     Runs("uncounted", "had no conclusive result", hunt.Uncounted),
                     new Labelled("skipped", [.. NotGiven(hunt.Refused)]),
@@ -98,7 +98,7 @@ public static class HuntReport
         HuntOutcome.NoRunCounted => $"no run of {hunt.Store} was conclusive",
         HuntOutcome.NoFaultTested => $"{hunt.Store} was not tested under any fault; " + hunt switch
         {
-            { Choices.Faults: [] } => "none worked in the trial",
+            { Choices.Faults: [] } => "no fault could be injected in the trial run",
             { Uncounted: [] } => "raise --budget",
             _ => "see the inconclusive runs",
         },
@@ -114,7 +114,7 @@ public static class HuntReport
         if (hunt.Uncounted.Count > hunt.Counted.Count)
         {
             int all = hunt.Counted.Count + hunt.Uncounted.Count;
-            clauses.Add($"little was tested, since {hunt.Uncounted.Count} of {all} runs were inconclusive");
+            clauses.Add($"coverage is low because {hunt.Uncounted.Count} of {all} runs were inconclusive");
         }
 
         string runs = Units.Count(hunt.Counted.Count, "run");

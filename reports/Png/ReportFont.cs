@@ -48,7 +48,7 @@ internal sealed class ReportFont : IFontResolver
     {
         using Stream stream = typeof(ReportFont).Assembly.GetManifestResourceStream(
             "Testbed.Reports.Fonts." + file)
-            ?? throw new InvalidOperationException($"the font {file} is not in the assembly");
+            ?? throw new InvalidOperationException($"embedded font '{file}' was not found");
         return SKTypeface.FromStream(stream);
     }
 }

@@ -61,7 +61,7 @@ internal static class RateChart
                 .. bounds.Length > 0 ? [Bound] : Array.Empty<LegendEntry>(),
                 .. search.Met is null ? Array.Empty<LegendEntry>() : [Found],
             ],
-            Empty = curves.Count == 0 ? "no run has a latency to show" : null,
+            Empty = curves.Count == 0 ? "no latency data is available" : null,
         };
     }
 

@@ -43,7 +43,7 @@ internal static class RateDocument
                     + "operation counts as infinitely slow.",
                     "Two runs met the thresholds at or above the reported rate. Other load on the machine "
                     + "only makes runs worse, so the search ends when a 9 % higher rate is unlikely to pass. "
-                    + "Misses below the reported rate show how often runs were affected; leave headroom accordingly.",
+                    + "Failed runs below the reported rate show how often such interference occurred; leave headroom accordingly.",
                 ]),
                 Provenance.Of(m, "Provenance of the first run"),
             ],

@@ -9,7 +9,7 @@ internal static class AnomalyBlocks
     public static Section Of(IsolationFinding found) => new("Anomaly",
     [
         .. found.Anomalies.Take(1).SelectMany(Of),
-        Section.Appendix("The smallest example of each other kind", [.. found.Anomalies.Skip(1).SelectMany(Of)]),
+        Section.Appendix("Minimal examples of the other anomaly types", [.. found.Anomalies.Skip(1).SelectMany(Of)]),
     ]);
 
     public static IEnumerable<Block> Of(AnomalyEntry anomaly)

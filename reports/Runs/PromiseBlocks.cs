@@ -32,7 +32,7 @@ public static class PromiseBlocks
                     f => f.Held switch { true => "held", null => "not judged", _ => f.IsPromised ? "BROKEN" : "broken" },
                     f => f.Held switch { true => Tone.Green, null => Tone.Muted, _ => Tone.Vermilion })
                 .Text("found", f => f.Found) with { In = isBrief ? Media.Page : Media.All },
-            Section.Appendix("The smallest example of each", new LabelledList(
+            Section.Appendix("Minimal example of each violation", new LabelledList(
                 [.. findings.Where(f => f.Example is not null && Checker.Promises.LevelOf(f.Promise) is null)
                     .Select(f => new Labelled(PromiseText.Of(f), f.Example!))])));
     }
@@ -45,7 +45,7 @@ public static class PromiseBlocks
         return new Section("Stale reads",
             TableOf(rows.Where(row => row.Phase == PhaseNames.Measured || (row.Node == StalenessRow.AllNodes
                 && (PhaseNames.IsMeasured(row.Phase) ? hasPhases : row.StaleReads > 0)))),
-            Section.Appendix("Each node in each phase", TableOf(rows.Where(row => row.Node != StalenessRow.AllNodes))));
+            Section.Appendix("Breakdown by node and phase", TableOf(rows.Where(row => row.Node != StalenessRow.AllNodes))));
     }
 
     private static Table TableOf(IEnumerable<StalenessRow> rows)

@@ -45,7 +45,7 @@ public static class PromiseCauses
             CauseKind kind = open.IsPromised && !isExcused && MustBeJudged(open.Promise, judged)
                 ? CauseKind.PromiseNotJudged
                 : CauseKind.PartlyJudged;
-            string detail = $"{PromiseText.Of(open)} could not be judged: {open.Found}";
+            string detail = $"{PromiseText.Of(open)} could not be checked: {open.Found}";
             yield return new Cause(kind, detail) { Promise = open.Promise };
         }
     }

@@ -65,7 +65,7 @@ internal static class Provenance
         "Shaded intervals run from when a fault was actually applied to when it was healed.",
         "A stall is the longest time without a response after the first fault: the slowest operation "
         + "(including timeouts), the longest series of windows without a success, or the longest time in which "
-        + "every operation on one key failed. Noticed, first success and full service (five stable seconds) are measured "
+        + "every operation on one key failed. \"Noticed\", \"first success\" and \"full service\" (five stable seconds) are measured "
         + "from the fault, with a resolution of 100 ms.",
         "Lost writes are a lower bound: a loss cannot be detected if the write was overwritten before being read.",
         .. runs.All(r => r.Run.Manifest.SystemFacts.HidesStored) ? Array.Empty<string>() :
@@ -91,13 +91,13 @@ internal static class Provenance
                 + "all nodes loses everything."),
             At(Durability.Os,
                 "a write is acknowledged once the operating system has it. It survives a killed "
-                + "process, not a power failure."),
+                + "process, but not a power failure."),
             At(Durability.Fsync,
                 "a write is acknowledged once it is flushed. Whether the disk honors flushes was not tested."),
             .. FaultKinds.All.Where(kind => kinds.Contains(kind.Name) && kind.Untested is not null)
                 .Select(kind => If(m => !IsOn(m, ClusterKind.Attach), kind.Untested!)),
             If(m => IsOn(m, ClusterKind.Attach) && kinds.Count > 0,
-                "Faults were commands from the system description. Probes confirmed that they took effect; side effects were not checked."),
+                "Faults were injected by commands from the store description. Probes confirmed that they took effect; side effects were not checked."),
             kinds.Count > 0 ? null
                 : "No fault was applied, so availability under failures was not tested.",
             If(m => m.Nodes > 0 && IsOn(m, ClusterKind.Process),

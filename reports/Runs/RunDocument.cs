@@ -213,7 +213,7 @@ internal static class RunDocument
                         findings.Of(phase, total.Operation) is { } o ? LatencyPoint.P99.Of(o) : null))),
             new Paragraphs(phases.Length > 1 && phases.Any(findings.IsDisturbed)
                 ? ["* disturbed: these latencies may be caused by the machine, not by the store or a fault"] : []),
-            Section.Appendix("Each phase in full",
+            Section.Appendix("Details by phase",
                 Outcomes(
                     Table.Of(findings.Phases.SelectMany(findings.Ordered)).Text("phase", o => o.Phase))));
     }
@@ -343,7 +343,7 @@ internal static class RunDocument
                 n => n.Restarts == 0 ? "" : n.CaughtUp ? "yes" : "NO")
             .Each(NodeMetric.All.Where(f => f.Header is not null && f.Over(summary.Nodes) is not null),
                 (table, chart) => table.Number(chart.Header!, n => Units.Of(chart, n.Of(chart)))),
-        Section.Appendix("The client's own counters",
+        Section.Appendix("Client counters",
             Provenance.Pairs(
                 summary.ClientCounters.Select(c => KeyValuePair.Create(c.Key, Units.Count(c.Value))))))
     {

@@ -73,7 +73,7 @@ public static class SummaryForms
                 suite, cause.Promise is { } promise ? PromiseText.Of(promise) : "recovery", 0, null, cause.Detail)),
             .. summary.Limits.Select(threshold => new JUnitCase(
                 suite, threshold.Limit, 0, threshold.IsMet == false ? $"missed: {threshold.Found}" : null,
-                threshold.IsMet is null ? $"not judged because the run is {summary.Verdict.Word()}: {threshold.Found}"
+                threshold.IsMet is null ? $"not evaluated because the run is {summary.Verdict.Word()}: {threshold.Found}"
                     : null)
             {
                 Output = threshold.Found,

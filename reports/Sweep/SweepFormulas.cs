@@ -19,45 +19,45 @@ internal static class SweepFormulas
 
         yield return $"Every message has a {WireBytes.LengthPrefix}-byte length prefix, as does "
             + "every frame. Over gRPC streams a frame has "
-            + $"{WireBytes.Alone(1000) - 1000 - WireBytes.LengthPrefix} bytes of gRPC and HTTP/2 instead. "
+            + $"{WireBytes.Alone(1000) - 1000 - WireBytes.LengthPrefix} bytes of gRPC and HTTP/2 overhead instead. "
             + "The lower bound assumes full frames; the upper bound assumes one gRPC frame per message.";
         yield return "The indexes of the store take about 16 bytes per key. Rounding to blocks and "
             + "free space in slabs are not predicted, nor is memory outside the store.";
-        yield return "Not counted: hellos, idle heartbeats, digests, flow control, and the "
-            + "nodes' responses to the sampler (about 10 kB/s per node), which matter most when rates "
+        yield return "Predictions exclude handshakes, idle heartbeats, digests, flow control, and "
+            + "monitoring responses (about 10 kB/s per node), which matter most when rates "
             + "are low and values small.";
-        yield return "Nothing is predicted for CPU time, goodput and latency.";
+        yield return "CPU time, goodput and latency are not predicted.";
     }
 
     private static IEnumerable<string> Ecc(BytePrediction p)
     {
         int key = p.KeyBytes;
-        yield return $"ECC stores, for a value of V bytes, n = {p.Nodes} elements of ceil(V "
-            + $"/ {p.DataElements}); each takes "
-            + $"{Extra(RecordBytes.Element(key, 342, 1024) - 342)} more: {WireBytes.ElementPrefix} for "
-            + $"a checksum of the whole value, a header, a key of {key}, indexes.";
-        yield return $"ECC put: to each of {p.Nodes} nodes a pre-write of {WireBytes.PreWrite(key, 0)} + "
-            + $"element and a finalise of {WireBytes.Finalize(key)}, answered with {WireBytes.PreWriteAck} "
-            + $"and {WireBytes.EccReply}.";
-        yield return $"ECC get: a read of {WireBytes.Read(key)} to each node of a quorum, answered with "
-            + $"{WireBytes.ReadReply(0)} + element by {p.DataElements} of them.";
+        yield return $"ECC stores a value of V bytes as n = {p.Nodes} elements of ceil(V "
+            + $"/ {p.DataElements}) bytes. Each element has "
+            + $"{Extra(RecordBytes.Element(key, 342, 1024) - 342)} bytes of overhead: a checksum of the whole value ({WireBytes.ElementPrefix} bytes), "
+            + $"a header, the key ({key} bytes) and index entries.";
+        yield return $"ECC put: the client sends each of {p.Nodes} nodes a pre-write ({WireBytes.PreWrite(key, 0)} bytes plus "
+            + $"the element) and a finalise request ({WireBytes.Finalize(key)} bytes). The replies are {WireBytes.PreWriteAck} "
+            + $"and {WireBytes.EccReply} bytes.";
+        yield return $"ECC get: the client sends {WireBytes.Read(key)} bytes to each node of a quorum, and "
+            + $"{p.DataElements} of those nodes reply with {WireBytes.ReadReply(0)} bytes plus an element.";
     }
 
     private static IEnumerable<string> Raft(BytePrediction p)
     {
         int key = p.KeyBytes;
-        yield return $"Raft stores n = {p.Nodes} copies; each "
-            + $"takes {Extra(RecordBytes.Replica(key, 1024) - 1024)} bytes more: a "
-            + $"header, a key of {key}, indexes. An entry that every member holds leaves the log in memory.";
-        yield return $"Raft put: {WireBytes.Request(key, 0, isWrite: true)} + V to the leader, an entry of "
-            + $"{WireBytes.Entry(key, 0)} + V to each of {p.Nodes - 1} followers after an append header of "
-            + $"{WireBytes.AppendHead}, answered "
-            + $"with {WireBytes.AppendReply}; {WireBytes.Reply(0)} to the client.";
-        yield return $"Raft get: {WireBytes.Request(key, 0, isWrite: false)} to the "
-            + $"leader, {WireBytes.Reply(0)} + V back"
-            + (p.LeaseReads ? ", by lease without a round."
-                : $"; a round of {WireBytes.Heartbeat} and {WireBytes.HeartbeatReply} with "
-                    + $"{p.AskedFollowers} followers, shared by reads.");
+        yield return $"Raft stores n = {p.Nodes} copies. Each copy "
+            + $"has {Extra(RecordBytes.Replica(key, 1024) - 1024)} bytes of overhead: a "
+            + $"header, the key ({key} bytes) and index entries. A log entry is dropped from memory once every member has it.";
+        yield return $"Raft put: the client sends {WireBytes.Request(key, 0, isWrite: true)} + V bytes to the leader, which sends an entry of "
+            + $"{WireBytes.Entry(key, 0)} + V bytes to each of {p.Nodes - 1} followers, with an append header of "
+            + $"{WireBytes.AppendHead} bytes. Each follower replies "
+            + $"with {WireBytes.AppendReply} bytes, and the client receives {WireBytes.Reply(0)} bytes.";
+        yield return $"Raft get: the client sends {WireBytes.Request(key, 0, isWrite: false)} bytes to the "
+            + $"leader and receives {WireBytes.Reply(0)} + V bytes"
+            + (p.LeaseReads ? ". Lease reads need no heartbeat round."
+                : $". Concurrent reads share a heartbeat round ({WireBytes.Heartbeat} bytes per request, {WireBytes.HeartbeatReply} per reply) with "
+                    + $"{p.AskedFollowers} followers.");
     }
 
     private static string Extra(double bytes) => bytes.ToString("0", CultureInfo.InvariantCulture);

@@ -8,7 +8,7 @@ internal static class CacheText
     public static string Ratio(double? ratio) => Units.Percent(ratio is double known ? Math.Round(known, 3) : null);
 
     public static string Total(CacheMetrics cache) => cache.HitRatio is null
-        ? "no read was answered"
+        ? "no reads completed"
         : $"hit ratio {Ratio(cache.HitRatio)}: {Hits(cache)}";
 
     public static string Hits(CacheMetrics cache) =>

@@ -135,22 +135,22 @@ internal static class FaultSentences
         long end = start + findings.Run.Summary.MeasuredNs;
         if (faults.Min(f => f.AppliedNs) - start < Availability.BaselineNanos + WindowSeries.WindowNs)
         {
-            return $"recovery was not measured: it needs more than {Units.Nanos(Availability.BaselineNanos)} before the first fault";
+            return $"recovery was not measured: it needs a baseline of more than {Units.Nanos(Availability.BaselineNanos)} before the first fault";
         }
 
         long observed = end - faults.Max(f => f.CaughtUpNs ?? f.HealedNs ?? end);
         if (observed < Availability.RecoveryNanos + SettlingNanos)
         {
-            return $"recovery was not measured: it needs {Units.Nanos(Availability.RecoveryNanos + SettlingNanos)} after the last node is back";
+            return $"recovery was not measured: the run must continue for {Units.Nanos(Availability.RecoveryNanos + SettlingNanos)} after the last node rejoins";
         }
 
-        return $"goodput or latency did not recover in the {Units.Nanos(observed)} after the last node was back{doubt}";
+        return $"goodput or latency did not recover in the {Units.Nanos(observed)} after the last node rejoined{doubt}";
     }
 
     /// <summary>Returns the suffix that marks a metric as possibly affected by other load on the machine.</summary>
     public static string Doubt(bool isDisturbed) => isDisturbed ? " (disturbed)" : "";
 
-    public static string Keys(KeyAvailability keys) => keys.Seconds.Count == 0 ? "all were available all the time"
+    public static string Keys(KeyAvailability keys) => keys.Seconds.Count == 0 ? "all keys were available throughout the run"
         : $"{Units.Percent(keys.MeanShare)} were available on average, {Units.Percent(keys.LowestShare)} in the worst "
             + $"second; some were unavailable for {Units.Count(keys.Seconds.Count, "second")}";
 
@@ -184,7 +184,7 @@ internal static class FaultSentences
             : $"{(rebuild.Standing == "lost" ? "LOST" : rebuild.Standing)} at the end, "
                 + $"votes in {rebuild.SlotsReady} of {rebuild.Slots} slots")
         + (rebuild.ReadBytes == 0 ? ""
-            : $": read {Units.Bytes(rebuild.ReadBytes)} for {Units.Bytes(rebuild.RebuiltBytes)} of elements")
+            : $": read {Units.Bytes(rebuild.ReadBytes)} to rebuild {Units.Bytes(rebuild.RebuiltBytes)}")
         + (rebuild.ReadPerRebuilt is double perByte ? $", {Units.Times(perByte)}" : "");
 
     private static string Budget(BudgetSpan span, string end)

@@ -61,7 +61,7 @@ public static class IsolationText
     [
         .. anomaly.Explanation.Take(MaxShown),
         .. anomaly.Cycle.Count > MaxShown
-            ? [$"The cycle has {Units.Count(anomaly.Cycle.Count)} transactions; the JSON has them all."]
+            ? [$"The cycle has {Units.Count(anomaly.Cycle.Count)} transactions; see the JSON output for the full list."]
             : Array.Empty<string>(),
         .. anomaly.Faults.Count > 0 ? [$"Active faults: {string.Join(", ", anomaly.Faults)}."] : Array.Empty<string>(),
     ];

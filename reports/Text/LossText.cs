@@ -30,7 +30,7 @@ internal static class LossText
 
         string beside = summary.DeclaredLost is { LostWrites: > 0 }
             ? ", including the data declared LOST"
-            : summary.DeclaredLost is not null ? " apart from what was declared LOST"
+            : summary.DeclaredLost is not null ? ", excluding the data declared LOST"
             : summary.ReadBack is { UnansweredKeys: > 0 } read
                 ? $", but only {Units.Count(read.AnsweredKeys)} of "
                     + $"{Units.Count(read.AnsweredKeys + read.UnansweredKeys)} keys could be read back"
@@ -46,7 +46,7 @@ internal static class LossText
         CheckMetrics check = summary.Check;
         if (check.SuspectWrites > 0)
         {
-            yield return $"{Units.Count(check.SuspectWrites.Value)} suspect, since reads saw only an older value";
+            yield return $"{Units.Count(check.SuspectWrites.Value)} possibly lost (reads saw only an older value)";
         }
 
         if (check.UnreadWrites > 0)

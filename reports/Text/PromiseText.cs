@@ -35,13 +35,13 @@ public static class PromiseText
             bool isLevel = Promises.LevelOf(promise) is not null;
             if (isLevel && !hasTransactions)
             {
-                return $"{Of(promise)} is a promise about transactions, and there are none; it needs {remedy}";
+                return $"'{Of(promise)}' applies only to transactions; use {remedy}";
             }
 
             if (!isLevel && hasTransactions && promise != Promise.NoLostWrites)
             {
-                return $"{Of(promise)} is a promise about single keys; transactions are checked against "
-                    + "no-lost-writes and one of "
+                return $"'{Of(promise)}' applies only to single-key operations; for transactions, use "
+                    + "no-lost-writes or one of "
                     + string.Join(", ", Enum.GetValues<Isolation>().Select(IsolationText.Of));
             }
         }
@@ -67,7 +67,7 @@ public static class PromiseText
         if (all.AllowsMisses && (all.Has(Promise.Linearizable) || all.Has(Promise.NoLostWrites)))
         {
             throw new FormatException(
-                "cache allows evictions, which linearizable and no-lost-writes forbid; promise one or the other");
+                "'cache' cannot be combined with 'linearizable' or 'no-lost-writes', because it allows evictions");
         }
 
         return all;
@@ -87,7 +87,7 @@ public static class PromiseText
                 $"{shown} needs a bound with a unit; write \"{Of(Promise.Staleness, ExampleNanos)}\", in quotes"),
             ({ } known, [_]) when known != Promise.Staleness => promises.With(known),
             _ when word == Nothing => throw new FormatException($"{shown} cannot be combined with other promises"),
-            _ => throw new FormatException($"{shown} is not a promise"
+            _ => throw new FormatException($"unknown promise {shown}"
                 + (hint(word, Words) is { Length: > 0 } meant ? meant : "; choose from " + string.Join(", ", Words))),
         };
     }

@@ -38,18 +38,18 @@ public sealed record Threshold(string Text, ThresholdMetric Metric, string Compa
     /// <param name="shown">The bound, formatted for display.</param>
     public static Threshold Of(string metric, string comparison, double bound, string shown) => new(
         $"{metric} {comparison} {shown}",
-        ThresholdMetrics.Find(metric) ?? throw new ArgumentException("there is no such metric", nameof(metric)),
+        ThresholdMetrics.Find(metric) ?? throw new ArgumentException("unknown metric", nameof(metric)),
         comparison, bound, PhaseNames.Measured);
 
     /// <summary>Explains why a run with this scope cannot produce the metric. Returns null if it can.</summary>
     public string? WhyNotIn(ThresholdScope scope)
     {
         return Phase != PhaseNames.Measured && !scope.Phases.Contains(Phase)
-            ? $"this run has no phase {Phase}, only {List(scope.Phases)}"
+            ? $"this run has no '{Phase}' phase, only {List(scope.Phases)}"
             : Metric.Thing is string thing && !scope.Operations.Any(Metric.IsAbout)
                 ? $"{scope.Workload} has no {thing}, only {List(scope.Operations)}"
             : IsRelative && !scope.Phases.Contains(PhaseNames.Steady)
-                ? $"this run has no phase {PhaseNames.Steady} to compare with"
+                ? $"a relative threshold requires a '{PhaseNames.Steady}' phase, which this run does not have"
             : scope.Lacks.TryGetValue(Metric.Source, out string? why)
                 ? $"{Metric.Name} cannot be measured: {why}"
             : null;
@@ -103,8 +103,8 @@ public sealed record Threshold(string Text, ThresholdMetric Metric, string Compa
         MetricValue steady = Metric.Of(run, PhaseNames.Steady);
         string times = ThresholdUnit.Ratio.Show(Bound);
         return steady.Value is double usual and > 0 && double.IsFinite(usual)
-            ? (usual * Bound, $"{times} the {Metric.Unit.Show(usual)} in steady")
-            : (null, $"{times} its value in steady, which is unknown");
+            ? (usual * Bound, $"{times} the steady-phase value of {Metric.Unit.Show(usual)}")
+            : (null, $"{times} the steady-phase value, which is unknown");
     }
 
     private string Missed(MetricValue value, double? bound, string words) => value switch

@@ -24,7 +24,7 @@ public static class ThresholdCheck
             {
                 string reason = FaultSentences.WrongLength(fault);
                 findings.Add(finding with { IsMet = null });
-                unjudged.Add(new Cause(CauseKind.FaultNotAsPlanned, $"{reason}, so \"{finding.Limit}\" was not judged")
+                unjudged.Add(new Cause(CauseKind.FaultNotAsPlanned, $"{reason}, so \"{finding.Limit}\" was not evaluated")
                 {
                     Threshold = finding.Limit,
                 });

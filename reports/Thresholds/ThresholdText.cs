@@ -34,11 +34,11 @@ public static partial class ThresholdText
             : phaseName.Length > 0 && !metric.HasPhases
                 ? $"{metric.Name} is not measured per phase; remove 'in {phaseName}'"
             : phaseName.Length > 0 && phase is null
-                ? $"'{phaseName}' is not one of the phases {string.Join(", ", PhaseNames.OfMeasured)}"
+                ? $"unknown phase '{phaseName}'; expected one of {string.Join(", ", PhaseNames.OfMeasured)}"
                     + hint(phaseName, PhaseNames.OfMeasured)
             : bound is null ? metric.Unit.WhyNot(value)
             : isRelative && phase is null or PhaseNames.Measured or PhaseNames.Steady
-                ? $"'{value}' compares a phase with steady; name the phase, such as 'in {PhaseNames.Degraded}'"
+                ? $"'{value}' is relative to the steady phase; specify the phase to compare, such as 'in {PhaseNames.Degraded}'"
             : "";
         threshold = why.Length > 0 ? null
             : new Threshold(plain, metric!, form.Groups["comparison"].Value, bound!.Value,
@@ -47,7 +47,7 @@ public static partial class ThresholdText
     }
 
     private static string Malformed(string text) =>
-        $"'{text}' is not a threshold such as \"read.p99 < 20ms\" or \"write.p99 < 50ms in degraded\""
+        $"invalid threshold '{text}': expected a form such as \"read.p99 < 20ms\" or \"write.p99 < 50ms in degraded\""
         + (text.AsSpan().ContainsAny('<', '>') ? "" : "; quote it, or the shell treats < and > as redirections");
 
     // The phase may also follow the metric: write.p99 in degraded < 50ms.
