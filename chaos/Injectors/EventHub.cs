@@ -8,7 +8,7 @@ public sealed class EventHub
 {
     private ImmutableList<Func<ClusterEvent, Task>> _listeners = [];
 
-    /// <summary>Publishes an event. The task completes when no fault needs the node held at it any longer.</summary>
+    /// <summary>Publishes an event. The task completes when all triggered faults allow the node to resume.</summary>
     public Task Raise(ClusterEvent seen) => Task.WhenAll(_listeners.Select(listener => listener(seen)));
 
     internal void Add(Func<ClusterEvent, Task> listener) =>

@@ -2,7 +2,10 @@ using Testbed.Faults;
 
 namespace Testbed.Injectors;
 
-/// <summary>Waits for the event that triggers a fault, and holds the node there until released or disposed.</summary>
+/// <summary>
+/// Waits for the event that triggers a fault. A node that is paused at the event stays paused until this object is
+/// released or disposed.
+/// </summary>
 internal sealed class EventWait : IDisposable
 {
     private readonly FaultTrigger _trigger;

@@ -1,17 +1,17 @@
 namespace Testbed.Injectors;
 
 /// <summary>
-/// The evidence that a fault took effect or was healed. Decisions are based on its properties; <see cref="ToString"/>
-/// formats it for the fault's record.
+/// The evidence that a fault took effect or was healed. Code should inspect its properties; <see cref="ToString"/>
+/// produces the human-readable text for the fault record.
 /// </summary>
 public abstract record FaultEvidence
 {
-    /// <summary>Wraps a plain remark that no decision depends on.</summary>
+    /// <summary>Creates evidence from informational text that has no structured data.</summary>
     public static implicit operator FaultEvidence(string text) => new Remark(text);
 
     /// <summary>
-    /// Explains why the fault, judged over its whole duration, did not have the requested effect. Null if it did. Only
-    /// the evidence of a healing sets this.
+    /// Explains why the fault did not have the requested effect over its whole duration, or null if it did. It is set
+    /// only on the evidence returned when the fault is healed.
     /// </summary>
     public virtual string? Refutation => null;
 

@@ -3,9 +3,9 @@ using Testbed.Faults;
 namespace Testbed.Injectors;
 
 /// <summary>
-/// Executes a fault plan on a cluster: injects each fault at its time or event, records the evidence, and heals it on
-/// schedule. Use one instance per run. If a fault cannot be injected, that is recorded and the run continues, but it
-/// proves nothing about that fault.
+/// Executes a fault plan on a cluster. Each fault is injected at its scheduled time or trigger event, and healed on
+/// schedule. The evidence of its effect is recorded. Use one instance per run. If a fault cannot be injected, the
+/// failure is recorded and the run continues without testing that fault.
 /// </summary>
 /// <param name="log">Receives every change of a fault's state.</param>
 /// <param name="originNanos">The start of the measurement on the run's clock. The plan's times are relative to
@@ -19,7 +19,10 @@ public sealed class FaultExecutor(
     private const long CatchUpTimeoutNanos = 30_000_000_000;
     private const long LeaderTimeoutNanos = 5_000_000_000;
 
-    /// <summary>A fault that starts late by at most this share of its length keeps its planned end.</summary>
+    /// <summary>
+    /// The start delay, as a fraction of a fault's duration, up to which the fault's planned end time is left
+    /// unchanged.
+    /// </summary>
     private const double NegligibleDelay = 0.05;
 
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
@@ -27,8 +30,8 @@ public sealed class FaultExecutor(
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// How long a node is held at its event while a fault is injected. The hold is short because most faults show their
-    /// effect only after the node resumes.
+    /// How long a node stays paused at the trigger event while a fault is injected. The pause is short because most
+    /// faults have a visible effect only after the node resumes.
     /// </summary>
     private static readonly TimeSpan ShortHold = TimeSpan.FromMilliseconds(50);
 
@@ -38,7 +41,9 @@ public sealed class FaultExecutor(
     private readonly Lock _lock = new();
     private readonly SortedDictionary<int, FaultRecord> _records = [];
 
-    /// <summary>When the phase ends, on the run's clock. No fault waits for its event, or lasts, beyond that.</summary>
+    /// <summary>
+    /// The end time of the phase, on the run's clock. Both active faults and waits for trigger events end by this time.
+    /// </summary>
     public long EndNanos { get; init; } = long.MaxValue;
 
     /// <summary>The current record of each fault, ordered by id. Faults that are not due yet are omitted.</summary>
@@ -84,7 +89,8 @@ public sealed class FaultExecutor(
         }
 
         await WaitUntilAsync(heal, cancel).ConfigureAwait(false);
-        // A restart has no duration: its healing is due as soon as the node is seen to have stopped.
+        // Never schedule healing before the fault was observed. A restart has zero duration, so it is healed as soon as
+        // the node has stopped.
         var wanted = Math.Max(heal, record.ObservedNanos ?? 0);
         await HealAsync(record with { HealRequestedNanos = wanted }, cancel).ConfigureAwait(false);
     }
@@ -131,8 +137,8 @@ public sealed class FaultExecutor(
     }
 
     /// <summary>
-    /// Reserves the event's node if the fault targets it. Returns false if the fault cannot start immediately, because
-    /// the node cannot be held while the fault waits.
+    /// Reserves the node that raised the event, if the fault targets that node. Returns false if the fault cannot start
+    /// immediately, since the node cannot stay paused until it can.
     /// </summary>
     private bool Claim(PlannedFault fault, ClusterEvent seen)
     {
@@ -155,7 +161,7 @@ public sealed class FaultExecutor(
         return true;
     }
 
-    /// <summary>Polls the leader, and offers an event whenever it changes or the first one is elected.</summary>
+    /// <summary>Polls the cluster and raises a <c>NewLeader</c> event whenever a new leader appears.</summary>
     private async Task WatchLeadersAsync(EventWait wait, CancellationToken cancel)
     {
         var former = await control.LeaderAsync(cancel).ConfigureAwait(false);
@@ -171,7 +177,7 @@ public sealed class FaultExecutor(
     }
 
     /// <param name="seen">The event that triggered the fault, or null if the fault is scheduled by time.</param>
-    /// <param name="wait">Holds the node at that event.</param>
+    /// <param name="wait">Keeps the node paused at the trigger event.</param>
     private async Task<FaultRecord> ApplyAsync(
         FaultRecord record, ClusterEvent? seen, EventWait? wait, CancellationToken cancel)
     {
@@ -199,7 +205,7 @@ public sealed class FaultExecutor(
             record = record with
             {
                 State = FaultState.Applied,
-                // Memory and disk take a while to run out; until then nothing has happened to the node.
+                // Exhausting memory or disk space takes time, so such a fault starts only when its effect is observed.
                 AppliedNanos = record.Fault.Kind.RunsOut ? observed : record.AppliedNanos,
                 ObservedNanos = observed,
                 Evidence = occasion + evidence,
@@ -229,7 +235,8 @@ public sealed class FaultExecutor(
         record = record with { AppliedNanos = now, PlannedHealNanos = record.HealRequestedNanos };
         if (record.HealRequestedNanos is { } heal && delay > NegligibleDelay * (heal - record.RequestedNanos))
         {
-            // A fault that ran into its own repetition would delay that one even more, without end.
+            // End the fault before its next repetition is due. Otherwise each repetition would delay the next one
+            // further.
             var repetition = plan.Faults
                 .Where(next => next.Kind == record.Fault.Kind && next.Target == record.Fault.Target)
                 .Select(next => originNanos + next.AtNanos).Where(at => at >= heal).DefaultIfEmpty(EndNanos).Min();

@@ -21,7 +21,9 @@ public interface INodeControl
     /// </summary>
     Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel);
 
-    /// <summary>Undoes what <see cref="InjectAsync"/> did; returns once the node serves again.</summary>
+    /// <summary>
+    /// Heals a fault injected by <see cref="InjectAsync"/>. Completes once the node is serving requests again.
+    /// </summary>
     Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel);
 
     /// <summary>Returns the current leader, or null if it is unknown or the store has no leader.</summary>

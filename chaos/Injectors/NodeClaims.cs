@@ -10,8 +10,8 @@ internal sealed class NodeClaims(ulong seed)
     private readonly Dictionary<int, Claim> _byFault = [];
 
     /// <summary>
-    /// Reserves a random candidate that has no fault or, failing that, only faults compatible with this one. Returns
-    /// null if no candidate qualifies.
+    /// Reserves a random candidate node for the fault. Prefers nodes without active faults, then nodes whose faults are
+    /// compatible with this one. Returns null if no candidate qualifies.
     /// </summary>
     public int? Take(IReadOnlyList<int> candidates, PlannedFault fault)
     {

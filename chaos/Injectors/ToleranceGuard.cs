@@ -3,15 +3,14 @@ using Testbed.Faults;
 namespace Testbed.Injectors;
 
 /// <summary>
-/// Keeps the number of unavailable nodes within the cluster's fault tolerance. A node that restarted empty counts as
-/// unavailable until it has caught up, because another fault in that period could destroy the last copy of a record.
-/// The times in a plan cannot rule that out.
+/// Keeps the number of unavailable nodes within the cluster's fault tolerance. A node that restarted without its data
+/// counts as unavailable until it has caught up, because another fault in that period could destroy the last copy of a
+/// record. A fixed schedule cannot prevent this, since catch-up time is not known in advance.
 /// </summary>
 /// <param name="tolerance">The number of nodes that may be down or missing data at the same time.</param>
 /// <param name="restartsEmpty">True if every node loses its data when it restarts.</param>
-/// <param name="hasCaughtUp">
-/// True when the node has caught up since the fault with this id was healed.
-/// </param>
+/// <param name="hasCaughtUp">Given a fault id, returns true if the affected node has caught up since that fault was
+/// healed.</param>
 public sealed class ToleranceGuard(int tolerance, bool restartsEmpty, Func<int, bool> hasCaughtUp)
 {
     private readonly Lock _lock = new();
@@ -60,8 +59,9 @@ public sealed class ToleranceGuard(int tolerance, bool restartsEmpty, Func<int, 
         }
     }
 
-    // A node that restarted empty may suffer more faults before it catches up. Catching up after any of those counts
-    // too. Faults that were not applied are ignored.
+    // Returns true if the node has an active fault, or has lost its data and not yet caught up. Further faults may
+    // interrupt its recovery, so catching up after any later fault also counts. Faults that were not applied are
+    // ignored.
     private bool Lacks(int node)
     {
         var met = _admitted.FindAll(each => each.Node == node && each.State != FaultState.NotApplied);

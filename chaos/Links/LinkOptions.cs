@@ -10,8 +10,8 @@ internal sealed class LinkOptionsException(string message) : Exception(message);
 internal sealed record LinkOptions
 {
     /// <summary>
-    /// The maximum number of links per proxy. It is enough to connect 32 nodes to each other and to their clients twice
-    /// on each of seven ports.
+    /// The maximum number of links per proxy. This allows 32 nodes with seven ports each, with two links to each port
+    /// from every peer and from the clients.
     /// </summary>
     public const int MaxLinks = 16384;
 
@@ -54,7 +54,10 @@ internal sealed record LinkOptions
     /// <summary>The address of the control port.</summary>
     public required IPEndPoint Control { get; init; }
 
-    /// <summary>Maps source addresses to party names. If empty, parties are identified by their processes.</summary>
+    /// <summary>
+    /// Maps source IP addresses to node or client names. If empty, the source of a connection is identified by looking
+    /// up the process that opened it.
+    /// </summary>
     public required IReadOnlyDictionary<IPAddress, string> Parties { get; init; }
 
     /// <summary>The directory of the certificate that control clients must present. Null allows any client.</summary>
@@ -63,10 +66,10 @@ internal sealed record LinkOptions
     /// <summary>True if the proxy exits when its standard input is closed.</summary>
     public bool ExitWithParent { get; init; }
 
-    /// <summary>True if a link refuses connections while its target does.</summary>
+    /// <summary>True if the proxy refuses connections whenever the link's target is not listening.</summary>
     public bool MirrorsPorts { get; init; }
 
-    /// <summary>Reads a command line; throws <see cref="LinkOptionsException"/>.</summary>
+    /// <summary>Parses the command line. Throws <see cref="LinkOptionsException"/> if it is invalid.</summary>
     public static LinkOptions Parse(IReadOnlyList<string> args)
     {
         var links = new List<LinkSpec>();

@@ -10,9 +10,11 @@ namespace Testbed.Links;
 /// <param name="Target">The real address of the destination.</param>
 internal sealed record LinkSpec(string From, string To, IPEndPoint Listen, IPEndPoint Target)
 {
-    /// <summary>Name in commands and counters, <c>n0>n1</c>.</summary>
+    /// <summary>The link's name in commands and counters, such as <c>n0>n1</c>.</summary>
     public string Name => PairName(From, To);
 
-    /// <summary>Returns the name of the traffic from source to sink, regardless of which side connected.</summary>
+    /// <summary>
+    /// Returns the name of the traffic direction from source to sink, regardless of which end opened the connection.
+    /// </summary>
     public static string PairName(string source, string sink) => source + ">" + sink;
 }

@@ -51,7 +51,7 @@ public static class ClusterCertificate
     /// Connects to a non-gRPC endpoint of the cluster. Throws <see cref="SocketException"/>, <see cref="IOException"/>
     /// or <see cref="AuthenticationException"/> on failure.
     /// </summary>
-    /// <param name="address">host:port.</param>
+    /// <param name="address">The endpoint's address, as host:port.</param>
     /// <param name="directory">The directory with the cluster's certificate, or null to disable TLS.</param>
     public static async Task<Stream> ConnectAsync(string address, string? directory, CancellationToken cancel)
     {
@@ -73,7 +73,7 @@ public static class ClusterCertificate
     /// Diagnoses a failed connection. Returns a one-line explanation if the node's TLS setup does not match the
     /// client's, or null if it matches or the node is unreachable.
     /// </summary>
-    /// <param name="address">host:port of the node.</param>
+    /// <param name="address">The node's address, as host:port.</param>
     /// <param name="certificates">The client's certificate directory, or null for plaintext.</param>
     public static async Task<string?> RefusalAsync(
         string address, string? certificates, CancellationToken cancel)

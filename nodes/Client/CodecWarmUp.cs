@@ -3,14 +3,15 @@ using Testbed.Erasure;
 namespace Testbed.Client;
 
 /// <summary>
-/// Encodes and decodes one value at each width that ECC may use while nodes are down. Each matrix shape has its own
-/// SIMD loop, which takes milliseconds to compile, and a healthy cluster uses only a few of them.
+/// Warms up the erasure codec by encoding and decoding a value with each data element count that may be used while
+/// nodes are down. Each matrix shape has its own SIMD loop, which takes milliseconds to JIT-compile, and a healthy
+/// cluster uses only a few of them.
 /// </summary>
 internal static class CodecWarmUp
 {
     private const int DefaultValueBytes = 1024;
 
-    /// <summary>Does nothing for a client without data elements.</summary>
+    /// <summary>Warms up the codec. Does nothing if the client does not use erasure coding.</summary>
     public static void Run(KvClientOptions options)
     {
         var nodes = options.Nodes.Count;

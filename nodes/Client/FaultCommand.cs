@@ -22,7 +22,7 @@ public sealed record FaultCommand
     public int? FasterPpm { get; init; }
 
     /// <summary>
-    /// Simulates a power failure within this time, during which no sync completes. The caller must then kill the node.
+    /// If set, blocks syncs for this long and then simulates a power failure. The caller must then kill the node.
     /// </summary>
     public TimeSpan? PowerOff { get; init; }
 }

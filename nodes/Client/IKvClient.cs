@@ -15,12 +15,14 @@ public interface IKvClient : IAsyncDisposable
     /// <summary>Begins an operation; never blocks.</summary>
     void Submit(KvOperation operation);
 
-    /// <summary>The client's counters (rounds, retries, hedges, bytes sent), by stable name.</summary>
+    /// <summary>
+    /// Returns the client's counters, such as round trips, retries and bytes sent, keyed by stable names.
+    /// </summary>
     IReadOnlyDictionary<string, long> Counters();
 
     /// <summary>
-    /// Warms up generic code that only a fault would run, without contacting the store. Returns the types that handle
-    /// failures, so that the caller can compile them in advance.
+    /// Warms up generic code paths that run only during faults, without contacting the store. Returns the types that
+    /// handle failures, so that the caller can JIT-compile them in advance.
     /// </summary>
     IEnumerable<Type> PrepareForFaults() => [GetType()];
 }
@@ -28,14 +30,15 @@ public interface IKvClient : IAsyncDisposable
 public sealed record KvClientOptions
 {
     /// <summary>
-    /// An ECC client replicates values up to this size in full on every node, unless the width is fixed.
+    /// The maximum size of a value that an ECC client replicates to every node instead of erasure-coding it. Does not
+    /// apply if <c>FixedWidth</c> is set.
     /// </summary>
     public const int WholeValueBytes = 64;
 
-    /// <summary><c>raft</c> or <c>ecc</c>.</summary>
+    /// <summary>The replication strategy: <c>raft</c> or <c>ecc</c>.</summary>
     public required string Strategy { get; init; }
 
-    /// <summary>host:port of every node, in node order.</summary>
+    /// <summary>The host:port address of each node, ordered by node id.</summary>
     public required IReadOnlyList<string> Nodes { get; init; }
 
     /// <summary>The node that is always tried first, even after it fails. If null, the client chooses.</summary>
@@ -59,18 +62,18 @@ public sealed record KvClientOptions
     /// <summary>True to always use gRPC. Otherwise gRPC is used only for nodes that lack the raw transport.</summary>
     public bool UsesGrpc { get; init; }
 
-    /// <summary>Data elements k of the ECC strategy; ignored for Raft.</summary>
+    /// <summary>The number of data elements (k) in the erasure code. Ignored for Raft.</summary>
     public int DataElements { get; init; } = 3;
 
     /// <summary>
-    /// ECC only. If true, puts always encode at width k and wait for f + k nodes. This is a baseline for comparison
-    /// with adaptive width.
+    /// If true, ECC puts always use k data elements and wait for f + k nodes, instead of using fewer data elements when
+    /// nodes are unavailable. This provides a baseline for evaluating the adaptive encoding.
     /// </summary>
     public bool FixedWidth { get; init; }
 
     /// <summary>
-    /// ECC only. The minimum delay before an operation hedges to more nodes or reduces its width. If zero, the delay
-    /// depends only on observed response times.
+    /// The minimum delay before an ECC operation sends hedged requests or re-encodes with fewer data elements. If zero,
+    /// the delay depends only on observed response times.
     /// </summary>
     public TimeSpan MinHedge { get; init; }
 
@@ -80,14 +83,14 @@ public sealed record KvClientOptions
     /// <summary>The size of the largest value that the workload writes, or null if unknown.</summary>
     public long? MaxValueBytes { get; init; }
 
-    /// <summary>Maximum operations outstanding.</summary>
+    /// <summary>The maximum number of outstanding operations.</summary>
     public int MaxInFlight { get; init; } = 4096;
 
     /// <summary>
-    /// Seed of the client's identity and tie-breaks; every client process and instance needs its own.
+    /// The random seed for the client id and for tie-breaking. It must be unique to each client instance.
     /// </summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>The name of a bug to plant in the client core, or null for none. Used only by tests.</summary>
+    /// <summary>The name of a deliberate bug to enable in the client, or null for none. For tests only.</summary>
     public string? TestPlant { get; init; }
 }

@@ -38,7 +38,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     private readonly ConcurrentQueue<Input> _inbox = new();
     private readonly ConcurrentQueue<KvOperation> _submitted = new();
 
-    // The fields below are accessed only by the loop's owner.
+    // The fields below are accessed only by the thread that runs the event loop.
     private readonly Queue<KvOperation> _waiting = new();
     private readonly KvOperation?[] _slots;
     private readonly Stack<int> _freeSlots;
@@ -98,7 +98,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         operation.DeadlineMicros = NowMicros() + operation.TimeoutMicros;
         if (IsOwner)
         {
-            // Called from a completion callback. The owner will start the operation, so no synchronization is needed.
+            // Called from a completion callback on the event loop's thread, so no synchronization is needed.
             _waiting.Enqueue(operation);
             return;
         }
@@ -228,8 +228,8 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
             : Math.Clamp(_core.DueMicros - begunMicros, ShortestRestMicros, LongestRestMicros)));
     }
 
-    // Close only the client, because the process may be a user's test runner. The core is not called again, and its
-    // output from this batch is not sent.
+    // On an unexpected exception, close the client instead of crashing the process, which may be a user's test runner.
+    // The protocol core is not called again, and its output from this batch is discarded.
     protected override bool Survives(Exception fault)
     {
         var where = fault.StackTrace?.Split('\n')[0].Trim();

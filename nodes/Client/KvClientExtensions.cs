@@ -77,7 +77,7 @@ public static class KvClientExtensions
 
     private sealed class AwaitedOperation : KvOperation
     {
-        // The awaiting code must not run on the client's loop.
+        // Run continuations asynchronously, so that awaiting code cannot block the client's event loop.
         private readonly TaskCompletionSource<KvResult> _completion = new(
             TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -73,7 +73,8 @@ public abstract class KvOperation
     public bool MayBeForwarded { get; set; }
 
     /// <summary>
-    /// The timeout. A write that times out is <see cref="Outcome.Unknown"/>. A read fails, since it has no effect.
+    /// The operation's timeout. A write that times out has the outcome <see cref="Outcome.Unknown"/>. A read that times
+    /// out is reported as failed, since it has no side effects.
     /// </summary>
     public long TimeoutMicros { get; set; } = 1_000_000;
 
@@ -101,7 +102,10 @@ public abstract class KvOperation
     /// <summary>The deadline on the client's monotonic clock, set on submission.</summary>
     internal long DeadlineMicros { get; set; }
 
-    /// <summary>Called once per submission, on the client's loop; must not block. May submit again.</summary>
+    /// <summary>
+    /// Called on the client's event loop when the operation completes. It must not block, but may resubmit the
+    /// operation.
+    /// </summary>
     protected internal abstract void OnCompleted();
 
     /// <summary>

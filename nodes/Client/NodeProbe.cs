@@ -34,7 +34,7 @@ public sealed class NodeProbe : IDisposable
         _admin = new NodeAdmin.NodeAdminClient(_channel);
     }
 
-    /// <summary>True when the node answers gRPC health with SERVING.</summary>
+    /// <summary>Returns true if the node's gRPC health check reports SERVING.</summary>
     public async Task<bool> IsServingAsync(CancellationToken cancel)
     {
         try
@@ -67,9 +67,9 @@ public sealed class NodeProbe : IDisposable
     }
 
     /// <summary>
-    /// Returns a one-line error with both versions if the node uses a different wire version. Returns null if they
-    /// match or the node does not respond. The node should already be serving, and gets ten seconds in case it is busy.
-    /// Unary calls work regardless of the wire version.
+    /// Checks that the node uses the same wire protocol version. Returns a one-line error on a mismatch, or null if the
+    /// versions match or the node does not respond. The node should already be serving; the ten-second timeout allows
+    /// for a busy node. Unary calls work regardless of the wire version.
     /// </summary>
     public async Task<string?> WireRefusalAsync(CancellationToken cancel)
     {
@@ -121,7 +121,7 @@ public sealed class NodeProbe : IDisposable
     /// Asks the leader to change the membership or transfer leadership. Node and network errors are returned, not
     /// thrown.
     /// </summary>
-    /// <param name="address">host:port of a node to be added; empty otherwise.</param>
+    /// <param name="address">The host:port address of the node to add. Empty for other changes.</param>
     public async Task<MembersAnswer> ChangeMembersAsync(
         MembersChange change, int node, string address, CancellationToken cancel)
     {
@@ -152,8 +152,8 @@ public sealed class NodeProbe : IDisposable
     /// Tells an ECC node to discard all its data. Returns null on success, or a one-line message if the reset failed or
     /// its outcome is unknown. Node and network errors are not thrown.
     /// </summary>
-    /// <param name="incarnation">The incarnation from the node's status. A different incarnation keeps its
-    /// data.</param>
+    /// <param name="incarnation">The incarnation reported in the node's status. The node rejects the reset if it does
+    /// not match.</param>
     public async Task<string?> ResetAsync(uint incarnation, CancellationToken cancel)
     {
         try
@@ -217,7 +217,7 @@ public sealed class NodeProbe : IDisposable
     public void Dispose() => _channel.Dispose();
 
     /// <summary>Creates a channel for unary calls, which connects on first use.</summary>
-    /// <param name="address">host:port of the node.</param>
+    /// <param name="address">The node's address, as host:port.</param>
     /// <param name="certificates">See <see cref="KvClientOptions.Certificates"/>.</param>
     /// <param name="pings">Enables keepalive pings, to reconnect if a machine disappears without closing the
     /// connection. Unsuitable for large calls, whose data would delay the pings.</param>

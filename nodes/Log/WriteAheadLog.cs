@@ -32,14 +32,14 @@ public sealed class WriteAheadLog : IDisposable
     // An exponential moving average of the group size, over about the last eight groups.
     private int _meanGroupBytes;
 
-    // The last sequence that is durable at the node's level. Written into each group, see
-    // LogOptions.WriteIsDurable.
+    // The sequence number of the last record that has reached the node's durability level. It is stored in each group
+    // header; see LogOptions.WriteIsDurable.
     private ulong _durable;
     private uint _chain;
     private uint _salt;
     private bool _broken;
 
-    // Null until the first call to Mark.
+    // The open extent file, or null until Mark is first called.
     private ILogFile? _extentFile;
     private LogExtent _extent;
 
@@ -214,8 +214,8 @@ public sealed class WriteAheadLog : IDisposable
         _extentFile?.Dispose();
     }
 
-    // The old segment is durable before the new one exists, and the new one's header before its first group:
-    // recovery relies on both.
+    // Starts a new segment. Recovery relies on two orderings: the old segment is durable before the new one is created,
+    // and the new header is durable before the first group is written.
     private void Roll()
     {
         SyncUnlessWriteIsDurable();

@@ -27,14 +27,14 @@ internal sealed class ByteGate(long limitBytes, ByteGate? whole = null)
     {
         whole?.Leave(bytes);
 
-        // The add is a full fence: either this sees the waiter, or the waiter sees the new count.
+        // Interlocked.Add is a full fence, so either this thread sees the waiter or the waiter sees the new count.
         if (Interlocked.Add(ref _bytes, -bytes) <= limitBytes)
         {
             Interlocked.Exchange(ref _waiter, null)?.TrySetResult();
         }
     }
 
-    /// <summary>Opens the gate permanently, because the stream has ended.</summary>
+    /// <summary>Releases all waiters and disables backpressure permanently. Called when the stream ends.</summary>
     public void Open()
     {
         Volatile.Write(ref _open, true);

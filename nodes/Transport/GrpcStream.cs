@@ -87,7 +87,7 @@ internal sealed class GrpcStream(IAsyncStreamReader<Frame> input, IAsyncStreamWr
     private static StreamEndedException Ended(RpcException ended) =>
         new((StreamEnd)ended.StatusCode, ended.Status.Detail);
 
-    // Only small frames have several parts, see Outbox.
+    // Joins a multi-part frame into one buffer. The copy is cheap because Outbox combines parts only into small frames.
     private ReadOnlyMemory<byte> InOnePiece(StreamFrame frame)
     {
         if (frame.Parts is [var only])

@@ -10,7 +10,7 @@ internal interface IFrameSink
     Task WriteAsync(StreamFrame frame);
 
     /// <summary>
-    /// Aborts the stream because the receiver is not reading. Called by the loop's owner, so it must not block.
+    /// Aborts the stream because the receiver is not reading. Called from the event loop, so it must not block.
     /// </summary>
     void Abort();
 }
@@ -25,31 +25,31 @@ internal interface IOutboxBudget
 }
 
 /// <summary>
-/// Queues messages for one endpoint. The loop's owner writes messages in place (<see cref="Begin"/>, <see cref="End"/>)
-/// and publishes them once per batch. A pump sends the published messages as soon as the previous frame is written. An
-/// idle stream therefore adds no delay, and frames grow naturally under load.
+/// Queues messages for one endpoint. The event loop writes messages in place (<see cref="Begin"/>, <see cref="End"/>)
+/// and publishes them once per batch. An asynchronous send loop (the pump) sends the published messages as soon as the
+/// previous frame is written. An idle stream therefore adds no delay, and frames grow naturally under load.
 /// </summary>
-/// <remarks>Only the loop's owner accesses the first group of fields. The second group is guarded by the lock on
-/// <c>_ready</c>. An outbox belongs to one stream and is discarded with it.</remarks>
+/// <remarks>Only the thread that runs the event loop accesses the first group of fields. The second group is guarded by
+/// the lock on <c>_ready</c>. An outbox belongs to one stream and is discarded with it.</remarks>
 internal sealed class Outbox(
     FrameBuffers pool, IFrameSink sink, long limitBytes, ByteCounters traffic, IOutboxBudget? room = null)
 {
     // Messages up to this size are always accepted, so that a short error can replace a reply that does not fit.
     private const int SmallBytes = 1024;
 
-    // Update the shared byte count in chunks, since an atomic update per reply is measurable at full load.
+    // Batch updates to the shared byte count, because one atomic update per reply has a measurable cost at full load.
     private const int MaxUncountedBytes = 32 * 1024;
 
-    // Above this backlog, handling of the endpoint's requests should pause. Only limitBytes aborts the stream.
+    // The backlog above which the endpoint's requests are paused. The stream is aborted only above limitBytes.
     private const long PauseBytes = 1024 * 1024;
 
-    // Accessed only by the loop's owner.
+    // Accessed only by the thread that runs the event loop.
     private readonly Builder _plain = new(pool);
     private Builder? _held;
     private bool _writingHeld;
     private int _uncounted;
 
-    // Shared between the owner and the pump.
+    // Shared between the event loop and the send loop (PumpAsync).
     private readonly Queue<FramePart> _ready = new();
     private readonly StreamFrame _frame = new();
     private bool _pumping;
@@ -57,7 +57,7 @@ internal sealed class Outbox(
     private volatile bool _isWriting;
     private TaskCompletionSource? _idle;
 
-    /// <summary>True while the owner has messages that it has not published.</summary>
+    /// <summary>True if messages have been written but not yet published.</summary>
     public bool IsDirty { get; set; }
 
     /// <summary>True while a frame is being written to the transport.</summary>
@@ -67,8 +67,8 @@ internal sealed class Outbox(
     public bool IsClosed => _closed;
 
     /// <summary>
-    /// The bytes written but not yet sent, including held messages. Up to 32 KiB of a batch are not counted until it is
-    /// published.
+    /// Counts the bytes written but not yet sent, including messages that wait for the log to become durable. The count
+    /// may lag by up to 32 KiB until the batch is published.
     /// </summary>
     public ByteGate Waiting { get; } = new(PauseBytes, room?.Waiting);
 
@@ -102,7 +102,10 @@ internal sealed class Outbox(
         }
     }
 
-    /// <summary>Queues all written messages that are not held, and starts the pump if it is idle.</summary>
+    /// <summary>
+    /// Queues the written messages for sending, except those that wait for durability, and starts the send loop if it
+    /// is idle.
+    /// </summary>
     public void Publish()
     {
         Count();
@@ -122,7 +125,10 @@ internal sealed class Outbox(
 
     public void Abort() => sink.Abort();
 
-    /// <summary>Moves the held messages to the caller, which later passes them to <see cref="Release"/>.</summary>
+    /// <summary>
+    /// Hands the caller the messages that must wait for durability. The caller later passes them to
+    /// <see cref="Release"/>.
+    /// </summary>
     public void TakeHeld(List<FramePart> destination)
     {
         if (_held is null)
@@ -135,7 +141,9 @@ internal sealed class Outbox(
         _held.Sealed.Clear();
     }
 
-    /// <summary>Queues a previously held part for sending. The caller must then call <see cref="Publish"/>.</summary>
+    /// <summary>
+    /// Queues messages that were waiting for durability. The caller must then call <see cref="Publish"/>.
+    /// </summary>
     public void Release(FramePart part)
     {
         lock (_ready)

@@ -1,14 +1,15 @@
 namespace Testbed.Transport;
 
 /// <summary>
-/// Serializes access to state that many threads supply with input, in the style of flat combining. A thread that queues
-/// input tries to become the owner and then processes all pending input, which avoids a thread handoff between
-/// receiving and sending. If another thread is the owner, that thread processes the input. A dedicated thread runs
-/// timer ticks, and takes over if a calling thread would be occupied for too long.
+/// An event loop that processes input from many threads, one batch at a time, in the style of flat combining. A thread
+/// that queues input tries to take ownership of the loop and then processes all pending input itself, which avoids a
+/// thread handoff between receiving and sending. If another thread owns the loop, that thread processes the input. A
+/// dedicated thread runs timer ticks, and takes over if a calling thread would be occupied for too long.
 /// </summary>
 internal abstract class OwnerLoop : IThreadPoolWorkItem
 {
-    // A calling thread, such as a socket reader, is released after this many batches.
+    // The maximum number of batches that a caller, such as a socket reader, runs before the dedicated thread takes
+    // over.
     private const int MaxBorrowedBatches = 8;
 
     private readonly object _sleep = new();
@@ -20,7 +21,8 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
     private bool _awake;
     private bool _stopping;
 
-    // The time of the next tick, written by the owner, and the dedicated thread's wake-up time, written by that thread.
+    // _dueMicros is the time of the next tick, set by the thread that runs the loop. _sleepsUntilMicros is the time at
+    // which the dedicated thread will wake, set by that thread.
     private long _dueMicros;
     private long _sleepsUntilMicros;
 
@@ -30,7 +32,7 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
         _time = time;
     }
 
-    /// <summary>True if the current thread is the owner.</summary>
+    /// <summary>True if the current thread is running the loop.</summary>
     protected bool IsOwner => Volatile.Read(ref _ownerThread) == Environment.CurrentManagedThreadId;
 
     /// <summary>Starts the loop's dedicated thread.</summary>
@@ -39,7 +41,7 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
     /// <summary>True if input is pending. May be read from any thread.</summary>
     protected abstract bool HasInput { get; }
 
-    /// <summary>Handles a bounded part of the input. Called by the owner only.</summary>
+    /// <summary>Processes one bounded batch of input. Called only by the thread that owns the loop.</summary>
     protected abstract void RunBatch();
 
     /// <summary>

@@ -29,7 +29,7 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
     private Task _heartbeat = Task.CompletedTask;
     private int _readsInPlace;
 
-    // The seconds spent waiting in the current read. Far below zero while no read is pending.
+    // The number of seconds that the current read has waited. Set to int.MinValue between reads to disable the timeout.
     private int _silentSeconds = int.MinValue;
 
     /// <summary>Creates a stream over a connection that has completed the <see cref="RawOpening"/> preface.</summary>

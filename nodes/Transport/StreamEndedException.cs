@@ -2,7 +2,7 @@ using Testbed.Wire;
 
 namespace Testbed.Transport;
 
-/// <summary>Why a stream ends. Both transports send these numbers, which are gRPC's status codes.</summary>
+/// <summary>The reason a stream ended. The values are gRPC status codes, and both transports use them.</summary>
 internal enum StreamEnd : byte
 {
     Cancelled = 1,

@@ -1,9 +1,9 @@
 namespace Testbed.Transport;
 
-/// <summary>A part of a frame: the first bytes of a pooled buffer.</summary>
+/// <summary>A segment of a frame, stored in the first <c>Length</c> bytes of a pooled buffer.</summary>
 internal readonly record struct FramePart(byte[] Buffer, int Length);
 
-/// <summary>A frame to send: parts that each hold whole messages.</summary>
+/// <summary>An outgoing frame, made up of buffer segments that each contain complete messages.</summary>
 internal sealed class StreamFrame
 {
     private readonly List<FramePart> _parts = [];

@@ -8,7 +8,7 @@ namespace Testbed.Transport;
 /// <summary>Receives the events of a <see cref="StreamLink"/>, in order and on one thread at a time.</summary>
 internal interface ILinkOwner
 {
-    /// <summary>The stream is open and the node has answered the handshake.</summary>
+    /// <summary>Called when the stream is open and the handshake has succeeded.</summary>
     void LinkUp(StreamLink link, Outbox outbox);
 
     /// <summary>
@@ -17,7 +17,7 @@ internal interface ILinkOwner
     /// </summary>
     void Received(StreamLink link, ReadOnlyMemory<byte> frame);
 
-    /// <summary>The stream broke or could not be opened. The link reconnects automatically.</summary>
+    /// <summary>Called when the stream breaks or cannot be opened. The link reconnects automatically.</summary>
     void LinkDown(StreamLink link, string reason);
 }
 
@@ -31,7 +31,7 @@ internal sealed record LinkSettings
     /// <summary>The stream is aborted if more than this many bytes are queued for the node.</summary>
     public required long OutgoingLimitBytes { get; init; }
 
-    /// <summary>Seed of the jitter between attempts.</summary>
+    /// <summary>The random seed for reconnect backoff jitter.</summary>
     public required ulong Seed { get; init; }
 
     /// <summary>The cluster name to send to the node, or null for none.</summary>
@@ -80,7 +80,7 @@ internal sealed class StreamLink
     /// </summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>Bytes received that the owner has not handled.</summary>
+    /// <summary>Counts the bytes received but not yet processed, to apply backpressure.</summary>
     public ByteGate Unhandled { get; } = new(UnhandledLimitBytes);
 
     /// <summary>Keeps the stream open until cancelled. Never throws.</summary>
@@ -111,8 +111,8 @@ internal sealed class StreamLink
     {
         lock (_sessionLock)
         {
-            // CancelAfter(0) cancels on the thread pool. The token's callbacks must not run on the loop's owner or
-            // under this lock.
+            // CancelAfter(0) cancels on the thread pool. The token's callbacks must not run on the event loop or under
+            // this lock.
             _session?.CancelAfter(0);
         }
     }

@@ -5,9 +5,9 @@ using System.Text.RegularExpressions;
 namespace Testbed.Links;
 
 /// <summary>
-/// Identifies the party that connected to a shared address by finding the local process that owns the socket. The
-/// party's name comes from the harness's process mark, an environment variable or the working directory. If none of
-/// them names a party, the parent process is checked.
+/// Identifies the node or client that connected to a shared listen address by finding the local process that owns the
+/// socket. The name comes from the harness's <c>ProcessMark</c>, an environment variable or the working directory. If
+/// none of these gives a known name, the parent process is checked.
 /// </summary>
 internal static partial class Dialler
 {
@@ -15,8 +15,10 @@ internal static partial class Dialler
 
     private static readonly string[] Tables = ["/proc/net/tcp", "/proc/net/tcp6"];
 
-    /// <summary>Returns the party that connected, or null if its process has exited or belongs to no party.</summary>
-    /// <param name="parties">The names of the possible parties.</param>
+    /// <summary>
+    /// Returns the name of the node or client that connected, or null if its process has exited or is not recognized.
+    /// </summary>
+    /// <param name="parties">The node and client names to look for.</param>
     public static string? PartyOf(IPEndPoint from, IPEndPoint to, IReadOnlyCollection<string> parties) =>
         OperatingSystem.IsLinux() && InodeOf(from.Port, to.Port) is { } inode
             ? PartyWith($"socket:[{inode}]", parties) : null;
@@ -30,7 +32,8 @@ internal static partial class Dialler
         {
             foreach (var line in File.ReadLines(table).Skip(1))
             {
-                // Number, local and remote address, state, queues, timers, retransmits, user, timeout, inode.
+                // The fields are: slot, local address, remote address, state, queues, timers, retransmits, uid, timeout
+                // and inode.
                 var fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
                 if (fields.Length > 9 && PortOf(fields[1]) == localPort && PortOf(fields[2]) == remotePort)
                 {
@@ -85,7 +88,10 @@ internal static partial class Dialler
         }
     }
 
-    /// <summary>Matches the harness's ProcessMark, whose last two digits are the node's index.</summary>
+    /// <summary>
+    /// Matches the file-lock limit that the harness uses to tag node processes (see <c>ProcessMark</c>). Its last two
+    /// digits are the node's index.
+    /// </summary>
     [GeneratedRegex(@"Max file locks +7357\d{12}0?(\d\d?) ")]
     private static partial Regex Mark();
 
@@ -105,7 +111,7 @@ internal static partial class Dialler
         }
     }
 
-    /// <summary>The port of an address such as <c>0100007F:1F90</c>.</summary>
+    /// <summary>Parses the port from a hexadecimal /proc/net/tcp address such as <c>0100007F:1F90</c>.</summary>
     private static int PortOf(string address) => int.Parse(
         address.AsSpan(address.LastIndexOf(':') + 1), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 }

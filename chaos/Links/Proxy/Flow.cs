@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace Testbed.Links;
 
-/// <summary>Totals of one direction of one link, over all its connections.</summary>
+/// <summary>Counts the bytes forwarded in one direction of a link, across all its connections.</summary>
 internal sealed class FlowTotals
 {
     private long _bytes;

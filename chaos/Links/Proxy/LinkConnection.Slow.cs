@@ -6,7 +6,9 @@ namespace Testbed.Links;
 /// <content>Forwards the flows that a rule stalls or slows down.</content>
 internal sealed partial class LinkConnection
 {
-    /// <summary>The data of one read and its delivery time. An empty piece marks the end of the flow.</summary>
+    /// <summary>
+    /// A chunk of data from one socket read, with its delivery time. An empty chunk marks the end of the stream.
+    /// </summary>
     private readonly record struct Piece(byte[] Bytes, int Count, long ReadAt, long DueAt);
 
     /// <summary>
@@ -22,7 +24,7 @@ internal sealed partial class LinkConnection
         var lastDue = 0L;
         var turns = 0;
 
-        // Time lost to a stall or to a full sink does not count as the proxy being late.
+        // Exclude time spent stalled or blocked on a full send buffer when measuring how late the proxy delivers data.
         var blockedUntil = 0L;
         int? read = count;
         Task<int>? reading = null;

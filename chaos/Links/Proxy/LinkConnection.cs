@@ -140,7 +140,8 @@ internal sealed partial class LinkConnection(
                 count = await CarryAsync(flow, buffer, count).ConfigureAwait(false);
             }
 
-            // If the target has exited, the other side's next connection must already be refused.
+            // The target may have exited. Probe its port before forwarding the close, so that an immediate reconnect is
+            // refused.
             if (count <= 0 && flow == Down)
             {
                 targetClosed();

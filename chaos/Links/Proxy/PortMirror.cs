@@ -28,13 +28,17 @@ internal sealed class PortMirror(IPEndPoint target, ILookup<Listener, Link> list
             _isListening = PortProbe.IsListening(target) ?? _isListening;
             foreach (var links in listeners)
             {
-                // A refusal cannot cross a partition, so a stalled link accepts connections and holds them.
+                // During a real partition a connection attempt hangs instead of being refused, so keep stalled links
+                // listening.
                 links.Key.SetOpen(_isListening || AreStalled([.. links]));
             }
         }
     }
 
-    /// <summary>A shared listener counts as stalled if the links of all peers are.</summary>
+    /// <summary>
+    /// Returns true if all links that share a listener are stalled. The fallback links for clients and other callers
+    /// need not be stalled.
+    /// </summary>
     private static bool AreStalled(Link[] links) => links.Any(link => link.IsStalled)
         && links.All(link => link.IsStalled || link.Spec.From is ProxyServer.Others or ProxyServer.Client);
 }

@@ -12,7 +12,7 @@ internal sealed class PortMirrors : IDisposable
 
     public PortMirrors(IReadOnlyDictionary<Link, Listener> listeners)
     {
-        // Linux releases a port that it chose itself when its socket stops listening, so those listeners stay open.
+        // Skip listeners bound to port 0, because Linux releases an ephemeral port when its socket stops listening.
         var mirrored = listeners.Keys.Where(link => link.Spec.Listen.Port != 0);
         foreach (var links in mirrored.GroupBy(link => link.Spec.Target))
         {

@@ -21,7 +21,10 @@ internal static class PortProbe
     // A target on this machine replies during the system call, so this only limits the wait for a lost packet.
     private const int TimeoutMillis = 1;
 
-    /// <summary>Returns null if the target neither accepted nor refused, for example with a full backlog.</summary>
+    /// <summary>
+    /// Returns whether the target is listening, or null if the probe was inconclusive, for example because the backlog
+    /// is full.
+    /// </summary>
     public static bool? IsListening(IPEndPoint target)
     {
         try

@@ -6,11 +6,13 @@ namespace Testbed.Links;
 /// <summary>Owns all links of a cluster and their rules. Disposal resets every connection.</summary>
 internal sealed class ProxyServer : IAsyncDisposable
 {
-    /// <summary>The fallback party for a caller that has no link of its own on a shared address.</summary>
+    /// <summary>
+    /// The source name of the fallback link, used for callers that have no link of their own on a shared address.
+    /// </summary>
     public const string Others = "others";
 
     /// <summary>
-    /// The party for an unidentified caller on a shared address, such as a client redirected by a node.
+    /// The source name given to an unidentified caller on a shared address, such as a client redirected by a node.
     /// </summary>
     public const string Client = "client";
 

@@ -15,7 +15,7 @@ internal sealed class WakeSignal
     private readonly int _descriptor = OperatingSystem.IsLinux() ? EventFd(0, CloseOnExec) : -1;
     private readonly AutoResetEvent _portable = new(initialState: false);
 
-    /// <summary>By default Linux may wake the calling thread 50 us late.</summary>
+    /// <summary>Reduces the calling thread's timer slack. By default Linux may wake a thread 50 us late.</summary>
     public static void LowerTimerSlack()
     {
         if (OperatingSystem.IsLinux())

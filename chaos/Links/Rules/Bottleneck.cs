@@ -1,7 +1,8 @@
 namespace Testbed.Links;
 
 /// <summary>
-/// A rate-limited resource that transmits one piece at a time: a link, or one direction of a network card.
+/// Models a rate-limited resource that transmits one chunk of data at a time, such as a link or one direction of a
+/// network card.
 /// </summary>
 internal sealed class Bottleneck(double bytesPerSecond)
 {
@@ -11,7 +12,8 @@ internal sealed class Bottleneck(double bytesPerSecond)
     public double BytesPerSecond => bytesPerSecond;
 
     /// <summary>
-    /// Schedules a piece. Returns the timestamp at which its transmission ends, and whether it had to queue.
+    /// Schedules the transmission of a chunk. Returns the timestamp at which it ends, and whether the chunk had to
+    /// queue.
     /// </summary>
     public (long ThroughAt, bool HasQueued) Pass(int bytes, long now)
     {

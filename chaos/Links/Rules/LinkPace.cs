@@ -3,12 +3,12 @@ using System.Diagnostics;
 namespace Testbed.Links;
 
 /// <summary>Statistics on a link's traffic since the link was slowed down.</summary>
-/// <param name="Pieces">The number of pieces forwarded. A piece is the data of one read.</param>
-/// <param name="TotalMicros">The total time that pieces spent in the proxy.</param>
-/// <param name="MaxMicros">The longest time that a piece spent in the proxy.</param>
-/// <param name="Queued">Pieces that had to wait because the link was busy with others.</param>
-/// <param name="Late">Pieces that the proxy kept far longer than their delay.</param>
-/// <param name="MedianMicros">The median time of the latest pieces.</param>
+/// <param name="Pieces">The number of chunks forwarded. A chunk is the data from one socket read.</param>
+/// <param name="TotalMicros">The total time that chunks spent in the proxy.</param>
+/// <param name="MaxMicros">The longest time that a chunk spent in the proxy.</param>
+/// <param name="Queued">The number of chunks that had to queue because of the bandwidth limit.</param>
+/// <param name="Late">The number of chunks that were delayed much longer than configured.</param>
+/// <param name="MedianMicros">The median time that the most recent chunks spent in the proxy.</param>
 internal readonly record struct PaceMetrics(
     long Pieces, long TotalMicros, long MaxMicros, long Queued, long Late, long MedianMicros);
 
@@ -24,11 +24,12 @@ internal sealed class LinkPace(LinkRule rule, Bottleneck[] bottlenecks)
     // Limits the queue per connection, as a router does. A longer queue would delay the other connections.
     private const double MaxQueuedSeconds = 0.1;
 
-    // The minimum number of pieces per second, so that connections take turns.
+    // Split each second's bandwidth into at least this many chunks, so that connections share it fairly.
     private const int TurnsPerSecond = 100;
     private const int MinPiece = 1024;
 
-    // A piece counts as late if it is overdue by more than half its delay and by more than a thread's wake-up time.
+    // A chunk counts as late only if it is overdue by more than half the configured delay and by more than this
+    // threshold, which allows for thread wake-up latency.
     private static readonly TimeSpan MinLateness = TimeSpan.FromMicroseconds(200);
 
     private readonly Lock _lock = new();
@@ -60,10 +61,11 @@ internal sealed class LinkPace(LinkRule rule, Bottleneck[] bottlenecks)
 
     public static long Ticks(double seconds) => (long)Math.Ceiling(seconds * Stopwatch.Frequency);
 
-    /// <summary>Schedules a piece and returns its delivery time as a <c>Stopwatch</c> timestamp.</summary>
+    /// <summary>Schedules a chunk of data and returns its delivery time as a <c>Stopwatch</c> timestamp.</summary>
     public long ArrivalOf(int bytes, long readAt)
     {
-        // Packets stream through all bottlenecks at once, so the slowest decides, and their times do not add up.
+        // Transmission is pipelined across the bottlenecks, so take the latest finish time instead of summing the
+        // times.
         var throughAt = readAt;
         var hasQueued = false;
         foreach (var bottleneck in bottlenecks)
@@ -85,7 +87,7 @@ internal sealed class LinkPace(LinkRule rule, Bottleneck[] bottlenecks)
         return throughAt + Ticks(Math.Max(0, rule.Delay.TotalSeconds + swing));
     }
 
-    /// <summary>Records a forwarded piece: how long it spent in the proxy, and how long it was overdue.</summary>
+    /// <summary>Records how long a forwarded chunk spent in the proxy, and how late it was delivered.</summary>
     public void Passed(TimeSpan took, TimeSpan overdue)
     {
         var micros = (long)took.TotalMicroseconds;

@@ -25,10 +25,16 @@ internal readonly record struct LinkRule
     /// <summary>The bandwidth limit of this pair, or 0 for no limit.</summary>
     public double BytesPerSecond { get; init; }
 
-    /// <summary>A bandwidth limit shared by all pairs with the same source and limit, or 0 for no limit.</summary>
+    /// <summary>
+    /// The source's outbound bandwidth limit, or 0 for no limit. All links from that source with the same limit share
+    /// the bandwidth.
+    /// </summary>
     public double EgressBytesPerSecond { get; init; }
 
-    /// <summary>A bandwidth limit shared by all pairs with the same sink and limit, or 0 for no limit.</summary>
+    /// <summary>
+    /// The destination's inbound bandwidth limit, or 0 for no limit. All links to that destination with the same limit
+    /// share the bandwidth.
+    /// </summary>
     public double IngressBytesPerSecond { get; init; }
 
     /// <summary>True if the rule has no effect on traffic.</summary>
@@ -37,7 +43,7 @@ internal readonly record struct LinkRule
     /// <summary>True if the rule delays traffic or limits its bandwidth.</summary>
     public bool IsSlow => Slowness != default;
 
-    /// <summary>The part of the rule that says how slow the link is.</summary>
+    /// <summary>A copy of this rule with only its latency and bandwidth settings.</summary>
     public LinkRule Slowness => this with { Stalls = false, Resets = false };
 
     /// <summary>Parses a comma-separated list of rules such as <c>stall</c>, <c>reset</c> or <c>delay=50</c>.</summary>

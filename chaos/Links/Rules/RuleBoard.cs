@@ -10,7 +10,8 @@ internal sealed class RuleBoard
 {
     private readonly Dictionary<string, int> _pairs = new(StringComparer.Ordinal);
 
-    // The simulated network cards outlive rule changes, so that changed and unchanged pairs keep sharing a card.
+    // The per-node bandwidth limiters. They are kept across rule updates, so that a node's links still share one
+    // limiter when only some of their rules change.
     private readonly ConcurrentDictionary<(string Party, bool IsEgress, double Rate), Bottleneck> _cards = [];
     private RuleSnapshot _current;
 

@@ -6,7 +6,8 @@ namespace Testbed.Links;
 /// </summary>
 internal sealed class RuleSnapshot(LinkRule[] rules, LinkPace?[] paces)
 {
-    // Waiting pumps must not run inside the command that swaps the rules.
+    // Run continuations asynchronously, so that forwarding loops do not resume inside the command that updates the
+    // rules.
     private readonly TaskCompletionSource _superseded =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
