@@ -3,16 +3,16 @@ using System.Globalization;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// An ECC node's self-reported progress in rebuilding the data of its previous incarnation. A Raft node reports a state
-/// only if it is empty and its cluster is LOST.
+/// The progress that an ECC node reports while it rebuilds its lost data. A Raft node reports this status only if it
+/// has no data and its cluster is in the LOST state.
 /// </summary>
 /// <param name="Standing">The node's state: starting, recovering, ready or lost.</param>
 /// <param name="CameBackEmpty">True if the node restarted without its data. Otherwise the rebuild figures are
 /// meaningless.</param>
-/// <param name="SlotsReady">The number of slots in which the node votes.</param>
-/// <param name="RebuiltBytes">The size of the elements that the node has rebuilt.</param>
+/// <param name="SlotsReady">The number of slots (key partitions) for which the node can take part in quorums.</param>
+/// <param name="RebuiltBytes">The total size of the erasure-coded elements that the node has rebuilt.</param>
 /// <param name="ReadBytes">The bytes received from other nodes for the rebuild.</param>
-/// <param name="TookMillis">The time from process start until the node voted in all slots.</param>
+/// <param name="TookMillis">The time from process start until all slots were rebuilt.</param>
 /// <param name="LeftMillis">The estimated time remaining at the rate so far, or 0 if unknown or finished.</param>
 internal sealed record RebuildStatus(
     string Standing, bool CameBackEmpty, long SlotsReady, long Slots, long RebuiltBytes, long ReadBytes,
@@ -22,8 +22,8 @@ internal sealed record RebuildStatus(
     public bool IsLost => Standing == "lost";
 
     /// <summary>
-    /// The time that a node which restarted empty needed to vote in all slots again. Null if the rebuild is unfinished
-    /// or was not needed.
+    /// The time that the node took to rebuild all its data after restarting without it. Null if the rebuild is
+    /// unfinished or was not needed.
     /// </summary>
     public double? FullRedundancySeconds => CameBackEmpty && IsReady ? TookMillis / 1e3 : null;
 

@@ -9,8 +9,8 @@ namespace Testbed.Harness.Clusters;
 internal static class WireCheck
 {
     /// <summary>
-    /// Returns a message that names both versions, or null if they match. Checks all responding nodes if
-    /// <paramref name="any"/> is true, and otherwise only the first.
+    /// Returns an error message if a node's wire protocol version differs from the harness's, otherwise null. Checks
+    /// all responding nodes if <paramref name="any"/> is true, and otherwise only the first.
     /// </summary>
     public static async Task<string?> MismatchAsync(
         SystemDescription system, IEnumerable<string> addresses, string? certificates, bool any,

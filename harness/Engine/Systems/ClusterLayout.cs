@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Systems;
 
-/// <summary>The cluster parameters that a system description needs.</summary>
+/// <summary>A cluster's size, erasure code parameter and system-specific options.</summary>
 /// <param name="DataElements">The number of data elements, k, of the erasure code. Replicated systems ignore
 /// it.</param>
 /// <param name="Settings">The values given for system-specific options.</param>

@@ -6,8 +6,7 @@ namespace Testbed.Harness.Systems;
 internal interface INodeProbe
 {
     /// <summary>
-    /// True when the node answers its health check with "serving"; false when it does not answer or says
-    /// otherwise.
+    /// Returns true if the node passes its health check, and false if it fails the check or does not respond.
     /// </summary>
     Task<bool> IsServingAsync(string address, CancellationToken cancel);
 
@@ -28,7 +27,7 @@ internal interface INodeProbe
     Task<IReadOnlyDictionary<string, string>?> StatusAsync(string address, CancellationToken cancel);
 }
 
-/// <param name="Why">The reason as a clause, with secrets redacted.</param>
+/// <param name="Why">The reason for the failure, with secrets redacted.</param>
 /// <param name="IsFinal">True if the probe itself is invalid, so retrying cannot help.</param>
 internal sealed record ProbeFailure(string Why, bool IsFinal = false)
 {

@@ -11,18 +11,16 @@ internal sealed record NodePlace
     /// <summary>The name of the client port.</summary>
     public const string ClientPort = "client";
 
-    /// <summary>
-    /// The key, in a cluster's additional addresses, of the addresses that nodes use to reach each other.
-    /// </summary>
+    /// <summary>The key for the nodes' peer addresses in a cluster's dictionary of additional addresses.</summary>
     public const string ReachName = "{reach}";
 
     /// <summary>
-    /// The key, in a cluster's additional addresses, of the direct addresses that probes use when clients go through
-    /// the link proxy.
+    /// The key for the nodes' direct addresses in a cluster's dictionary of additional addresses. Probes use them to
+    /// bypass the link proxy.
     /// </summary>
     public const string DirectName = "{direct}";
 
-    /// <summary>host:port for clients.</summary>
+    /// <summary>The host:port that clients connect to.</summary>
     public required string Address { get; init; }
 
     /// <summary>
@@ -35,7 +33,7 @@ internal sealed record NodePlace
     /// </summary>
     public required string Reach { get; init; }
 
-    /// <summary>The node's extra ports, by their names in the description.</summary>
+    /// <summary>The node's extra ports, keyed by their names in the store description.</summary>
     public IReadOnlyDictionary<string, int> Ports { get; init; } = new Dictionary<string, int>();
 
     /// <summary>The node's data directory. Empty if it is not on this machine.</summary>
@@ -69,7 +67,8 @@ internal sealed record NodePlace
     public IReadOnlyDictionary<string, string> Proxies { get; init; } = new Dictionary<string, string>();
 
     /// <summary>
-    /// Returns the client addresses as the nodes know them, as entries for a cluster's additional addresses.
+    /// Returns the client addresses that the nodes themselves may advertise, keyed by placeholder, for inclusion in a
+    /// cluster's dictionary of additional addresses.
     /// </summary>
     public static Dictionary<string, IReadOnlyList<string>> ClientAliases(IReadOnlyList<NodePlace> places) => new()
     {

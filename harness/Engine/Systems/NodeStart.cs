@@ -6,10 +6,12 @@ internal sealed record NodeStart
 {
     public required int Node { get; init; }
 
-    /// <summary>host:port of all nodes as this one sees them, its own included.</summary>
+    /// <summary>The host:port that this node uses for each node in the cluster, including itself.</summary>
     public required IReadOnlyList<string> Addresses { get; init; }
 
-    /// <summary>Where all nodes listen; empty for built-in nodes, which need only the addresses.</summary>
+    /// <summary>
+    /// The listening addresses of all nodes. Empty for built-in nodes, which use only <c>Addresses</c>.
+    /// </summary>
     public IReadOnlyList<NodePlace> Places { get; init; } = [];
 
     public required ClusterLayout Layout { get; init; }
@@ -20,7 +22,8 @@ internal sealed record NodeStart
     public int Founders { get; init; }
 
     /// <summary>
-    /// True if the node must join because it was added or lost its data. As an initial member it could vote twice.
+    /// True if the node must join the existing cluster, because it is new or has lost its data. If a wiped node started
+    /// as an initial member instead, it could vote twice in the same election.
     /// </summary>
     public bool Joins { get; init; }
 

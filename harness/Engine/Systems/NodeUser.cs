@@ -15,8 +15,8 @@ internal sealed record NodeUser(string Name, uint Id, uint Group, string Home)
     private static string? Setpriv => OperatingSystem.IsLinux() ? ProgramSearch.Find("setpriv", "/") : null;
 
     /// <summary>
-    /// Looks up a user. Returns null if no switch is needed, or if it is impossible; <see cref="Missing"/> then
-    /// explains why.
+    /// Looks up the user to run nodes as. Returns null if switching users is unnecessary or impossible. If it is
+    /// impossible, <see cref="Missing"/> returns the reason.
     /// </summary>
     public static NodeUser? Of(string? name)
     {

@@ -17,13 +17,15 @@ internal abstract class SystemDescription
     /// <summary>The store's name in commands, files and directories.</summary>
     public abstract string Name { get; }
 
-    /// <summary>The path of the description file, or null if the description is built in.</summary>
+    /// <summary>The path of the store description file, or null for a built-in store description.</summary>
     public virtual string? SourceFile => null;
 
-    /// <summary>The redacted description that is saved with a run, or null for a built-in store.</summary>
+    /// <summary>
+    /// The store description's JSON with secrets redacted, which is saved with each run. Null for a built-in store.
+    /// </summary>
     public virtual string? SourceText => null;
 
-    /// <summary>True if the description has secrets for <see cref="Redact"/> to remove.</summary>
+    /// <summary>True if the store description has secrets for <see cref="Redact"/> to remove.</summary>
     public virtual bool HasSecrets => false;
 
     /// <summary>
@@ -56,7 +58,8 @@ internal abstract class SystemDescription
     public virtual string? User => null;
 
     /// <summary>
-    /// How long to wait for a node to start, sized for the slowest machine. A node that exits is reported immediately.
+    /// How long to wait for a node to start. The timeout is generous to allow for slow machines. A node that exits is
+    /// reported immediately.
     /// </summary>
     public virtual TimeSpan StartTimeout => TimeSpan.FromSeconds(30);
 
@@ -101,10 +104,13 @@ internal abstract class SystemDescription
     /// <summary>True if nodes can inject disk and clock faults in-process on request.</summary>
     public virtual bool HasInProcessFaults => false;
 
-    /// <summary>Nodes answer the status RPC: strategy, durability, build, wire version, members.</summary>
+    /// <summary>
+    /// True if nodes implement the status RPC, which reports their strategy, durability level, build, wire protocol
+    /// version and cluster members.
+    /// </summary>
     public virtual bool HasStatusApi => false;
 
-    /// <summary>Nodes report what they store and send, and which keys they hold.</summary>
+    /// <summary>True if nodes report their storage usage, network traffic and stored keys.</summary>
     public virtual bool HasStorageMetrics => false;
 
     /// <summary>
@@ -113,11 +119,14 @@ internal abstract class SystemDescription
     public virtual bool HasManagedTls => false;
 
     /// <summary>
-    /// Nodes run <c>testbed-node</c>, which comes with the harness: its image and its builds are known.
+    /// True if nodes run the <c>testbed-node</c> program bundled with the harness, whose container image and build
+    /// types the harness knows.
     /// </summary>
     public bool UsesBundledNode => Program is null;
 
-    /// <summary>True if the nodes of a LOST cluster can be reset to an empty state.</summary>
+    /// <summary>
+    /// True if the nodes can be reset to an empty state after unrecoverable data loss (the LOST state).
+    /// </summary>
     public virtual bool CanReset => false;
 
     /// <summary>The corresponding simulator strategy, or null if the store cannot be simulated.</summary>
@@ -133,7 +142,7 @@ internal abstract class SystemDescription
     public virtual string? Image => null;
 
     /// <summary>
-    /// Removes the description's secrets from text. Apply this to everything that is displayed or saved.
+    /// Removes the store description's secrets from text. Apply this to everything that is displayed or saved.
     /// </summary>
     public virtual string Redact(string text) => text;
 
@@ -162,8 +171,8 @@ internal abstract class SystemDescription
     public virtual Task<string?> VersionAsync(CancellationToken cancel) => Task.FromResult<string?>(null);
 
     /// <summary>
-    /// Queries the running nodes for their product and version, and returns this system renamed to match. Returns null
-    /// if they do not report it.
+    /// Queries the running nodes for their product name and version. Returns the version and a copy of this store
+    /// description with the reported name, or null if the store cannot be identified.
     /// </summary>
     /// <param name="printed">The program's version output, used if the nodes do not respond to the probe.</param>
     public virtual Task<(SystemDescription System, string Version)?> IdentifyAsync(
@@ -171,7 +180,8 @@ internal abstract class SystemDescription
         Task.FromResult<(SystemDescription, string)?>(null);
 
     /// <summary>
-    /// Returns this store with a different node program. Built-in stores get their program separately and ignore this.
+    /// Returns a copy that runs a different node program. Built-in stores return themselves, because their program is
+    /// configured separately.
     /// </summary>
     public virtual SystemDescription WithProgram(string? other) => this;
 
@@ -184,7 +194,7 @@ internal abstract class SystemDescription
     /// </summary>
     public virtual int StageOf(int node, int nodes) => 0;
 
-    /// <summary>Names of the ports that each node needs besides the one for clients.</summary>
+    /// <summary>The names of the ports that each node needs in addition to the client port.</summary>
     public virtual IReadOnlyList<string> MorePorts => [];
 
     /// <summary>
@@ -195,7 +205,10 @@ internal abstract class SystemDescription
     /// <summary>The commands that inject faults into attached nodes, by fault name.</summary>
     public virtual IReadOnlyDictionary<string, FaultSection> FaultCommands => new Dictionary<string, FaultSection>();
 
-    /// <summary>The settings that <c>--setting</c> accepts and that a hunt varies.</summary>
+    /// <summary>
+    /// The store's tunable settings. Users set them with <c>--setting</c>, and <c>harness hunt</c> tries different
+    /// values.
+    /// </summary>
     public virtual IReadOnlyDictionary<string, SettingSection> NamedSettings =>
         new Dictionary<string, SettingSection>();
 
@@ -217,7 +230,8 @@ internal abstract class SystemDescription
     /// <param name="certificates">The directory with the cluster's certificate, or null to disable TLS.</param>
     public abstract INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null);
 
-    /// <param name="further">Addresses of all nodes at each of <see cref="MorePorts"/>.</param>
+    /// <param name="further">Maps each port name in <see cref="MorePorts"/> to the nodes' addresses for that
+    /// port.</param>
     public abstract IKvClient Connect(
         KvClientOptions options, SystemSettings settings,
         IReadOnlyDictionary<string, IReadOnlyList<string>>? further = null);
@@ -232,10 +246,9 @@ internal abstract class SystemDescription
     public virtual string NameOf(ClusterLayout cluster) => cluster.Nodes == 0 ? Name + " (no nodes started)"
         : $"{Name} ({Units.Count(cluster.Nodes, "node")})";
 
-    /// <summary>Bytes that a healthy cluster stores per byte of its values.</summary>
-    /// <param name="tinyShare">
-    /// Share of the bytes that are in values of up to <see cref="KvClientOptions.WholeValueBytes"/>.
-    /// </param>
+    /// <summary>Returns the storage amplification of a healthy cluster: bytes stored per byte of value data.</summary>
+    /// <param name="tinyShare">The fraction of all value bytes that belong to values no larger than
+    /// <see cref="KvClientOptions.WholeValueBytes"/>.</param>
     public virtual double StoredPerByte(ClusterLayout cluster, double tinyShare) => cluster.Nodes;
 
     /// <summary>
@@ -249,13 +262,15 @@ internal abstract class SystemDescription
     public virtual bool Serves(IReadOnlyDictionary<string, string> status) =>
         status.GetValueOrDefault("ready") == "1";
 
-    /// <summary>Returns true if the leader, whose status is given, counts the node as a voter.</summary>
+    /// <summary>Returns true if the given leader status lists the node as a voter.</summary>
     public virtual bool Counts(IReadOnlyDictionary<string, string> leading, int node) => true;
 
     /// <summary>Returns the member count in a node's status, or 0 if it is not reported.</summary>
     public virtual int MembersIn(IReadOnlyDictionary<string, string> status) => 0;
 
-    /// <summary>A noun phrase for messages, such as <c>an ecc cluster</c>.</summary>
+    /// <summary>
+    /// The cluster's name with an indefinite article, for use in messages, such as <c>an ecc cluster</c>.
+    /// </summary>
     public string Cluster => $"{("aeiou".Contains(Name[0]) ? "an" : "a")} {Name} cluster";
 
     /// <summary>Extracts the values of system-specific options from a node's status.</summary>

@@ -6,7 +6,8 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Providers;
 
 /// <summary>
-/// Disk, power and clock faults that a built-in node injects into itself, on request to its admin service.
+/// Provides the disk, power and clock faults that a built-in node simulates in its own process. The harness requests
+/// them through the node's admin service.
 /// </summary>
 internal sealed class InProcessFaults(Cluster cluster)
 {
@@ -120,7 +121,7 @@ internal sealed class InProcessFaults(Cluster cluster)
             }
             catch (NodeControlException refused)
             {
-                // This also happens if the node exits before it can send its response.
+                // The request also fails if the disk error makes the node exit before it can respond.
                 refusal = refused.Message;
             }
         }
@@ -147,7 +148,8 @@ internal sealed class InProcessFaults(Cluster cluster)
         var wrong = await admin.ClockAsync(cancel).ConfigureAwait(false);
         var found = new ClockWrong(wrong.Ahead - right.Ahead, ahead, 0, percent);
 
-        // A longer observation reduces the effect of imprecise readings on a busy machine.
+        // Keep measuring until the drift matches the request. A longer interval reduces the error from imprecise clock
+        // readings on a busy machine.
         for (var begun = Stopwatch.GetTimestamp(); !found.DriftsAsAsked && Stopwatch.GetElapsedTime(begun) < s_timeout;)
         {
             await Task.Delay(fault.EvidenceTimeout(TimeSpan.FromSeconds(1), s_poll), cancel).ConfigureAwait(false);

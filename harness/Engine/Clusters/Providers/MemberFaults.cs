@@ -10,7 +10,7 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
     private readonly SemaphoreSlim _gate = new(1);
     private readonly LastingUndo _returns = new(cluster.Count);
 
-    // Each node's voting incarnation at the time it was last replaced.
+    // The incarnation number that each node had as a voter when its most recent replacement began.
     private readonly long[] _replaced = new long[cluster.Count];
 
     public MemberChanges Changes { get; } =

@@ -43,7 +43,8 @@ internal sealed class PowerFailure(Cluster cluster)
             watch.Rule = default;
         }
 
-        // Tracking failed at the last moment. The node was only killed, so the fault must not count as applied.
+        // Disk tracking failed after the check above. The node was killed but its data was not rolled back, so the
+        // fault must not count as applied.
         var failure = NotJudged(node, watch.Disk!.Doubt ?? "had its files changed by another fault");
         _ = await node.EnsureRunningAsync(cancel).ConfigureAwait(false);
         throw failure;
@@ -75,8 +76,8 @@ internal sealed class PowerFailure(Cluster cluster)
             return $"syncs {outside}, which a power-off would not affect; keep its data in {{data}}";
         }
 
-        // Check a second time: the disk model can handle brief writes by a sidecar, such as Sentinel rewriting its
-        // configuration.
+        // Report only files that are still open for writing on a second check. The disk model can handle brief writes
+        // by a sidecar, such as Redis Sentinel rewriting its configuration.
         var still = OpenFile.WrittenByOthers(others.Select(file => file.Pid), tree, watch.Life);
         if (still.Find(file => others.Exists(then => then.Stat.Identity == file.Stat.Identity)).Path is { } shared)
         {

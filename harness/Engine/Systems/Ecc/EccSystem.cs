@@ -57,11 +57,14 @@ internal sealed class EccSystem : OwnNodeSystem
         IReadOnlyDictionary<string, IReadOnlyList<string>>? further = null) =>
         base.Connect(options with { FixedWidth = IsFixed(settings) }, settings);
 
-    /// <summary>Returns f = min(n - k, (n - 1) / 2).</summary>
+    /// <summary>Returns the number of nodes that can lose their data safely: f = min(n - k, (n - 1) / 2).</summary>
     public override int Survives(int nodes, int dataElements) =>
         Math.Min(nodes - dataElements, base.Survives(nodes, dataElements));
 
-    /// <summary>Returns how many nodes may be down. With a fixed width, every put needs f + k live nodes.</summary>
+    /// <summary>
+    /// Returns how many nodes can be down without loss of availability. With <c>--width fixed</c>, every write needs f
+    /// + k live nodes, where f is the result of <c>Survives</c> and k is the number of data elements.
+    /// </summary>
     public override int Tolerates(ClusterLayout cluster) => IsFixed(cluster.Settings)
         ? cluster.Nodes - (base.Tolerates(cluster) + cluster.DataElements)
         : base.Tolerates(cluster);

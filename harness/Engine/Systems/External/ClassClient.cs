@@ -11,7 +11,8 @@ namespace Testbed.Harness.Systems.External;
 /// </summary>
 internal sealed class ClassClient : ExternalClient
 {
-    // Each distinct reason gets a counter, so limit them in case every error has a unique message.
+    // Limit the number of distinct failure reasons, because each gets its own counter and every error message could be
+    // unique.
     private const int MaxReasons = 100;
     private const int MaxReasonLength = 200;
 

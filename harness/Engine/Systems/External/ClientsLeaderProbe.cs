@@ -3,7 +3,9 @@ using Testbed.Clients.Http;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>The leader probe of a description, for a client that sends its writes to the leader.</summary>
+/// <summary>
+/// Runs the store description's leader probe on behalf of a client that sends its writes to the leader.
+/// </summary>
 internal sealed class ClientsLeaderProbe : ILeaderProbe
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -11,8 +13,8 @@ internal sealed class ClientsLeaderProbe : ILeaderProbe
     private readonly NodePlace[] _places;
     private readonly INodeProbe _probe;
 
-    /// <param name="further">The cluster's additional addresses by name. A load generator has no other information
-    /// about the cluster.</param>
+    /// <param name="further">The nodes' additional addresses, keyed by port name. They are passed in because a load
+    /// generator has no other way to discover them.</param>
     public ClientsLeaderProbe(
         ExternalSystem system, IReadOnlyList<string> nodes, IReadOnlyDictionary<string, IReadOnlyList<string>>? further)
     {

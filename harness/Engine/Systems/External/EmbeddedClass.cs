@@ -13,7 +13,7 @@ internal static class EmbeddedClass
     private const string DependenciesEnding = ".deps.json";
 
     /// <summary>
-    /// Creates the description for a store class. Throws <see cref="UsageException"/> if the class cannot be
+    /// Creates a store description for a user's class. Throws <see cref="UsageException"/> if the class cannot be
     /// instantiated in another process.
     /// </summary>
     /// <param name="dotnet">The dotnet executable.</param>

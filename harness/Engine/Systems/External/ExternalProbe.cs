@@ -4,11 +4,11 @@ using Testbed.Clients;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// Runs the probes of an external store's description, and reports status in the form used by built-in nodes.
+/// Runs the probes defined in a store description, and reports the results in the status format of the built-in nodes.
 /// </summary>
 /// <param name="ready">The probe that checks whether a node is serving and has caught up.</param>
 /// <param name="leader">The leader probe, or null if the store has no leader or it cannot be identified.</param>
-/// <param name="nodes">The values of each node's placeholders, by its address.</param>
+/// <param name="nodes">The placeholder values of each node, keyed by node address.</param>
 /// <param name="security">The client's TLS configuration, or null if the harness does not know it.</param>
 internal sealed class ExternalProbe(
     Probe ready, LeaderProbe? leader, IReadOnlyDictionary<string, NodeValues> nodes,
@@ -37,7 +37,8 @@ internal sealed class ExternalProbe(
         async Task<bool> MismatchesAsync(bool usesTls) => !_hasAnswered && security?.UsesTls == usesTls
             && await security.TlsMismatchAsync(address, cancel).ConfigureAwait(false) is not null;
 
-        // Check first, because a TLS probe would hang on a plaintext server. The opposite mismatch fails immediately.
+        // Check for a plaintext server before probing, because a TLS probe would hang on it. A plaintext probe of a TLS
+        // server fails immediately, so that case is checked afterwards.
         if (await MismatchesAsync(usesTls: true).ConfigureAwait(false))
         {
             return true;

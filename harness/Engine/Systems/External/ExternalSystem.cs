@@ -10,9 +10,9 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>An external store, defined by a description file.</summary>
-/// <param name="file">The description.</param>
-/// <param name="program">Overrides the node program named in the description.</param>
+/// <summary>An external store, defined by a store description file.</summary>
+/// <param name="file">The parsed store description.</param>
+/// <param name="program">Overrides the node program named in the store description.</param>
 internal sealed class ExternalSystem(SystemFile file, string? program = null) : SystemDescription
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
@@ -88,7 +88,8 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     ];
 
     /// <summary>
-    /// The fault commands by name. Unless restart has its own, it is a stop that is undone immediately.
+    /// The fault commands, keyed by fault name. If the store description has no <c>restart</c> commands, a restart runs
+    /// the <c>stop</c> command and immediately undoes it.
     /// </summary>
     public override IReadOnlyDictionary<string, FaultSection> FaultCommands => file.Faults.UnionBy(
         file.Faults.Where(each => each.Key == FaultKinds.Stop.Name)
@@ -100,8 +101,8 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     public override IReadOnlyDictionary<string, IReadOnlyList<ActionStep>> Actions => file.Actions;
 
     /// <summary>
-    /// The helper programs that nodes need. Any word of the shell command may name one. Echo is included because xargs
-    /// runs it.
+    /// The helper programs that nodes need. Every word in <c>start.shell</c> is treated as a possible program name.
+    /// <c>echo</c> is added because it is the default command of <c>xargs</c>.
     /// </summary>
     public override IEnumerable<string> Tools =>
         Start.Sidecars.Values.Concat(Start.Sections.SelectMany(each => each.Prepare)).Select(command => command[0])
@@ -220,7 +221,8 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null)
     {
-        // Attached nodes have no extra ports. Throw if the readiness probe needs one; the leader probe is optional.
+        // The extra ports of attached nodes are unknown. Expanding the readiness probe throws if it uses one. The
+        // leader probe is optional, so it is skipped in that case.
         _ = places.Count > 0 ? Values(places).Expand(Start.Ready.Texts) : null;
         return new ExternalProbe(
             Start.Ready, Values(places).Covers(file.Leader?.Texts ?? []) ? file.Leader : null,

@@ -2,9 +2,7 @@ using Testbed.Clients;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>
-/// Loads descriptions of external stores. The built-in descriptions are the JSON files in this directory.
-/// </summary>
+/// <summary>Loads store descriptions. The built-in ones are the JSON files in this directory.</summary>
 internal static class ExternalSystems
 {
     private const string Prefix = "system.";
@@ -16,32 +14,37 @@ internal static class ExternalSystems
 
     public static IReadOnlyList<string> Names { get; } = [.. Known.Keys];
 
-    /// <summary>Files of <c>docs/examples</c>: small stores and clients, with their descriptions.</summary>
+    /// <summary>
+    /// The names of the files embedded from <c>docs/examples</c>: sample stores, clients and store descriptions.
+    /// </summary>
     public static IReadOnlyList<string> Examples { get; } = [.. NamesBehind(ExamplePrefix)];
 
-    /// <summary>Returns the built-in description with this name, or null if there is none.</summary>
+    /// <summary>Returns the built-in store description with this name, or null if there is none.</summary>
     public static ExternalSystem? Find(string name) => Known.GetValueOrDefault(name)?.Value;
 
-    /// <summary>Loads a description file. Throws <see cref="UsageException"/> if it is invalid.</summary>
+    /// <summary>Loads a store description file. Throws <see cref="UsageException"/> if it is invalid.</summary>
     /// <param name="connect">A client factory, or null to use the client specified in the file.</param>
     public static ExternalSystem Load(
         string path, Func<ExternalClientOptions, IStoreClient>? connect = null) =>
         new(SystemFile.Load(path, connect is null ? null : ClassClient.KindOf(connect)));
 
-    /// <summary>Restores a description from a saved copy of its text.</summary>
+    /// <summary>Restores a store description from a saved copy of its JSON text.</summary>
     public static ExternalSystem Restore(string path, string text) =>
         new(SystemFile.Read(Path.GetFileName(path), text) with { Path = path });
 
     /// <summary>
-    /// Describes a store for which no nodes are started. The client either contains the store or connects on its own.
+    /// Creates a store description that has a client but no nodes. The client either embeds the store or manages its
+    /// own connections.
     /// </summary>
     public static ExternalSystem OfClient(string name, Func<ExternalClientOptions, IStoreClient> connect) =>
         new(SystemFile.Read(name + ".json", """{ "promises": "linearizable" }""", ClassClient.KindOf(connect)));
 
-    /// <summary>Returns the text of a built-in description, or null if there is none with this name.</summary>
+    /// <summary>
+    /// Returns the JSON text of a built-in store description, or null if there is none with this name.
+    /// </summary>
     public static string? TextOf(string name) => Read(Prefix + name);
 
-    /// <summary>The text of an example; null when there is none.</summary>
+    /// <summary>Returns the contents of an example file, or null if there is none with this name.</summary>
     public static string? ExampleOf(string name) => Read(ExamplePrefix + name);
 
     private static IEnumerable<string> NamesBehind(string prefix) =>

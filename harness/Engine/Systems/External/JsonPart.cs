@@ -137,8 +137,9 @@ internal sealed class JsonPart
     public IReadOnlyList<JsonPart> AsList() => Kind == JsonValueKind.Array ? Items : [this];
 
     /// <summary>
-    /// Merges this value over an inherited one. Inherited keys keep their order. The first stays first, because it is
-    /// the default durability level or the first node's role.
+    /// Merges this value into an inherited one, overriding its keys. Inherited keys keep their order. Nothing is
+    /// inserted before the first inherited key, because it determines the default durability level or the first node's
+    /// role.
     /// </summary>
     public JsonPart Over(JsonPart other)
     {
@@ -150,7 +151,8 @@ internal sealed class JsonPart
         var both = new JsonPart(_file, _line, Path, Kind);
         both._members.AddRange(other._members);
 
-        // Insert a new key before the next overridden key in the file, because that key may refer to it.
+        // Insert each new key before the overriding key that follows it in the file, because the later key's value may
+        // refer to the new key.
         List<(string Name, JsonPart Value)> added = [];
         foreach (var (name, value) in _members)
         {

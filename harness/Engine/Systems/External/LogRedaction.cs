@@ -3,7 +3,10 @@ namespace Testbed.Harness.Systems.External;
 /// <summary>Redacts secrets from the logs in a directory. All writers must have stopped.</summary>
 internal static class LogRedaction
 {
-    /// <summary>Returns a warning for each log that could not be redacted, as on a full disk.</summary>
+    /// <summary>
+    /// Redacts all logs in the directory. Returns a warning for each log that could not be redacted, for example
+    /// because the disk is full.
+    /// </summary>
     public static IReadOnlyList<string> Apply(Redactor redactor, string directory)
     {
         if (redactor.IsEmpty || !Directory.Exists(directory))

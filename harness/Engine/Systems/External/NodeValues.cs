@@ -40,7 +40,8 @@ internal sealed class NodeValues
             _values["cluster"] = "testbed-" + all[0]["port"];
         }
 
-        // The peer format may use an extra port, which is unknown for clients and attached nodes.
+        // Define {peers} and {others} only if their template can be expanded. It may refer to an extra port, which is
+        // not known to clients or for attached nodes.
         var peers = file.Start.Peers;
         if (all.TrueForAll(peer => Placeholders.Names(peers.Each + peers.Self).All(peer.ContainsKey)))
         {
@@ -73,7 +74,9 @@ internal sealed class NodeValues
 
     public bool Covers(IEnumerable<string> texts) => texts.SelectMany(Placeholders.Names).All(_values.ContainsKey);
 
-    /// <summary>Throws <see cref="UsageException"/> for a placeholder without a value.</summary>
+    /// <summary>
+    /// Expands the placeholders in the text. Throws <see cref="UsageException"/> if one has no value.
+    /// </summary>
     public string Expand(string text) => Placeholders.Expand(text, _values);
 
     /// <summary>Expands the placeholders in a pattern, escaping their values so that they match literally.</summary>

@@ -9,11 +9,12 @@ namespace Testbed.Harness.Systems.External;
 /// </summary>
 internal static partial class Placeholders
 {
-    /// <summary>The prefix that selects the first node's value.</summary>
+    /// <summary>The placeholder prefix that refers to the first node, as in <c>{first_port}</c>.</summary>
     public const string First = "first_";
 
     /// <summary>
-    /// The prefix that selects the value of the node being added or removed, in <see cref="MembersSection"/>.
+    /// The placeholder prefix that refers to the node being added or removed, as in <c>{member_name}</c>. See
+    /// <see cref="MembersSection"/>.
     /// </summary>
     public const string Member = "member_";
 
@@ -23,13 +24,15 @@ internal static partial class Placeholders
     /// <summary>The placeholder for a setting's value in <see cref="SettingSection"/>.</summary>
     public const string Value = "value";
 
-    /// <summary>The prefix that selects the addresses of all nodes on a named extra port.</summary>
+    /// <summary>
+    /// The placeholder prefix that lists every node's address for an extra port, as in <c>{all_peer}</c>.
+    /// </summary>
     public const string All = "all_";
 
-    /// <summary>The prefix that selects an environment variable.</summary>
+    /// <summary>The placeholder prefix for environment variables, as in <c>{env:PASSWORD}</c>.</summary>
     public const string Variable = "env:";
 
-    /// <summary>The prefix of the numbered placeholders that replace secrets in a saved description.</summary>
+    /// <summary>The prefix of the numbered placeholders that replace secrets in a saved store description.</summary>
     public const string Secret = Variable + "TESTBED_SECRET_";
 
     private const string PortEnding = "_port";
@@ -68,12 +71,13 @@ internal static partial class Placeholders
     }
 
     /// <summary>
-    /// Returns the list over which an argument is repeated, such as <c>nodes</c> for {nodes...}, or null if none.
+    /// Returns the name of the list placeholder in an argument, such as <c>nodes</c> for <c>{nodes...}</c>, or null if
+    /// there is none.
     /// </summary>
     public static string? Spread(string word) => Names(word).FirstOrDefault(name => name.EndsWith('.'))?.TrimEnd('.');
 
     /// <summary>
-    /// Returns the environment variables that a description uses, keyed by placeholder name. Throws
+    /// Returns the environment variables that a store description uses, keyed by placeholder name. Throws
     /// <see cref="UsageException"/> for an unset variable or an unknown placeholder.
     /// </summary>
     public static Dictionary<string, string> Variables(JsonPart description)

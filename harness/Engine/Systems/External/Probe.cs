@@ -26,8 +26,8 @@ internal sealed record ProbeResult(string? Text, Match? Match, ProbeFailure? Fai
 }
 
 /// <summary>
-/// A probe defined in a description: an HTTP request, text sent over TCP, or a command. If none is given, it checks
-/// that the node accepts connections.
+/// A probe defined in a store description: an HTTP request, text sent over TCP, or a command. If none is given, the
+/// probe checks that the node accepts connections.
 /// </summary>
 internal record Probe : JsonSection
 {
@@ -168,7 +168,7 @@ internal record Probe : JsonSection
         }
         catch (Exception e) when (e is InvalidOperationException or NotSupportedException)
         {
-            // .NET rejects many charset names, including "utf8". Fall back to UTF-8, as nearly all are
+            // .NET rejects many charset names, including "utf8". Fall back to UTF-8, because nearly all charsets are
             // ASCII-compatible.
             return Encoding.UTF8.GetString(await content.ReadAsByteArrayAsync(cancel).ConfigureAwait(false));
         }

@@ -8,10 +8,13 @@ namespace Testbed.Harness.Systems.External;
 /// <summary>Replaces secrets with placeholders, even if they are escaped for a URL, JSON or a shell.</summary>
 internal sealed class Redactor
 {
-    /// <summary>A log is redacted in pieces of about this length, however long its lines are.</summary>
+    /// <summary>
+    /// The approximate chunk size, in characters, for redacting a log. It is independent of line length.
+    /// </summary>
     public const int PieceLength = 32 * 1024;
 
-    // Shorter secrets match only as whole words. No secret matches inside a placeholder: a password may be "data".
+    // Secrets shorter than this are matched only as whole words. Text inside placeholders is never matched, so that the
+    // password "data" does not corrupt {data}.
     private const int MinLengthWithinWords = 8;
     private const string Placeholder = @"\{(?:env:)?\w+\}";
 
@@ -19,7 +22,7 @@ internal sealed class Redactor
     private const string WordStart = @"(?:(?<![^\W_])|(?<=%[0-9A-Fa-f]{2}|\\[nrt]|\\u[0-9A-Fa-f]{4}|\e\[[\d;]{0,20}m))";
     private const string WordEnd = @"(?![^\W_])";
 
-    // Three bytes of UTF-8, percent-encoded.
+    // The maximum length of one escaped character: three UTF-8 bytes, each percent-encoded.
     private const int MaxEscapedLength = 9;
 
     // The number of characters that the pattern may examine before and after a secret.
@@ -29,7 +32,7 @@ internal sealed class Redactor
     private readonly Regex _pattern;
     private readonly int _overlap;
 
-    /// <param name="placeholders">Each secret with the text that replaces it.</param>
+    /// <param name="placeholders">Maps each secret to its replacement text.</param>
     public Redactor(IEnumerable<KeyValuePair<string, string>> placeholders)
     {
         var longestFirst = placeholders.OrderByDescending(each => each.Key.Length).ToList();
@@ -59,7 +62,7 @@ internal sealed class Redactor
             text = string.Concat(text.AsSpan(copied - context), piece.AsSpan(0, read));
             copied = context;
 
-            // A secret that begins within the overlap may end in the next piece.
+            // Leave the end of the buffer for the next iteration, because a secret may span two chunks.
             var end = isLast ? text.Length : text.Length - _overlap;
             foreach (var found in _pattern.Matches(text, copied).TakeWhile(found => found.Index < end))
             {

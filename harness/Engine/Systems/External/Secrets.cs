@@ -7,9 +7,9 @@ using Testbed.Clients;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// Finds the secrets in a description, which must not appear in a run's output: the values of its environment
-/// variables, and values under names such as "password". Each is replaced with an environment placeholder, so the saved
-/// description still works once that variable is set.
+/// Finds the secrets in a store description, so that they can be kept out of a run's output. Secrets are the values of
+/// referenced environment variables and of keys such as "password". Each is replaced with an environment variable
+/// placeholder, so the saved store description still works once that variable is set.
 /// </summary>
 internal sealed partial class Secrets
 {
@@ -19,8 +19,8 @@ internal sealed partial class Secrets
     // Shorter values are probably counts or flags, and redacting every "3" would garble messages and logs.
     private const int MinSecretLength = 4;
 
-    // Unless its name suggests a secret, a variable with a shorter value is probably an ordinary word that also occurs
-    // in the store's files.
+    // The minimum length at which an environment variable's value is considered a likely secret regardless of its name.
+    // Shorter values are probably ordinary words that also occur in the store's files.
     private const int MinTokenLength = 16;
 
     /// <summary>
@@ -73,7 +73,7 @@ internal sealed partial class Secrets
         _likely = new Redactor(_placeholders.IntersectBy(likely, each => each.Key));
     }
 
-    /// <summary>True if the description has any secrets.</summary>
+    /// <summary>True if the store description contains any secrets.</summary>
     public bool Exist => !_all.IsEmpty;
 
     /// <summary>Redacts secrets from a message or log line.</summary>
@@ -82,12 +82,12 @@ internal sealed partial class Secrets
     public IReadOnlyList<string> RedactLogs(string directory) => LogRedaction.Apply(_all, directory);
 
     /// <summary>
-    /// Returns true if the text probably contains a secret. Such a user file cannot be shared, because redaction might
-    /// break it.
+    /// Returns true if the text probably contains a secret. A user's file that contains one must not be shared, and
+    /// cannot be redacted because that might break it.
     /// </summary>
     public bool AreIn(string text) => _likely.Redact(text) != text;
 
-    /// <summary>Redacts secrets from the description's JSON, preserving its formatting.</summary>
+    /// <summary>Redacts secrets from the store description's JSON, preserving its formatting.</summary>
     public string RedactJson(string json)
     {
         var bytes = Encoding.UTF8.GetBytes(json);

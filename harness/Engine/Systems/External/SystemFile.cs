@@ -91,15 +91,15 @@ internal sealed record SystemFile : JsonSection
     /// <summary>The text of the file, with secrets redacted.</summary>
     public string Text { get; private init; } = "";
 
-    /// <summary>The environment variables that the description uses, keyed by placeholder name.</summary>
+    /// <summary>The environment variables that the store description uses, keyed by placeholder name.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; private init; } = null!;
 
-    /// <summary>True if the description uses an address that can be routed through the link proxy.</summary>
+    /// <summary>True if the store description uses an address that can be routed through the link proxy.</summary>
     public bool UsesReach { get; private init; }
 
     public Secrets Secrets { get; private init; } = null!;
 
-    /// <summary>The path of the file, or null for a built-in description.</summary>
+    /// <summary>The path of the file, or null for a built-in store description.</summary>
     public string? Path { get; init; }
 
     /// <summary>The base directory for relative paths, and the value of {here}.</summary>
@@ -112,8 +112,8 @@ internal sealed record SystemFile : JsonSection
         .. Start.Sidecars.Values.Concat(Levels.Values).SelectMany(words => words), Start.Peers.Each, Start.Peers.Self,
     ];
 
-    /// <summary>Loads a description. Throws <see cref="UsageException"/> if it is invalid.</summary>
-    /// <param name="path">The file.</param>
+    /// <summary>Loads a store description. Throws <see cref="UsageException"/> if it is invalid.</summary>
+    /// <param name="path">The path of the JSON file.</param>
     /// <param name="client">Overrides the client specified in the file.</param>
     public static SystemFile Load(string path, ClientKind? client = null)
     {
@@ -121,7 +121,9 @@ internal sealed record SystemFile : JsonSection
         return Read(name, UserTextFile.Read(whole, name, MaxKibibytes), client) with { Path = whole };
     }
 
-    /// <summary>Parses a description from text. <paramref name="file"/> is the name used in error messages.</summary>
+    /// <summary>
+    /// Parses a store description from text. <paramref name="file"/> is the name used in error messages.
+    /// </summary>
     public static SystemFile Read(string file, string text, ClientKind? client = null)
     {
         var whole = JsonPart.Parse(file, text);
@@ -179,7 +181,8 @@ internal sealed record SystemFile : JsonSection
     }
 
     /// <summary>
-    /// Returns a program's full path. A name that is not on the PATH is also looked up next to the description.
+    /// Returns a program's full path, or null if it is not found. Searches the store description's directory in
+    /// addition to the PATH.
     /// </summary>
     /// <param name="program">A name or a path.</param>
     /// <param name="server">The node program. Its directory is preferred, to find tools from the same build.</param>
@@ -209,7 +212,8 @@ internal sealed record SystemFile : JsonSection
     }
 
     /// <summary>
-    /// Applies the rules for an embedded store: it has one node, and its durability is fsync unless levels are listed.
+    /// Applies the rules for an embedded store: it has one node, and its durability level is fsync unless the file has
+    /// a <c>levels</c> key.
     /// </summary>
     private SystemFile AsEmbedded(JsonPart whole)
     {

@@ -37,8 +37,9 @@ internal sealed class RaftSystem : OwnNodeSystem
     public override SimulatedStrategy? Simulated => SimulatedStrategy.Raft;
 
     /// <summary>
-    /// Returns true if the node votes in every active configuration. While an incarnation is being replaced, the
-    /// outgoing configuration still contains the old incarnation, so the new one has no vote there.
+    /// Returns true if the node is a voter in every active Raft configuration. While a wiped node is being replaced,
+    /// the outgoing configuration still lists its old incarnation, so the restarted node cannot vote in that
+    /// configuration.
     /// </summary>
     public override bool Votes(IReadOnlyDictionary<string, string> status) =>
         status.GetValueOrDefault("part") == "voter"
@@ -46,8 +47,8 @@ internal sealed class RaftSystem : OwnNodeSystem
             $"{status.GetValueOrDefault("node")}.{status.GetValueOrDefault("incarnation")}"));
 
     /// <summary>
-    /// Returns true for a ready voter that has caught up; a lagging voter would delay commits. No node reports being
-    /// caught up during a membership change, so that condition is then waived.
+    /// Returns true if the node is ready, is a voter and has caught up, since a lagging voter would delay commits. The
+    /// catch-up check is skipped during a membership change, when no node reports being caught up.
     /// </summary>
     public override bool Serves(IReadOnlyDictionary<string, string> status) =>
         base.Serves(status) && Votes(status)

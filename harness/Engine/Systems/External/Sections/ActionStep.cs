@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>One request of an action.</summary>
+/// <summary>One step of a custom action, such as a compaction, that is defined in a store description.</summary>
 internal sealed record ActionStep : ClusterStep
 {
     [Key("A regular expression for an error that means the work is already done or in progress. It counts as success.")]

@@ -12,7 +12,8 @@ internal sealed record BuildSection : JsonSection
     {
         part["command"]?.Refuse(Command.Any(command => command.Count == 0), "needs a program in each command");
 
-        // A program outside the checkout would be identical on both sides of a gate, so the gate would always pass.
+        // A program outside the checkout would be the same for the baseline and the candidate, so 'harness gate' would
+        // always pass.
         part["program"]!.Refuse(
             Path.IsPathRooted(Program) || Program.Split('/', '\\').Contains("..") || Placeholders.Names(Program).Any(),
             "must be inside the checkout: use a path such as bin/mystore, without placeholders");

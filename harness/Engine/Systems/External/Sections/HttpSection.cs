@@ -2,7 +2,7 @@ using Testbed.Clients.Http;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>The description keys that apply only to HTTP clients.</summary>
+/// <summary>The store description keys that apply only to HTTP clients.</summary>
 internal abstract record HttpSection : JsonSection
 {
     [Key("For http: the request that reads {key}.")]

@@ -9,8 +9,8 @@ using Testbed.Clients;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// Declares a property as a description key. The key's name is the property name in snake case, its syntax follows from
-/// the property's type, and the <c>required</c> modifier makes it mandatory.
+/// Maps a property to a key in a store description. The key's name is the property name in snake case, its syntax
+/// follows from the property's type, and the <c>required</c> modifier makes it mandatory.
 /// </summary>
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class KeyAttribute(string help) : Attribute
@@ -37,7 +37,10 @@ internal sealed class KeyAttribute(string help) : Attribute
     public int Max { get; init; } = int.MaxValue;
 }
 
-/// <summary>An object in a description, whose properties with a <see cref="KeyAttribute"/> are its keys.</summary>
+/// <summary>
+/// The base type for JSON objects in a store description. Each property marked with <see cref="KeyAttribute"/> maps to
+/// a JSON key.
+/// </summary>
 internal abstract record JsonSection
 {
     /// <summary>Validates the section after all keys are read, and throws if they are inconsistent.</summary>

@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>Startup keys that can be set for all nodes or for one role.</summary>
+/// <summary>The startup options that a store description can set for all nodes or for one role.</summary>
 internal abstract record NodeSection : JsonSection
 {
     [Key("Arguments for the program. A role's arguments come after the common ones.")]

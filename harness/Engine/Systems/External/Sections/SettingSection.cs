@@ -1,6 +1,8 @@
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>A store setting that can be set with <c>--setting</c> and that a hunt varies.</summary>
+/// <summary>
+/// A tunable store setting. Users set it with <c>--setting</c>, and <c>harness hunt</c> tries different values.
+/// </summary>
 internal sealed record SettingSection : JsonSection
 {
     [Key("Extra arguments for each node, with {value} for the value.")]

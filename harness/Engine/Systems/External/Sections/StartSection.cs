@@ -36,7 +36,7 @@ internal sealed record StartSection : NodeSection
     [Key("The timeout in seconds for a node to become ready, and for each prepare and setup step.", Min = 1, Max = 3600)]
     public int Timeout { get; init; } = 30;
 
-    /// <summary>This section, followed by the sections of its roles.</summary>
+    /// <summary>The startup options common to all nodes, followed by the options of each role.</summary>
     public IEnumerable<NodeSection> Sections => Roles.Values.Prepend<NodeSection>(this);
 
     /// <summary>Returns a node's role, or an empty string if it has none.</summary>

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// Queries a running node for its product and version, since a description may be used with a fork or with attached
-/// nodes.
+/// Queries a running node for its product name and version. The store description alone does not identify them, because
+/// the node may run a fork of the store or belong to an attached cluster.
 /// </summary>
 internal sealed record VersionProbe : Probe
 {
@@ -12,7 +12,8 @@ internal sealed record VersionProbe : Probe
     public string? Expects { get; init; }
 
     /// <summary>
-    /// Returns the description renamed after the store that responded, and that store's name and version.
+    /// Returns a copy of the store description that uses the product name in the response, together with a string that
+    /// holds that name and the version.
     /// </summary>
     public (SystemFile File, string Version) Apply(SystemFile file, Match answer)
     {
