@@ -29,7 +29,7 @@ public sealed class ClientSecurity
         var (authority, certificate, key) = (FileOf("tls_ca"), FileOf("tls_cert"), FileOf("tls_key"));
         UsesTls = Setting("tls") is not { } tls ? (authority ?? certificate ?? key) is not null
             : bool.TryParse(tls, out var isOn) ? isOn
-            : throw new ExternalClientException($"the client setting tls must be true or false, not '{tls}'");
+            : throw new ExternalClientException($"the client setting 'tls' must be 'true' or 'false'; got '{tls}'");
         if (!UsesTls)
         {
             return;
@@ -122,7 +122,7 @@ public sealed class ClientSecurity
             var cause = e.GetBaseException().Message.TrimEnd('.');
             return e switch
             {
-                _ when hasCertificate => $"{address} expects TLS; set tls or tls_ca in client.settings",
+                _ when hasCertificate => $"{address} expects TLS; set 'tls' or 'tls_ca' in client.settings",
                 AuthenticationException when UsesTls =>
                     $"the TLS handshake with {address} failed: {cause}; check the tls settings in client.settings",
                 IOException { InnerException: not (null or SocketException) } when isAgreed =>

@@ -102,7 +102,7 @@ internal abstract class RoutingClient : ExternalClient
     public static int? CountOf(ExternalClientOptions options, string setting) =>
         !options.Settings.TryGetValue(setting, out var text) ? null
         : int.TryParse(text, CultureInfo.InvariantCulture, out var count) && count > 0 ? count
-        : throw new ExternalClientException($"the client setting {setting} must be a positive integer, not '{text}'");
+        : throw new ExternalClientException($"the client setting '{setting}' must be a positive integer; got '{text}'");
 
     /// <summary>Starts searching for a healthy node in the background. Call it last in a derived constructor.</summary>
     protected void Search()

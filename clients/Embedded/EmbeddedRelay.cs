@@ -170,7 +170,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
     {
         if (init.RefusesInit)
         {
-            throw new InvalidDataException("the program refused init: " + init.Text);
+            throw new InvalidDataException("the program rejected the 'init' request: " + init.Text);
         }
 
         _listener.Start();
@@ -255,7 +255,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
 
             if (rest.Length > MaxLineBytes)
             {
-                throw new InvalidDataException("the program wrote a line of more than 32 MiB; log to standard error");
+                throw new InvalidDataException("the program wrote a line of more than 32 MiB to standard output; write logs to standard error");
             }
 
             searched = rest.Length;

@@ -38,7 +38,7 @@ internal sealed class EtcdClient : ExternalClient
         var security = new ClientSecurity(options);
         if (security is { User: null, Password: not null })
         {
-            throw new ExternalClientException("an etcd password requires a user; add user to client.settings");
+            throw new ExternalClientException("an etcd password requires a user; add 'user' to client.settings");
         }
 
         _members =

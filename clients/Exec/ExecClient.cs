@@ -132,7 +132,7 @@ internal sealed class ExecClient : ExternalClient
             if (!_ready.Wait(_initTimeout))
             {
                 GiveUp(string.Create(CultureInfo.InvariantCulture,
-                    $"did not answer the first message, init, within {_initTimeout.TotalSeconds} s{_program.Words}"));
+                    $"did not reply to the 'init' request within {_initTimeout.TotalSeconds} s{_program.Words}"));
                 return;
             }
 
@@ -239,7 +239,7 @@ internal sealed class ExecClient : ExternalClient
         {
             if (reply.RefusesInit)
             {
-                GiveUp("answered init with " + _errors.Phrase(reply.Code, reply.Text));
+                GiveUp("rejected the 'init' request with " + _errors.Phrase(reply.Code, reply.Text));
             }
 
             _hasLocalReads = reply.HasLocalReads;

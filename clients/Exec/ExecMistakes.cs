@@ -7,7 +7,7 @@ namespace Testbed.Clients.Exec;
 /// <summary>Explains which protocol rule a client program's output violates.</summary>
 internal static class ExecMistakes
 {
-    private const string Logs = "it must log to standard error";
+    private const string Logs = "logs must be written to standard error";
 
     /// <summary>Diagnoses a line that cannot be matched to any request.</summary>
     public static string OfLine(ReadOnlySpan<byte> line)
@@ -24,11 +24,11 @@ internal static class ExecMistakes
         }
         catch (FormatException)
         {
-            return "the prefix base64: must be followed by valid base64";
+            return "the prefix 'base64:' must be followed by valid base64";
         }
         catch (InvalidOperationException)
         {
-            return "its strings must be valid UTF-8";
+            return "the strings in a reply must be valid UTF-8";
         }
     }
 
@@ -42,28 +42,28 @@ internal static class ExecMistakes
 
         if (call.Kind == RequestKind.Scan && reply.Done == call.Kind)
         {
-            return "the entries of scan_ok must be a list of [key, value] pairs";
+            return "'entries' in a 'scan_ok' reply must be a list of [key, value] pairs";
         }
 
         var request = ExecMessages.TypeOf(call.Kind);
-        return $"the reply to {request} must have the type {request}_ok or error";
+        return $"the reply to '{request}' must have the type '{request}_ok' or 'error'";
     }
 
     private static string OfMessage(JsonElement message)
     {
         if (Field(message, "body") is not { ValueKind: JsonValueKind.Object } body)
         {
-            return Field(message, "in_reply_to") is null ? Logs : "the fields of a reply must be inside its body";
+            return Field(message, "in_reply_to") is null ? Logs : "the fields of a reply must be inside its 'body' object";
         }
 
         if (Field(body, "type") is not { ValueKind: JsonValueKind.String })
         {
-            return "the type of a reply must be a string, such as read_ok";
+            return "the 'type' of a reply must be a string, such as 'read_ok'";
         }
 
         if (Field(body, "code") is { } code && (code.ValueKind != JsonValueKind.Number || !code.TryGetInt32(out _)))
         {
-            return "the code of an error must be an integer";
+            return "the 'code' of an error reply must be an integer";
         }
 
         if (Field(body, "value") is { } value)
@@ -72,7 +72,7 @@ internal static class ExecMistakes
             _ = ExecText.Read(JsonMarshal.GetRawUtf8Value(value));
         }
 
-        return "in_reply_to must be the msg_id of a request, as an integer";
+        return "'in_reply_to' must be an integer that matches the 'msg_id' of a request";
     }
 
     private static JsonElement? Field(JsonElement parent, string name) =>

@@ -129,7 +129,7 @@ internal sealed class ExecProgram : IDisposable
     {
         if (string.IsNullOrEmpty(program))
         {
-            throw new ExternalClientException("a client of kind exec needs a program");
+            throw new ExternalClientException("a client of kind 'exec' requires a program");
         }
 
         if (program.Contains('/') || program.Contains(Path.DirectorySeparatorChar))
@@ -144,7 +144,7 @@ internal sealed class ExecProgram : IDisposable
             .SelectMany(directory => names.Select(name => Path.Combine(directory, name)))
             .FirstOrDefault(File.Exists)
             ?? throw new ExternalClientException(
-                $"the client program {program} is not on the PATH; install it or give its path");
+                $"the client program {program} is not on the PATH; install it or specify its full path");
     }
 
     private static FileStream Open(string logFile)

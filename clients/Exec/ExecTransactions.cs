@@ -46,11 +46,11 @@ internal static class ExecTransactions
     /// <summary>Returns the rule that a reply violates, or null if it matches the requested steps.</summary>
     public static string? Mistake(JsonElement? txn, IReadOnlyList<ListStep> asked)
     {
-        const string rule = "txn_ok must repeat every step of the request, in order";
+        const string rule = "a 'txn_ok' reply must repeat every step of the request, in order";
         var answers = Items(txn);
         if (answers.Length != asked.Count)
         {
-            return FormattableString.Invariant($"{rule}, but its txn has {answers.Length} instead of {asked.Count}");
+            return FormattableString.Invariant($"{rule}; expected {asked.Count} steps, got {answers.Length}");
         }
 
         foreach (var (step, answer) in asked.Zip(answers))
@@ -58,12 +58,12 @@ internal static class ExecTransactions
             if (Items(answer) is not [_, { ValueKind: JsonValueKind.String } key, var value]
                 || !key.ValueEquals(step.Name))
             {
-                return $"{rule}, but has {Quote(answer)} for the step on \"{step.Name}\"";
+                return $"{rule}; got {Quote(answer)} for the step on \"{step.Name}\"";
             }
 
             if (step.Appended is null && value.ValueKind is not (JsonValueKind.Array or JsonValueKind.Null))
             {
-                return $"{rule}, with a list or null for each read, but has {Quote(answer)}";
+                return $"{rule}, with a list or null for each read; got {Quote(answer)}";
             }
         }
 

@@ -69,7 +69,7 @@ internal sealed record HttpBody(byte[] Bytes)
         return new HttpBody(bytes.ToArray())
         {
             Problem = FormattableString.Invariant(
-                $"the response is too long, over {limit / 1024} KiB; check that the request asks for one value"),
+                $"the response is too long (over {limit / 1024} KiB); check that the request fetches a single value"),
         };
     }
 

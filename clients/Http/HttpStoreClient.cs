@@ -34,7 +34,7 @@ internal sealed class HttpStoreClient : ExternalClient
         : base(options)
     {
         _options = options;
-        _api = options.Http ?? throw new ExternalClientException("a client of kind http needs request definitions");
+        _api = options.Http ?? throw new ExternalClientException("a client of kind 'http' requires request definitions");
         _rules = new HttpRules(_api, options);
         _leader = options.Leader is { } probe ? new LeaderSearch(probe, options.Nodes.Count) : null;
         _preferred = (int)(options.Seed % (ulong)options.Nodes.Count);
@@ -69,7 +69,7 @@ internal sealed class HttpStoreClient : ExternalClient
         var (name, endpoint) = EndpointOf(operation);
         if (endpoint is null)
         {
-            return new ClientAnswer(Outcome.Failed, $"the description's client has no {name}");
+            return new ClientAnswer(Outcome.Failed, $"the store description defines no request for {name}");
         }
 
         var hasValue = operation.Kind is RequestKind.Put or RequestKind.CompareAndSet;
@@ -86,8 +86,8 @@ internal sealed class HttpStoreClient : ExternalClient
         }
         catch (Exception e) when (e is ExternalClientException or RegexMatchTimeoutException or UriFormatException)
         {
-            ReportFault($"client.{name} in the description is invalid: {e.Message}");
-            return new ClientAnswer(operation.IsRead ? Outcome.Failed : Outcome.Unknown, "the description is wrong");
+            ReportFault($"client.{name} in the store description is invalid: {e.Message}");
+            return new ClientAnswer(operation.IsRead ? Outcome.Failed : Outcome.Unknown, "invalid store description");
         }
     }
 

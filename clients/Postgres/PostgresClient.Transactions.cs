@@ -21,7 +21,7 @@ internal sealed partial class PostgresClient
             "repeatableread" or "snapshotisolation" => RepeatableRead,
             "serializable" or "strictserializable" => Serializable,
             _ => throw new ExternalClientException(
-                $"the client setting {IsolationSetting} must be read-committed, repeatable-read or serializable, not '{said}'"),
+                $"the client setting '{IsolationSetting}' must be 'read-committed', 'repeatable-read' or 'serializable'; got '{said}'"),
         };
     }
 

@@ -19,7 +19,7 @@ internal static class PostgresFaults
         {
             Mistake = error.SqlState is PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidCatalogName
                 or PostgresErrorCodes.InvalidAuthorizationSpecification or PostgresErrorCodes.InsufficientPrivilege
-                ? $"says: {error.MessageText}; check user, password and database in client.settings" : null,
+                ? $"returned an error: {error.MessageText}; check user, password and database in client.settings" : null,
         },
 
         // Login errors raised by the library itself: a missing password, no TLS support, or a bad certificate.

@@ -45,8 +45,8 @@ internal sealed class RespClient : ExternalClient
         var listed = options.Settings.GetValueOrDefault(SentinelsSetting);
         if ((service is null) != (listed is null))
         {
-            throw new ExternalClientException("Sentinels need two client settings: their addresses in "
-                + $"'{SentinelsSetting}' and their name for the primary in '{ServiceSetting}'");
+            throw new ExternalClientException("Redis Sentinel requires two client settings: the Sentinel addresses in "
+                + $"'{SentinelsSetting}' and the master name in '{ServiceSetting}'");
         }
 
         // The list is empty for attached nodes, because the ports of their sidecars are unknown.
@@ -203,5 +203,5 @@ internal sealed class RespClient : ExternalClient
         setting is null ? 0
         : int.TryParse(setting, NumberStyles.None, CultureInfo.InvariantCulture, out var replicas) ? replicas
         : throw new ExternalClientException(
-            $"'{WaitSetting}' must be a number of replicas, such as 1, not '{setting}'");
+            $"'{WaitSetting}' must be a number of replicas, such as 1; got '{setting}'");
 }

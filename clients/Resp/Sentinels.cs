@@ -91,7 +91,7 @@ internal sealed class Sentinels(
         }
         else if (reply.Value.IsError)
         {
-            _whyNone = "a Sentinel says: " + Exec.LastWords.Plain(reply.Value.Text);
+            _whyNone = "Sentinel error: " + Exec.LastWords.Plain(reply.Value.Text);
         }
 
         return [.. (reply?.Items ?? []).Select(item => item.Text)];

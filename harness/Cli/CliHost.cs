@@ -61,7 +61,7 @@ internal static class CliHost
             return exitCode;
         }
 
-        Console.Error.WriteLine("standard output could not be written: " + failure);
+        Console.Error.WriteLine("cannot write to standard output: " + failure);
         return exitCode == ExitCodes.Ok ? ExitCodes.Void : exitCode;
     }
 
@@ -127,7 +127,7 @@ internal static class CliHost
                 return ExitCodes.Void;
             default:
                 context.Error.WriteLine(
-                    $"this is a bug in the harness: {FirstLine(e.Message)}; the trace is "
+                    $"this is a bug in the harness: {FirstLine(e.Message)}; the stack trace is "
                         + $"in {WriteTrace(context, e)}");
                 return ExitCodes.Bug;
         }

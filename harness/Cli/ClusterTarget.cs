@@ -15,23 +15,23 @@ namespace Testbed.Harness.Cli;
 /// </summary>
 internal static class ClusterTarget
 {
-    public static readonly Flag<string?> State = new("--state", Forms.AbsolutePath("FILE")!, "State file of the cluster.")
+    public static readonly Flag<string?> State = new("--state", Forms.AbsolutePath("FILE")!, "The file that records the state of the cluster started by 'cluster up'.")
     { DefaultText = "in the user's state directory" };
 
     public static readonly Flag<string[]?> Nodes = new(
         "--nodes", Forms.Of("host:port,...", Addresses)!,
-        "Instead of a state file: the address of one node, which coordinates the operation (for raft, the leader), or "
+        "Connects by address instead of using a state file. Pass the address of one node, which coordinates the operation (for raft, the leader), or "
         + "the addresses of all nodes in order, including removed ones.");
 
-    public static readonly Flag<long> Timeout = new("--timeout", Forms.Duration(), "When to give up.")
+    public static readonly Flag<long> Timeout = new("--timeout", Forms.Duration(), "How long to wait for the operation to complete.")
     { Default = 5_000_000_000 };
 
     private static readonly Flag<string?> Strategy = new(
-        "--strategy", Forms.Word(KnownSystems.Names)!, "Strategy of the cluster given by --nodes.")
+        "--strategy", Forms.Word(KnownSystems.Names)!, "The replication strategy of the cluster specified by --nodes.")
     { Alias = Flags.Strategy.Alias, DefaultText = "reported by the nodes" };
 
     private static readonly Flag<int> Elements = new(
-        "--data-elements", Forms.Number(1, 32), "Data elements k of an ecc cluster given by --nodes.")
+        "--data-elements", Forms.Number(1, 32), "The number of data elements (k) of the ecc cluster specified by --nodes.")
     { DefaultText = "reported by the nodes" };
 
     public static IEnumerable<Flag> All => ((Flag[])[State, Nodes, Strategy, Elements, Flags.Certificates, Timeout])
@@ -40,8 +40,8 @@ internal static class ClusterTarget
     public static string StatePath(RunSpec spec) => spec.Get(State) ?? ClusterState.DefaultPath();
 
     public static string NoNodeRuns(ClusterState state) => state.HasKeptData
-        ? $"no node is running; to resume with the data in {state.DirectoryPath}: harness cluster up"
-        : "no node is running, and the data was not persisted; to start a new cluster: harness cluster up";
+        ? $"no node is running; to resume with the data in {state.DirectoryPath}, run: harness cluster up"
+        : "no node is running, and the data was not persisted; to start a new cluster, run: harness cluster up";
 
     public static async Task<IKvClient> ConnectAsync(RunSpec spec, CancellationToken cancel)
     {
@@ -105,7 +105,7 @@ internal static class ClusterTarget
 
             // A node rejects requests meant for another index. Omitting a removed node's address shifts the indexes.
             UsageException.ThrowIf(status.Name != $"n{place}",
-                $"--nodes: {address} is {status.Name}, not n{place}; list all nodes in order, including removed ones");
+                $"--nodes: {address} is node {status.Name}, expected n{place}; list all nodes in order, including removed ones");
             var system = KnownSystems.Of(status.Strategy);
             var isCoded = system.Facts.Redundancy == Redundancy.ErasureCoding;
             Attachment.Match("--data-elements", isCoded && spec.Find(Elements) is { } said ? $"{said}" : null, $"{k}");
@@ -122,14 +122,14 @@ internal static class ClusterTarget
 
         throw new AttachException(
             await ClusterCertificate.RefusalAsync(addresses[0], certificates, cancel).ConfigureAwait(false)
-            ?? $"no testbed node answers at {string.Join(',', addresses)}; is the cluster up?");
+            ?? $"cannot reach a testbed node at {string.Join(',', addresses)}; is the cluster up?");
     }
 
     private static string[] Addresses(string list)
     {
         var addresses = list.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         return addresses.DefaultIfEmpty(list).FirstOrDefault(address => !Forms.IsAddress(address)) is { } wrong
-            ? throw Forms.Wrong(wrong, "is not host:port") : addresses;
+            ? throw Forms.Wrong(wrong, "is not a valid address; expected host:port") : addresses;
     }
 
     // Always use a fresh client id: two clients with the same id could generate the same version.

@@ -12,8 +12,8 @@ internal static class CommandTree
     public const string ProgramName = "harness";
 
     private const string Description =
-        "Benchmarks key-value stores under fault injection, and checks every history: Raft, erasure "
-            + "coding, etcd, or your own store.";
+        "Benchmarks key-value stores under fault injection and checks their consistency. Supports Raft, erasure "
+            + "coding, etcd, and your own store.";
 
     /// <summary>Builds the command tree. The commands run in the given context.</summary>
     public static RootCommand Create(CliContext context)

@@ -15,7 +15,7 @@ internal static class OutputOptions
         if (spec.Get(Flags.JUnit) is { } path)
         {
             UsageException.ThrowIf(Directory.Exists(path),
-                $"--junit: {path} is a directory; name a file, such as junit.xml", Flags.JUnit);
+                $"--junit: {path} is a directory; specify a file, such as junit.xml", Flags.JUnit);
             ResultsRoot.RequireReachable(Path.GetDirectoryName(path)!, "the directory of --junit");
         }
     }

@@ -7,7 +7,7 @@ namespace Testbed.Harness.Cli;
 internal static class RunChoice
 {
     /// <summary>The accepted forms, for use in help text.</summary>
-    public const string Forms = "a run's directory, name or --label, or latest";
+    public const string Forms = "a run's directory, name or label, or 'latest'";
 
     /// <summary>
     /// Returns the run's path. If no run matches, treats the text as a path and leaves error reporting to the caller.
@@ -31,7 +31,7 @@ internal static class RunChoice
         if (text == RunDirectory.LatestName)
         {
             return RunDirectory.Latest(root)?.FullPath
-                ?? throw new UsageException($"there is no run in {root}; start one with: harness run");
+                ?? throw new UsageException($"no runs found in {root}; start one with: harness run");
         }
 
         var runs = RunDirectory.List(root);

@@ -80,10 +80,10 @@ internal static class UsageErrors
 
         if (command.Subcommands.Count == 0)
         {
-            return $"{path} does not take '{token}'";
+            return $"{path}: unexpected argument '{token}'";
         }
 
-        return $"there is no command '{token}'"
+        return $"unknown command '{token}'"
             + Suggestions.Hint(token, command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name));
     }
 

@@ -105,7 +105,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
 
         await UnthrottleAsync(node).ConfigureAwait(false);
         throw new NodeControlException(Invariant(
-            $"{node.Name} never needed more than {cpus} CPUs within {timeout.TotalSeconds} s"));
+            $"{node.Name} was not throttled: it never needed more than {cpus} CPUs within {timeout.TotalSeconds} s"));
     }
 
     private async Task<FaultEvidence> UnthrottleAsync(ClusterNode node)
@@ -142,7 +142,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
                 {
                     await RestoreMemoryAsync(node).ConfigureAwait(false);
                     throw new NodeControlException(Invariant(
-                        $"{node.Name} kept running under a limit of {lowest / 1e6:F1} MB"));
+                        $"{node.Name} kept running under a memory limit of {lowest / 1e6:F1} MB"));
                 }
 
                 // cgroup v1 rejects a limit below the usage that remains after reclaiming the cache, so lower the limit
@@ -172,7 +172,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     private async Task<FaultEvidence> FillDiskAsync(ClusterNode node)
     {
         var volumes = Volumes;
-        var failure = "the volume accepted a file of its full size, so its size limit is not enforced";
+        var failure = "the volume's size limit is not enforced: writing a file as large as the whole volume succeeded";
         node.ExitExpected = true;
         try
         {
@@ -184,7 +184,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
         }
         catch (EngineException e)
         {
-            failure = "the volume was not filled: " + e.Message;
+            failure = "cannot fill the volume: " + e.Message;
         }
 
         await FreeDiskAsync(node).ConfigureAwait(false);

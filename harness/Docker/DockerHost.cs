@@ -49,7 +49,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         ["control_groups"] = $"version {Engine.Info.CgroupVersion}",
     };
 
-    public IReadOnlyList<string> Notes => [.. _containers!.Warnings.Select(said => "Docker warns: " + said)];
+    public IReadOnlyList<string> Notes => [.. _containers!.Warnings.Select(said => "Docker warning: " + said)];
 
     public string? NodeBuild =>
         options.System.UsesBundledNode && _image is { Build.Length: > 0 } ? _image.Build : null;
@@ -184,7 +184,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         if (!await RemoveAsync(node).ConfigureAwait(false))
         {
             throw new NodeControlException(
-                $"the engine did not remove the container of {LinkPlan.NodeName(node)}");
+                $"Docker failed to remove the container of {LinkPlan.NodeName(node)}");
         }
 
         _local?.Wipe(node);

@@ -67,7 +67,7 @@ internal sealed record DockerNetwork(string Id, string Prefix)
         }
 
         throw new ClusterStartException($"no free network was found between 172.28.0.0 and 172.31.255.0{last}; "
-            + "remove unused ones: docker network prune");
+            + "remove unused networks with: docker network prune");
     }
 
     /// <summary>Returns the subnets of the engine's networks and of this machine's interfaces.</summary>

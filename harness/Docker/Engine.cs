@@ -94,7 +94,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
         }
         catch (Exception e) when (IsRefusal(e))
         {
-            throw new EngineException("the engine refused: " + Reason(e), (e as DockerApiException)?.StatusCode);
+            throw new EngineException("Docker request failed: " + Reason(e), (e as DockerApiException)?.StatusCode);
         }
     }
 
@@ -137,7 +137,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
         {
             throw new EngineException(
                 $"the Docker engine {version.Version} is too old: its API "
-                    + $"is {version.APIVersion}, {OldestApi} is needed");
+                    + $"version is {version.APIVersion}, but {OldestApi} or later is required");
         }
 
         return newest < NewestApi ? newest : NewestApi;
@@ -145,7 +145,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
 
     private static string Explain(Exception e, string endpoint)
     {
-        const string otherwise = "to run the nodes as processes, leave out --cluster docker";
+        const string otherwise = "to run the nodes as processes, omit --cluster docker";
         return e.GetBaseException() switch
         {
             SocketException { SocketErrorCode: SocketError.AccessDenied } or UnauthorizedAccessException =>
@@ -155,7 +155,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
                 $"the certificate of the Docker engine at {endpoint} does not match that host name or is not signed by "
                 + "ca.pem in DOCKER_CERT_PATH, or the engine rejects the client certificate",
             SocketException or OperationCanceledException or TimeoutException or HttpRequestException =>
-                $"no Docker engine answers at {endpoint}; start it or set DOCKER_HOST; {otherwise}",
+                $"cannot connect to the Docker engine at {endpoint}; start it or set DOCKER_HOST; {otherwise}",
             var cause => $"the Docker engine at {endpoint} cannot be used: {Reason(cause)}; {otherwise}",
         };
     }

@@ -44,8 +44,8 @@ internal sealed class LocalData : IDisposable
     {
         var why = !launch.DataHere ? null
             : !engine.IsOnThisMachine || (engine.Info.SecurityOptions ?? []).Contains("name=userns")
-                ? "an engine that shares this machine's kernel, files and users; leave --cluster out"
-            : options.NodeDiskBytes is not null ? "the data on this machine's disk; leave --node-disk and disk-full out"
+                ? "a Docker engine that shares this machine's kernel, files and users; omit --cluster"
+            : options.NodeDiskBytes is not null ? "the data to be on this machine's disk; omit --node-disk and the 'disk-full' fault"
             : null;
         if (why is not null)
         {

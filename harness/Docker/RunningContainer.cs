@@ -83,7 +83,7 @@ internal sealed class RunningContainer : IRunningNode
             {
                 await Engine.CallAsync(c => _api.PauseContainerAsync(_id, c)).ConfigureAwait(false);
                 return await InspectAsync().ConfigureAwait(false) is { Paused: true } ? "container state paused (freezer)"
-                    : throw new EngineException("the container did not stop running after it was paused");
+                    : throw new EngineException("the container is still running after the request to pause it");
             }
             catch (EngineException e) when (attempt < MaxFreezes && e.Status == HttpStatusCode.InternalServerError)
             {

@@ -52,7 +52,7 @@ internal sealed class Sandbox(
             if (step.ExitCode != 0)
             {
                 throw new ClusterStartException(options.System.Redact(
-                    $"{node.Name} was not prepared: {Path.GetFileName(command[0])} failed; its log ends with: {step.LastLine}"))
+                    $"cannot prepare {node.Name}: {Path.GetFileName(command[0])} failed; its log ends with: {step.LastLine}"))
                 {
                     Node = node.Node,
                 };

@@ -50,7 +50,7 @@ internal sealed class KubeOwners(string directory)
         }
 
         return reasons.Count == 0 ? null
-            : $"clusters left alone: {string.Join("; ", reasons)}. --all removes them anyway";
+            : $"clusters not removed: {string.Join("; ", reasons)}. Use --all to remove them anyway";
     }
 
     private static string OwnerOf(V1ObjectMeta part) =>

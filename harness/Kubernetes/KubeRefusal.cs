@@ -11,13 +11,13 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 internal static class KubeRefusal
 {
     private const string Rights =
-        "; docs/guides/kubernetes.md has the Role that is needed, and harness doctor --cluster kubernetes checks it";
+        "; see docs/guides/kubernetes.md for the required Role, and check it with 'harness doctor --cluster kubernetes'";
 
     private const string LimitRange =
         "; set --node-cpus, --node-memory and --node-disk within the LimitRange of the namespace, or leave them out";
 
     private const string Admission =
-        "; choose a --namespace that admits Pods that meet the restricted level and set their own user; see "
+        "; choose a --namespace that allows Pods at the 'restricted' security level to set their own user ID; see "
         + "docs/guides/kubernetes.md";
 
     /// <summary>Converts the exception of a failed API call.</summary>
@@ -36,7 +36,7 @@ internal static class KubeRefusal
             {
                 HttpOperationException { Response: { } refusal } => Of(refusal.StatusCode, refusal.Content ?? ""),
                 KubernetesException { Status.Message: { Length: > 0 } said } => Said(status, Line(said)),
-                OperationCanceledException or TimeoutException => "the API server did not answer in time",
+                OperationCanceledException or TimeoutException => "the request to the API server timed out",
                 JsonException => "cannot parse the API server's response: " + Line(e.Message),
                 _ => "the request to the API server failed: " + Line(Root(e).Message),
             },
@@ -70,7 +70,7 @@ internal static class KubeRefusal
         return new KubeException(e switch
         {
             KubeConfigException or KubernetesClientException =>
-                $"the kubeconfig gives no credentials for {host}: {said}; log in again",
+                $"cannot get credentials for {host} from the kubeconfig: {said}; log in again",
             _ when Root(e) is AuthenticationException =>
                 $"the server at {host} does not match the kubeconfig: {said}; if the cluster was recreated, "
                 + "get its new kubeconfig",
@@ -86,22 +86,22 @@ internal static class KubeRefusal
     public static string Line(string text) => text.Split("\n   at ")[0].ReplaceLineEndings(" ").Trim();
 
     private static string Said(HttpStatusCode? status, string said) =>
-        "the API server refused: " + said + Advice(status, said);
+        "the API server rejected the request: " + said + Advice(status, said);
 
     private static string Advice(HttpStatusCode? status, string said)
     {
         return status switch
         {
-            HttpStatusCode.Unauthorized => "; the credentials of the kubeconfig are not valid: log in again",
+            HttpStatusCode.Unauthorized => "; the credentials in the kubeconfig are invalid: log in again",
             _ when Says("User \"system:anonymous\"") => "; the kubeconfig has no credentials: log in",
             _ when Says("exceeded quota") =>
                 "; use fewer or smaller nodes: --nodes, --node-cpus, --node-memory, --node-disk",
-            _ when Says("must specify") => "; give --node-cpus and --node-memory",
+            _ when Says("must specify") => "; set --node-cpus and --node-memory",
             _ when Says(" usage per ") || Says(" request ratio per ") => LimitRange,
             _ when Says("PodSecurity") || Says("pod security policy") || Says("security context constraint") =>
                 Admission,
             HttpStatusCode.Forbidden when Says("is forbidden: User ") => Rights,
-            HttpStatusCode.NotFound when Says("namespaces ") => "; create it, or name another with --namespace",
+            HttpStatusCode.NotFound when Says("namespaces ") => "; create it, or choose another with --namespace",
             _ => "",
         };
 

@@ -61,7 +61,7 @@ internal static class KubeRemoval
                 if (Stopwatch.GetElapsedTime(begun) > WaitTimeout)
                 {
                     throw new KubeException(
-                        $"{string.Join(", ", left.Select(part => $"{part.Kind} {part.Metadata.Name}"))} did not go away");
+                        $"timed out waiting for the deletion of {string.Join(", ", left.Select(part => $"{part.Kind} {part.Metadata.Name}"))}");
                 }
 
                 left.ForEach(part => seen[part.Metadata.Uid] = part);

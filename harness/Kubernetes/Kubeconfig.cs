@@ -50,7 +50,7 @@ internal static partial class Kubeconfig
                 : throw new KubeException("no kubeconfig found: "
                     + (isNamed ? $"KUBECONFIG points to {variable}, which does not exist"
                         : "there is no ~/.kube/config, and KUBECONFIG is not set")
-                    + "; to run the nodes as processes, leave out --cluster kubernetes");
+                    + "; to run the nodes as processes, omit --cluster kubernetes");
         }
 
         // The library uses the first entry with a given name, which matches kubectl's merge rule.
@@ -62,7 +62,7 @@ internal static partial class Kubeconfig
             Users = [.. all.SelectMany(file => file.Users ?? [])],
             CurrentContext = context
                 ?? all.Find(file => !string.IsNullOrEmpty(file.CurrentContext))?.CurrentContext
-                ?? throw new KubeException("the kubeconfig has no current context; give --context"),
+                ?? throw new KubeException("the kubeconfig has no current context; specify one with --context"),
         };
         var configuration = KubernetesClientConfiguration.BuildConfigFromConfigObject(merged);
         var chosen = merged.Contexts.First(known => known.Name == configuration.CurrentContext);

@@ -121,7 +121,7 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
             if (_links is not null
                 && !await _links.AttachAsync(index, _linkControls[index], cancel).ConfigureAwait(false))
             {
-                throw new KubeException($"its link proxy does not answer at {_linkControls[index]}"
+                throw new KubeException($"the node's link proxy is not responding at {_linkControls[index]}"
                     + (life.Trouble is { } why ? "; " + why : ""));
             }
 
@@ -183,7 +183,7 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
         var check = new RouteCheck(shell.SocketTablesAsync, ClientPort);
         if (!await check.ListensAsync(life.Exit, options.System.StartTimeout, cancel).ConfigureAwait(false))
         {
-            throw new KubeException($"it does not listen on port {ClientPort}; its log ends with: "
+            throw new KubeException($"the node is not listening on port {ClientPort}; its log ends with: "
                 + options.System.Redact(await life.LastLogLineAsync().ConfigureAwait(false)));
         }
 

@@ -52,7 +52,7 @@ internal sealed class PodAccess(KubeApi api, KubePlace place, string chosen) : I
         lock (_tunnels)
         {
             return chosen == "direct"
-                ? "if Services cannot be reached from here, leave out --node-access direct"
+                ? "if Services cannot be reached from this machine, omit --node-access direct"
                 : _tunnels.Where(tunnel => tunnel.Pod == pod).Select(tunnel => tunnel.Refusal)
                     .FirstOrDefault(refusal => refusal is not null);
         }

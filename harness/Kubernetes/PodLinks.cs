@@ -90,7 +90,7 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
             proxies.Select((proxy, node) => AskAsync(proxy, node, command, cancel))).ConfigureAwait(false);
         if (answers.All(answer => answer is null) && command != "rules")
         {
-            throw new NodeControlException("no link proxy answers");
+            throw new NodeControlException("none of the link proxies responded");
         }
 
         var lines = answers.SelectMany(answer => answer ?? []).ToList();

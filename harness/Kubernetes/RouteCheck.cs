@@ -51,7 +51,7 @@ internal sealed class RouteCheck(Func<Task<string>> socketTables, int port)
             if (waited.Elapsed >= timeout)
             {
                 throw new KubeException(
-                    $"from here, its Service's address {address} does not lead to its Pod; leave out --node-access direct");
+                    $"cannot reach the Pod from this machine through its Service address {address}; omit --node-access direct");
             }
         }
     }

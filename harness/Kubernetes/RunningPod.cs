@@ -41,7 +41,7 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
         // A container is reported as running shortly before its program starts.
         if (await UntilAsync(states => states.Length > 0, null, cancel).ConfigureAwait(false) is "")
         {
-            throw new NodeControlException("the sidecar finds none of the node's processes; its log ends with: "
+            throw new NodeControlException("the sidecar could not find any of the node's processes; its log ends with: "
                 + await LastLogLineAsync().ConfigureAwait(false));
         }
 
@@ -66,7 +66,7 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
         _ = await shell.StatesAsync().ConfigureAwait(false);
         if (!await shell.SignalAsync(orderly ? "TERM" : "KILL").ConfigureAwait(false) && _signalled is null)
         {
-            throw new NodeControlException($"no process of the node is left in {Where}");
+            throw new NodeControlException($"the node has no running processes in {Where}");
         }
 
         _signalled = orderly ? "processes gone" : "processes gone after SIGKILL";
@@ -119,7 +119,7 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
         var seen = "process state " + (states is "" ? "gone" : string.Join(", ", states.AsEnumerable()));
         return IsReached(states) ? seen
             : throw new NodeControlException(
-                $"{seen} in {Where} after it was {(isHeld ? "paused" : "resumed")}");
+                $"unexpected {seen} in {Where} after the node was {(isHeld ? "paused" : "resumed")}");
 
         bool IsReached(string now) => now.Length > 0 && now.All(state => (state == 'T') == isHeld);
     }

@@ -28,8 +28,8 @@ internal static class CheckCommand
         {
             HelpName = "RUN|FILE",
             Description =
-                "A run (its directory, name or a --label, or latest), or a history of any system: JSON lines,"
-                + " EDN or a Jepsen log, optionally gzipped. - reads standard input.",
+                "A run (its directory, name or label, or 'latest'), or a history file from any system, as JSON lines,"
+                + " EDN or a Jepsen log, optionally gzipped. Use '-' to read standard input.",
         };
         var model = Values.Word(
             "--model", "cas-register",
@@ -45,10 +45,10 @@ internal static class CheckCommand
             + "else strict-serializable]");
         var json = Values.Flag("--json", "Prints the verdict as JSON.");
         var timeline = Values.Text(
-            "--timeline", "FILE.html", "Writes the counterexamples as timelines or cycles, to open in a browser.");
+            "--timeline", "FILE.html", "Writes the counterexamples to an HTML file, as timelines or dependency cycles.");
         return new CliCommand(
             "check",
-            "Checks a history for linearizability, weaker promises or isolation; exit code 0 valid or found, 2 invalid, 3 undecided.",
+            "Checks a history for linearizability, weaker guarantees or transaction isolation. Exits with 0 if the verdict is 'valid' or 'found', 2 if 'invalid' and 3 if 'undecided'.",
             "harness check latest", "harness check history.jsonl --model kv --json",
             "harness check history.edn", "harness check latest --promises \"staleness <= 500ms, no-lost-writes\"",
             "harness check history.edn --model list-append --promises snapshot-isolation",
@@ -134,7 +134,7 @@ internal static class CheckCommand
         var history = summary is null ? read : read.InRun(run!, summary);
         history = history with { AllowsMisses = named?.AllowsMisses ?? history.AllowsMisses };
         UsageException.ThrowIf(history.AllowsMisses && history.Operations.Any(each => each.Kind == HistoryKind.Append),
-            "--promises: cache cannot be checked on a history with appends; choose another promise");
+            "--promises: cannot check 'cache' on a history that contains appends; choose another guarantee");
         var check = HistoryCheck.Run(history, summary?.Check.CorruptReads ?? 0, reading.Cancel);
 
         // In a history, the writes of the load phase look like successful updates. The summary counts only measured
@@ -252,13 +252,13 @@ internal static class CheckCommand
         if (!isWeaker && counts.InvalidKeys - Counterexample.MaxKeys is > 0 and var more)
         {
             context.Out.WriteLine();
-            context.Out.WriteLine($"and {Count(more, "more key")}; --json lists all");
+            context.Out.WriteLine($"and {Count(more, "more key")}; use --json to list them all");
         }
 
         if (counts.UnknownKeys > 0)
         {
-            context.Out.WriteLine($"{Count(counts.UnknownKeys, "key")} undecided: no order was found, "
-                + "and the search for one reached its limit");
+            context.Out.WriteLine($"{Count(counts.UnknownKeys, "key")} undecided: the search reached its limit "
+                + "before it found a valid order of operations");
         }
     }
 }

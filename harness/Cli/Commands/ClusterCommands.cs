@@ -10,8 +10,8 @@ namespace Testbed.Harness.Cli.Commands;
 /// <summary><c>cluster</c>: manages a cluster that outlives the harness process, and removes leftovers.</summary>
 internal static class ClusterCommands
 {
-    private const string Refusal = " Refused, with exit code 4, if too few other nodes have caught up.";
-    private const string Members = " Needs Raft, or \"members\" in the description.";
+    private const string Refusal = " Fails with exit code 4 if too few other nodes have caught up.";
+    private const string Members = " Requires Raft, or a \"members\" section in the store description.";
 
     public static CliCommand Create(CliContext context) => new CliCommand(
         "cluster",
@@ -32,8 +32,8 @@ internal static class ClusterCommands
 
     private static CliCommand Up(CliContext context) => new CliCommand(
         "up",
-        "Starts a cluster that runs until 'cluster down'; get, set, delete, scan and node act on it. A stopped "
-        + "cluster resumes with its data (durability os or fsync).",
+        "Starts a cluster that runs until 'cluster down', for use with the get, set, delete, scan and node commands. A stopped "
+        + "cluster resumes with its data if its durability level is 'os' or 'fsync'.",
         "harness cluster up --strategy raft --nodes 3", "harness cluster up --code 5,3 --base-port 9000",
         "harness cluster up --durability os --data ./mine", "harness cluster up --system etcd --nodes 3")
         .With([.. Flags.In(Flags.OfCluster).Except([Flags.Setting]), Flags.Seed])
@@ -84,7 +84,7 @@ internal static class ClusterCommands
     private static CliCommand Down(CliContext context)
     {
         var keep = new Flag<bool>(
-            "--keep", Forms.Switch, "Keeps data and logs; 'cluster up' resumes from them. Not with durability memory.");
+            "--keep", Forms.Switch, "Keeps the data and logs so that 'cluster up' can resume. Not available with --durability memory.");
         return new CliCommand(
             "down", "Stops the cluster and removes its data.", "harness cluster down", "harness cluster down --keep")
             .With([keep, ClusterTarget.State]).Does(context, async (spec, _, cancel) =>
@@ -99,7 +99,7 @@ internal static class ClusterCommands
 
                 var ended = spec.Get(keep) && state.IsVolatile
                     ? throw new NodeControlException(
-                        "data cannot be kept with durability memory, so the cluster was not stopped; leave out --keep, and start "
+                        "cannot keep data with --durability memory, so the cluster was not stopped; omit --keep, and start "
                         + "with --durability os next time")
                     : await host.DownAsync(spec.Get(keep), cancel).ConfigureAwait(false);
                 return context.Say($"{ended} of {state.Members.Count} nodes stopped, " + (spec.Get(keep)
@@ -121,7 +121,7 @@ internal static class ClusterCommands
         var nodes = ClusterTarget.Nodes with { Help = "Addresses of all nodes, instead of a state file." };
         return new CliCommand(
             "reset",
-            "Discards all data of an ecc cluster in state LOST, so that it serves again. Exit code 4 in any other "
+            "Discards all data of an ecc cluster in state LOST, so that it accepts requests again. Fails with exit code 4 in any other "
             + "state.",
             "harness cluster reset --yes",
             "harness cluster reset --yes --nodes 10.0.0.1:7000,10.0.0.2:7000,10.0.0.3:7000")
@@ -177,7 +177,7 @@ internal static class ClusterCommands
         if (statuses.Any(s => s?.Rebuild is { IsLost: true }))
         {
             context.Out.WriteLine(
-                "LOST: more nodes are empty than the cluster tolerates, so it refuses requests. "
+                "LOST: more nodes have lost their data than the cluster tolerates, so it rejects requests. "
                 + "It recovers if nodes that still have their data come back;");
             context.Out.WriteLine("to discard the data and start over: " + (state.System.CanReset
                 ? "harness cluster reset --yes" : "harness cluster down, then harness cluster up"));

@@ -16,12 +16,12 @@ internal static class CompareCommand
         {
             HelpName = "BASELINE CANDIDATE",
             Arity = ArgumentArity.ZeroOrMore,
-            Description = "Two runs, or two comma-separated lists of runs; each is " + RunChoice.Forms
+            Description = "Two runs, or two comma-separated lists of runs. Specify each as " + RunChoice.Forms
                 + ", or a directory that holds runs.",
         };
         var command = new CliCommand(
             "compare",
-            "Compares existing runs, or runs the stores first; prints a table and writes an HTML report.",
+            "Compares existing runs, or benchmarks the given stores and compares the results. Prints a table and writes an HTML report.",
             "harness compare results/runs/20261123T101500Z-raft-workloadb-kill2-1a2b "
                 + "results/runs/20261123T101700Z-ecc-workloadb-kill2-3c4d",
             "harness compare --strategies raft,ecc --workload b --kill 2",
@@ -45,10 +45,10 @@ internal static class CompareCommand
             var options = (parse.GetValue(sides) ?? []) switch
             {
                 [] when makesRuns => CompareOptions.Of(spec, context.ForRuns(parse)),
-                _ when makesRuns => throw new UsageException("give either two runs or --strategies, not both"),
+                _ when makesRuns => throw new UsageException("specify either two runs or --strategies, not both"),
                 [var baseline, var candidate] => CompareOptions.Of(
                     Runs(baseline, context), Runs(candidate, context), spec, context.ForRuns(parse)),
-                _ => throw new UsageException("compare needs two runs, or --strategies raft,ecc to run them now"),
+                _ => throw new UsageException("compare needs two runs, or stores to benchmark, such as --strategies raft,ecc"),
             };
             return context.MakeAsync(
                 options.Run, () => DryRun.ShowAsync(options, context, cancel),

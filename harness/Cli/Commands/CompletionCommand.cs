@@ -10,7 +10,7 @@ internal static class CompletionCommand
     public static CliCommand Create(CliContext context)
     {
         var shell = new Argument<string>(
-            "shell") { HelpName = "SHELL", Description = "bash, zsh, fish or pwsh." };
+            "shell") { HelpName = "SHELL", Description = "The shell to generate the script for: bash, zsh, fish or pwsh." };
         shell.CompletionSources.Add(Shells);
         return new CliCommand(
             "completion", "Prints a completion script for a shell.",
@@ -20,7 +20,7 @@ internal static class CompletionCommand
             {
                 var name = parse.GetRequiredValue(shell);
                 UsageException.ThrowIf(
-                    !Shells.Contains(name), $"'{name}' is not bash, zsh, fish or pwsh" + Suggestions.Hint(name, Shells));
+                    !Shells.Contains(name), $"the shell must be 'bash', 'zsh', 'fish' or 'pwsh'; got '{name}'" + Suggestions.Hint(name, Shells));
                 context.Out.Write(CompletionScripts.Render(name, parse.RootCommandResult.Command));
                 return ExitCodes.Ok;
             });

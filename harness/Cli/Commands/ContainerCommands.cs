@@ -13,7 +13,7 @@ internal static class ContainerCommands
     public static CliCommand Prune(CliContext context)
     {
         var all = Values.Flag(
-            "--all", "Also removes clusters whose harness is still alive, or runs on another machine.");
+            "--all", "Also removes clusters that are still in use by a harness process or were created from another machine.");
         var images = Values.Flag("--images", "Also removes node images that no container uses.");
         var kube = new KubeOptions();
         return new CliCommand(
@@ -46,7 +46,7 @@ internal static class ContainerCommands
 
                 return removed.Left == 0 ? ExitCodes.Ok : throw new EngineException(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"the engine failed to remove {removed.Left} objects; try again"));
+                    $"Docker failed to remove {removed.Left} objects; try again"));
             });
     }
 

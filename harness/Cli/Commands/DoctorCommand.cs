@@ -27,7 +27,7 @@ internal static class DoctorCommand
         "harness doctor", "harness doctor --system etcd --nodes 3", "harness doctor --cluster kubernetes")
         .With(
         [
-            Flags.Strategy with { Help = "Store to try, or a file that describes yours.", Default = null! },
+            Flags.Strategy with { Help = "The store to test: a name, or the path of a store description.", Default = null! },
             .. OfStore, Flags.Cluster, Flags.Context, Flags.Namespace, Flags.Results,
         ])
         .Does(context, async (spec, parse, cancel) =>
@@ -38,7 +38,7 @@ internal static class DoctorCommand
             }
 
             UsageException.ThrowIf(
-                Array.Exists(OfStore, spec.Has), $"{Array.Find(OfStore, spec.Has)?.Name} applies to a store; add --system");
+                Array.Exists(OfStore, spec.Has), $"{Array.Find(OfStore, spec.Has)?.Name} requires --system");
             var root = ResultsRoot.Resolve(spec.Get(Flags.Results), context);
             Diagnosis[] findings = spec.Get(Flags.Cluster) == ClusterKind.Kubernetes ?
             [
@@ -84,7 +84,7 @@ internal static class DoctorCommand
     {
         if (FileHandles.Allowed is not { } files)
         {
-            return new(Severity.Info, "open-file limit not known on this system");
+            return new(Severity.Info, "cannot determine the open-file limit on this system");
         }
 
         return long.TryParse(files, CultureInfo.InvariantCulture, out var count) && count < EnoughFiles
@@ -99,11 +99,11 @@ internal static class DoctorCommand
             var ports = Ports.Choose(5);
             return ports.All(Ports.IsFree)
                 ? new(Severity.Ok, "loopback ports can be bound")
-                : new(Severity.Warn, "another process took a loopback port during the check; runs try three times");
+                : new(Severity.Warn, "another process took a loopback port during the check; a run makes up to three attempts to find free ports");
         }
         catch (System.Net.Sockets.SocketException e)
         {
-            return new(Severity.Fail, $"no loopback port can be bound: {e.Message}");
+            return new(Severity.Fail, $"cannot bind a loopback port: {e.Message}");
         }
     }
 
@@ -130,7 +130,7 @@ internal static class DoctorCommand
 
         yield return missing.Count == 0
             ? new(Severity.Ok, $"{os.Name} supports all faults and measurements")
-            : new(Severity.Info, $"for these, {HostOs.Remedy}");
+            : new(Severity.Info, $"to use these features, {HostOs.Remedy}");
     }
 
     private static async Task<Diagnosis> NodeStartsAsync(CancellationToken cancel)
@@ -151,11 +151,11 @@ internal static class DoctorCommand
             await using var cluster = await Cluster.StartAsync(options, o => new ProcessHost(o), cancel)
                 .ConfigureAwait(false);
             var took = System.Diagnostics.Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
-            return new(Severity.Ok, Invariant($"the node program starts and answers after {took:F0} ms"));
+            return new(Severity.Ok, Invariant($"the node program started and responded in {took:F0} ms"));
         }
         catch (ClusterStartException e)
         {
-            return new(Severity.Fail, $"the node program does not start: {e.Message}");
+            return new(Severity.Fail, $"cannot start the node program: {e.Message}");
         }
         finally
         {

@@ -24,12 +24,12 @@ internal static class GateCommand
             Flags.Records, Flags.ValueSize, Flags.Rate,
             Flags.Duration with
             {
-                Help = "Measured time of each fixed-rate round. If set, every such round kills nodes.",
+                Help = "Duration of the measurement phase in each fixed-rate round. If set, nodes are killed in all of these rounds.",
                 DefaultText = "2s; 6s with thresholds, or if the builds cannot alternate in time slices",
             },
             Flags.Warmup with
             {
-                DefaultText = "300ms; 2s without slices, or for a store that warms up slowly; 1s in a soak, or with "
+                DefaultText = "300ms; 2s without time slicing or for a store that warms up slowly; 1s in a soak round or with "
                     + "--duration or thresholds",
             },
             Flags.MaxLag, Flags.Kill, Flags.Seed, Flags.Results,
@@ -54,14 +54,14 @@ internal static class GateCommand
 
     private static CliCommand Init(CliContext context) => new CliCommand(
         "init",
-        $"Writes the options of a gate to {GateFiles.Options}, and a GitHub workflow that checks each pull "
-            + "request against its base.",
+        $"Writes the gate options to {GateFiles.Options} and generates a GitHub workflow that checks each pull "
+            + "request against its base commit.",
         "harness gate init --system mystore.json", "harness gate init")
         .With(
         [
             Flags.Strategy with
             {
-                Help = "Description of your store, with a \"build\" section.", DefaultText = "the built-in stores",
+                Help = "The path of your store description, which must have a \"build\" section.", DefaultText = "the built-in stores",
                 Section = GateFiles.Force.Section,
             },
             GateFiles.Harness, GateFiles.Comment, GateFiles.Force,

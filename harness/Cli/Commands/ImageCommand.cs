@@ -12,10 +12,10 @@ internal static class ImageCommand
         var tag = Values.Text(
             "--tag", "NAME", $"Name of the image. [default: {ContainerLayout.HarnessImage}]");
         var file = Values.Text(
-            "--file", "PATH", "Writes the image to an archive instead, for docker load, kind or ctr; needs no engine.");
+            "--file", "PATH", "Writes the image to an archive for 'docker load', kind or ctr instead of loading it. Does not require Docker.");
         return new CliCommand(
             "image",
-            "Builds a container image of this harness with its nodes, and loads it into the Docker engine. "
+            "Builds a container image of this harness and the built-in nodes, and loads it into the Docker engine. "
             + "Needs no builder or registry.",
             "harness image", "harness image --file testbed.tar").With(program, tag, file).Does(async (parse, cancel) =>
             {
@@ -47,7 +47,7 @@ internal static class ImageCommand
         }
 
         context.Out.WriteLine(FormattableString.Invariant(
-            $"{path} ({new FileInfo(path).Length / 1e6:F1} MB, {architecture}) holds {NodeImage.Whole(name)}"));
+            $"{path} ({new FileInfo(path).Length / 1e6:F1} MB, {architecture}) contains {NodeImage.Whole(name)}"));
         return ExitCodes.Ok;
     }
 }

@@ -21,7 +21,7 @@ internal static class KeyCommands
         var key = KeyArgument();
         var raw = Values.Flag("--raw", "Writes the value's raw bytes, for a file or a pipe.");
         var command = new CliCommand(
-            "get", "Reads one key (a linearizable read); exit code 1 if it is absent.",
+            "get", "Performs a linearizable read of one key. Exits with code 1 if the key does not exist.",
             "harness get greeting", "harness get picture --raw > cat.png",
             "harness get greeting --nodes 127.0.0.1:9000").With(key).With(raw);
         return Does(command, context, async (parse, client, timeout) =>
@@ -42,12 +42,12 @@ internal static class KeyCommands
         var key = KeyArgument();
         var value = new Argument<string?>("value")
         {
-            HelpName = "VALUE", Description = "The value as text; leave it out with --file.",
+            HelpName = "VALUE", Description = "The value as text. Omit it when using --file.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var file = Values.Text("--file", "FILE", "Takes the value from a file.");
+        var file = Values.Text("--file", "FILE", "Reads the value from a file.");
         var ifAbsent = Values.Flag(
-            "--if-absent", "Writes only if the key is absent; exit code 1 otherwise. Not supported by ECC.");
+            "--if-absent", "Writes only if the key does not exist, and exits with code 1 otherwise. Not supported by ECC.");
         var command = new CliCommand(
             "set", "Writes one key.", "harness set greeting hello", "harness set picture --file cat.png",
             "harness set greeting hello --if-absent").With(key, value).With(file).With(ifAbsent);
@@ -69,7 +69,7 @@ internal static class KeyCommands
         var value = new Argument<string>("value") { HelpName = "VALUE", Description = "The value as text." };
         var command = new CliCommand(
             "cas",
-            "Writes one key if it holds the expected value (compare-and-set); exit code 1 otherwise. Not supported by ECC.",
+            "Writes one key if it holds the expected value (compare-and-set), and exits with code 1 otherwise. Not supported by ECC.",
             "harness cas greeting hello goodbye").With(key, expected, value);
         return Does(command, context, async (parse, client, timeout) =>
         {
@@ -96,7 +96,7 @@ internal static class KeyCommands
     {
         var start = new Argument<string?>("start")
         {
-            HelpName = "START", Description = "Key to start at; by default the lowest.",
+            HelpName = "START", Description = "The key to start at. Defaults to the smallest key.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var limit = Values.Number("--limit", "Maximum number of keys to show. [default: 10]", 1, MaxScan);

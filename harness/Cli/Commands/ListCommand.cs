@@ -12,7 +12,7 @@ internal static class ListCommand
 
     public static CliCommand Create(CliContext context)
     {
-        var results = Values.Text("--results", "DIR", "Directory that holds the runs. [default: as for run]");
+        var results = Values.Text("--results", "DIR", "Directory that holds the runs. [default: same as for 'harness run']");
         var count = Values.Number("--count", "Maximum number of runs to show, newest first. [default: 20]", 1, MaxCount);
         return new CliCommand(
             "list", "Lists the runs, newest first.", "harness list", "harness list --count 100")

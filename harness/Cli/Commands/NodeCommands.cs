@@ -9,12 +9,12 @@ namespace Testbed.Harness.Cli.Commands;
 /// <summary><c>node start|stop|kill|restart</c>: controls one node of the running cluster.</summary>
 internal static class NodeCommands
 {
-    private const string Refusal = " Refused, with exit code 4, if that would lose data.";
+    private const string Refusal = " Fails with exit code 4 if data would be lost.";
 
     private static readonly Flag<bool> Force = new("--force", Forms.Switch, "Proceeds even if data would be lost.");
 
     public static CliCommand Create(CliContext context) => new CliCommand(
-        "node", "Acts on one node of the running cluster.", "harness node kill 2",
+        "node", "Starts, stops, kills or restarts one node of the running cluster.", "harness node kill 2",
         "harness node start 2").With(
         Make(context, "node", "start",
             "Starts a stopped node with its previous address and data; returns once it has caught up.",
@@ -44,7 +44,7 @@ internal static class NodeCommands
             {
                 var text = parse.GetRequiredValue(node);
                 UsageException.ThrowIf(!FaultText.TryTarget(text, out var target) || target.Kind != TargetKind.Node,
-                    $"'{text}' is not a node number, such as 2");
+                    $"invalid node '{text}': expected a node number, such as 2");
                 return ChangeAsync(context, spec, cluster => cluster.State.Members.Count is var count
                     && target.Index < count ? act(cluster, target.Index, cancel)
                     : throw new UsageException($"there is no node {target.Index}; the cluster has nodes 0 to {count - 1}"),

@@ -12,10 +12,10 @@ internal static class ReportCommand
 {
     public static CliCommand Create(CliContext context)
     {
-        var directory = new Argument<string>("run") { HelpName = "RUN", Description = $"Takes {RunChoice.Forms}." };
+        var directory = new Argument<string>("run") { HelpName = "RUN", Description = $"The run to report on. Accepts {RunChoice.Forms}." };
         return new CliCommand(
             "report",
-            "Regenerates a run's HTML report and charts from its directory; with an option, writes only that format.",
+            "Regenerates a run's HTML report and charts from its directory. If an output format is specified, writes only that format.",
             "harness report latest", "harness report results/runs/latest",
             "harness report latest --markdown > summary.md")
             .With(directory).With(Flags.OfSummary).Does((parse, _) =>

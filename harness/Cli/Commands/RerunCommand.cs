@@ -33,7 +33,7 @@ internal static class RerunCommand
         CliCommand command, CliContext context,
         Func<RunDirectory, RunOptions, string?, CancellationToken, Task<int>> action)
     {
-        var name = new Argument<string>("run") { HelpName = "RUN", Description = $"Takes {RunChoice.Forms}." };
+        var name = new Argument<string>("run") { HelpName = "RUN", Description = $"The run to repeat. Accepts {RunChoice.Forms}." };
         return command.With(name).With([OptionSources.File]).Does((parse, cancel) =>
         {
             var given = OptionSources.Read(parse, context, takesVariables: false);

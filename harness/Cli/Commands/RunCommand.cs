@@ -12,7 +12,7 @@ internal static class RunCommand
     {
         var command = new CliCommand(
             "run",
-            "Starts a cluster, loads it, drives a workload, injects faults, checks the history, "
+            "Starts a cluster, loads records, runs a workload, injects faults, checks the history, "
                 + "and writes a run directory.",
             "harness run --strategy ecc --workload b --kill 2",
             "harness run --strategy raft --workload a --rate 5000 --kill 1 --kill-role leader --duration 60s",

@@ -6,8 +6,8 @@ internal static class SimulateCommand
 {
     public static CliCommand Create(CliContext context) => new CliCommand(
         "simulate",
-        "Deterministic simulation: runs whole clusters in virtual time under seeded random faults and checks them; exit "
-            + "code 0 clean, 2 a violation.",
+        "Simulates whole clusters deterministically in virtual time, with seeded random faults. Exits with "
+            + "code 0 if all checks pass, or 2 if it finds a violation.",
         "harness simulate --strategy raft --seeds 1..10000",
         "harness simulate --strategy ecc --seed 17 --trace",
         "harness simulate --strategy raft --seeds 1..1000 --plan latest")

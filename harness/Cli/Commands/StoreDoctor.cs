@@ -27,7 +27,7 @@ internal static class StoreDoctor
         List("faults", faults, context.Out);
         if (run.Nodes > 0)
         {
-            context.Out.WriteLine($"  {run.ClusterName} tolerates {run.Tolerance} down at a time; for more, add --allow-outage");
+            context.Out.WriteLine($"  {run.ClusterName} tolerates {run.Tolerance} of its nodes being down at once; to take down more, add --allow-outage");
         }
 
         List("workloads", Abilities.Workloads(run, [.. trial.Limits.Operations.Keys]), context.Out);

@@ -14,7 +14,7 @@ internal static class SystemsCommand
     {
         var command = new CliCommand(
             "systems",
-            "Lists the stores that can be tested, what each promises, and how to install those that are "
+            "Lists the stores that can be tested, their consistency guarantees, and how to install those that are "
                 + "missing.",
             "harness systems");
         command.With(Show(context));
@@ -46,11 +46,11 @@ internal static class SystemsCommand
         {
             HelpName = "NAME",
             Description = $"One of {string.Join(", ", ExternalSystems.Names)}, an example, such as dictionary.py, "
-                + $"or {DescriptionSchema.Name} for the JSON Schema of descriptions.",
+                + $"or {DescriptionSchema.Name} for the JSON Schema of store descriptions.",
         };
         name.CompletionSources.Add(files);
         return new CliCommand(
-            "show", "Prints the file that describes a system, as a template for yours.",
+            "show", "Prints a bundled store description, which you can use as a template.",
             "harness systems show etcd > mine.json").With(name).Does((parse, _) =>
             {
                 var wanted = (parse.GetValue(name) ?? "").ToLowerInvariant();
@@ -58,9 +58,9 @@ internal static class SystemsCommand
                     : ExternalSystems.TextOf(wanted) ?? ExternalSystems.ExampleOf(wanted);
                 context.Out.Write(text ?? throw new UsageException(
                     KnownSystems.Names.Contains(wanted)
-                        ? $"{wanted} is built in and has no description file; files exist for "
+                        ? $"{wanted} is built in and has no description file; available files: "
                             + string.Join(", ", files)
-                        : $"there is no file for '{wanted}', only for {string.Join(", ", files)}"
+                        : $"unknown file '{wanted}'; available files: {string.Join(", ", files)}"
                             + Suggestions.Hint(wanted, files)));
                 return Task.FromResult(ExitCodes.Ok);
             });

@@ -19,13 +19,13 @@ internal static class TrendCommand
             HelpName = "RUN",
             Arity = ArgumentArity.ZeroOrOne,
             DefaultValueFactory = _ => "latest",
-            Description = "Takes " + RunChoice.Forms + " [default: latest].",
+            Description = "The run to add. Accepts " + RunChoice.Forms + " [default: latest].",
         };
         var file = FileOption();
         var commit = Values.Text(
             "--commit", "NAME", "The commit or version of the store. [default: the one that the run recorded]");
         return new CliCommand(
-            "add", "Adds the main metrics of a good run to the trend file.", "harness trend add",
+            "add", "Adds the main metrics of a successful run to the trend file.", "harness trend add",
             "harness trend add latest --file ecc.csv").With(run).With(file).With(commit).Does((parse, _) =>
             {
                 context.Out.WriteLine(TrendReport.Add(

@@ -12,12 +12,12 @@ internal static class WorkloadCommand
 
     public static CliCommand Create(CliContext context)
     {
-        var count = Values.Count("--count", "Operations to print. [default: 20]", 1, 100_000_000);
-        var seed = Values.Seed("Seed of the stream. [default: 1]");
+        var count = Values.Count("--count", "Number of operations to print. [default: 20]", 1, 100_000_000);
+        var seed = Values.Seed("Random seed for generating the operations. [default: 1]");
         var dump = new CliCommand(
             "dump",
             "Prints the first operations of a workload and their hash; the same seed gives the "
-                + "same stream on any machine.",
+                + "same operations on any machine.",
             "harness workload dump --workload b --count 20 --seed 1");
         dump.With([Flags.Workload, Flags.Properties]).With(count, seed).Does((parse, cancel) =>
         {

@@ -30,7 +30,7 @@ internal static class PlanText
             + (o.Generators == 0 ? "" : Text($", from {o.Generators} generator{(o.Generators == 1 ? "" : "s")}"))
             + Text($"; {o.Clients} clients") + (o.Connections == 1 ? "" : Text($" on {o.Connections} connections"))
             + Text($"; timeout {DurationText.Format(o.TimeoutNanos)}; seed {o.Seed}")
-            + (o.SeedGiven ? "" : Text($", random: --seed {o.Seed} repeats it")));
+            + (o.SeedGiven ? "" : Text($" (random; repeat with --seed {o.Seed})")));
         if (o.Precondition > 0)
         {
             yield return ("load", Text($"first {o.Precondition:N0} operations as fast as possible"));
@@ -50,7 +50,7 @@ internal static class PlanText
 
             yield return ("faults", $"{fault.Kind} {fault.Target} at {Seconds(fault.AtNanos)}{PhaseOf(fault)}, undone "
                 + (fault.HealAtNanos is { } heal ? "at " + Seconds(heal)
-                    : fault.Phase == FaultPhase.Measured ? "at " + Seconds(o.DurationNanos) : "at its end")
+                    : fault.Phase == FaultPhase.Measured ? "at " + Seconds(o.DurationNanos) : "at the end of that phase")
                 + (fault.IfPossible ? ", if possible" : ""));
         }
 
@@ -67,8 +67,8 @@ internal static class PlanText
 
         yield return ("limits", Limits(o));
         yield return ("disk", o.RatePerSecond is null
-            ? "grows with the load, which ends before the disk is full"
-            : $"at least {Units.Bytes(RunSize.Planned(o, run.Workload).DiskBytes)} for the history and its check");
+            ? "usage depends on throughput; the workload stops before the disk is full"
+            : $"at least {Units.Bytes(RunSize.Planned(o, run.Workload).DiskBytes)} to record and check the history");
         foreach (var note in run.Notes)
         {
             yield return ("note", note);

@@ -31,7 +31,7 @@ internal static partial class OptionFile
             if (line[0] is '{' or '[' or '<')
             {
                 throw new UsageException(
-                    $"{place}: '{Shorten(line)}' is not an option; write one per line, such as rate=500");
+                    $"{place}: invalid line '{Shorten(line)}'; expected one option per line, such as rate=500");
             }
 
             var parts = Form().Match(line);

@@ -50,7 +50,7 @@ internal static class OptionSources
     {
         var parse = now.RootCommandResult.Command.Parse(AgainCommand.Arguments(manifest), now.Configuration);
         var command = parse.CommandResult.Command.Name;
-        UsageException.ThrowIf(command is not ("run" or "compare"), $"{manifest.RunId} was not created by harness run or compare");
+        UsageException.ThrowIf(command is not ("run" or "compare"), $"{manifest.RunId} was not created by 'harness run' or 'harness compare'");
         if (parse.Errors.Count > 0)
         {
             throw new UsageException($"{manifest.RunId} cannot be repeated: {UsageErrors.Lines(parse)[0]}");

@@ -41,8 +41,8 @@ internal static class StatusLine
     public static string Budget(BudgetRow budget) =>
         (budget.NodesUntilOutage < 0 ? "too few nodes serving" : string.Create(
             CultureInfo.InvariantCulture, $"{budget.NodesUntilOutage} more may fail"))
-        + (budget.NodesUntilLoss < 0 ? ", data are lost" : string.Create(
-            CultureInfo.InvariantCulture, $", {budget.NodesUntilLoss} before data are lost"));
+        + (budget.NodesUntilLoss < 0 ? ", data lost" : string.Create(
+            CultureInfo.InvariantCulture, $", {budget.NodesUntilLoss} before data loss"));
 
     /// <summary>Formats a duration in a suitable unit.</summary>
     public static string Micros(double micros) => micros switch

@@ -21,7 +21,7 @@ internal static partial class LoaderClosure
     public static IReadOnlyList<ImageFile> Of(IEnumerable<string> nativeFiles)
     {
         var loader = Loaders.FirstOrDefault(File.Exists) ?? throw new ClusterStartException(
-            "this machine's dynamic loader was not found; give an image with --node-image");
+            "cannot find the dynamic loader on this machine; specify an image with --node-image");
         return
         [
             .. nativeFiles.SelectMany(file => Needed(loader, file)).Append(loader).Distinct()
@@ -35,7 +35,7 @@ internal static partial class LoaderClosure
             [loader, "--list", Path.GetFullPath(file)], "/", ReadOnlyDictionary<string, string>.Empty,
             CancellationToken.None).GetAwaiter().GetResult();
         return listed.ExitCode == 0 ? Library().Matches(listed.Output).Select(line => line.Groups[1].Value)
-            : throw new ClusterStartException($"the libraries of {file} cannot be listed: {listed.LastLine}");
+            : throw new ClusterStartException($"cannot list the shared libraries that {file} depends on: {listed.LastLine}");
     }
 
     /// <summary>

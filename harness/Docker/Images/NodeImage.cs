@@ -44,7 +44,7 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
 
         await LoadAsync(engine, files, hash, name, cancel).ConfigureAwait(false);
         var loaded = await FindAsync(engine, name).ConfigureAwait(false)
-            ?? throw new ClusterStartException($"the engine loaded the image {name} but cannot find it");
+            ?? throw new ClusterStartException($"Docker loaded the image {name} but cannot find it");
         await Removal.OldImagesAsync(engine, repository, KeptImages).ConfigureAwait(false);
         return loaded with { LoadedIn = Stopwatch.GetElapsedTime(begun) };
     }
@@ -52,7 +52,7 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
     /// <summary>Throws <see cref="ClusterStartException"/> if the engine cannot run this machine's binaries.</summary>
     public static ProgramFiles RunnableIn(Engine engine, ProgramFiles files) => OwnArchitecture == engine.Architecture
         ? files : throw new ClusterStartException(
-            $"the engine runs {engine.Architecture}, but this machine's programs are for {OwnArchitecture}; pass --node-image");
+            $"the Docker engine runs on {engine.Architecture}, but the local binaries are built for {OwnArchitecture}; pass --node-image");
 
     public static bool CanBeMadeFor(Engine engine) =>
         OperatingSystem.IsLinux() && OwnArchitecture == engine.Architecture;
@@ -60,7 +60,7 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
     /// <summary>Looks up an image that the user specified.</summary>
     public static async Task<NodeImage> GivenAsync(Engine engine, string name) =>
         await FindAsync(engine, name).ConfigureAwait(false)
-            ?? throw new ClusterStartException($"the engine has no image {name}; build or pull it first");
+            ?? throw new ClusterStartException($"Docker image '{name}' not found; build or pull it first");
 
     /// <summary>
     /// Appends <c>:latest</c> if the name has no tag. A colon before the last slash belongs to the registry's port.
@@ -111,7 +111,7 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
 
         if (refused is not null)
         {
-            throw new ClusterStartException($"the engine failed to load the image: {refused}");
+            throw new ClusterStartException($"Docker failed to load the image: {refused}");
         }
     }
 }

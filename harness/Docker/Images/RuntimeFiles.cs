@@ -44,6 +44,6 @@ internal static class RuntimeFiles
                 .FirstOrDefault().Path
             : null;
         return found ?? throw new ClusterStartException(
-            $"{directory} has no version {wanted}; pass --node-program with a native build, or --node-image");
+            $"cannot find .NET {wanted} in {directory}; pass --node-program with a native build, or --node-image");
     }
 }

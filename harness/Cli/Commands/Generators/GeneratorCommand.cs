@@ -31,7 +31,7 @@ internal static class GeneratorCommand
     }
 
     private static IPEndPoint AddressOf(string? text) => IPEndPoint.TryParse(text ?? "", out var address)
-        ? address : throw new UsageException($"--listen: '{text}' is not IP:PORT");
+        ? address : throw new UsageException($"--listen: invalid address '{text}'; expected IP:PORT");
 
     private static IKvClient Connect(GeneratorJob job, CliContext context)
     {

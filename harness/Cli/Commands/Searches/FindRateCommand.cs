@@ -12,9 +12,9 @@ internal static class FindRateCommand
     {
         var command = new CliCommand(
             "find-rate",
-            "Finds the maximum throughput that meets every --limit, with nodes down too if --kill is given, and charts "
-                + "latency against rate. Takes about 20 runs, by default 10s each after a 2s warm-up. Exit code 1: no "
-                + "rate meets the limits; 3: the runs disagree.",
+            "Finds the maximum throughput that meets every --limit (with --kill, also while nodes are down) and charts "
+                + "latency against rate. Takes about 20 runs, by default 10s each after a 2s warm-up. Exits with code 1 if no "
+                + "rate meets the limits, or 3 if the results are inconsistent.",
             "harness find-rate --limit \"read.p99 < 10ms\" --kill 1",
             "harness find-rate --strategy raft --workload a --rate 5000 --limit \"write.p99 < 20ms\"")
         {

@@ -13,8 +13,8 @@ internal static class HuntCommand
     {
         var command = new CliCommand(
             "hunt",
-            "Looks for a broken promise or a crash: tries the workloads, faults and clients that a store supports in "
-            + "short runs, and shrinks what it finds. Options of run narrow the search. Exit code 2: a finding.",
+            "Searches for consistency violations and crashes. Tries the workloads, faults and clients that a store supports in "
+            + "short runs, and minimizes any failing run. Use the options of 'run' to narrow the search. Exits with code 2 if it finds a failure.",
             "harness hunt --system etcd --budget 30m", "harness hunt --strategy raft --only pause,partition")
         {
             OptionsAsOf = "run",

@@ -11,7 +11,7 @@ internal static class ShrinkCommand
     {
         var command = new CliCommand(
             "shrink",
-            "Repeats a run to find the fewest faults that reproduce its failure: wrong answers, a crash or a missed "
+            "Repeats a run to find the fewest faults that reproduce its failure: incorrect results, a crash or a missed "
             + "threshold.",
             "harness shrink latest", "harness shrink latest --tries 10 --budget 30m")
         {

@@ -9,7 +9,7 @@ namespace Testbed.Harness.Series.Comparing;
 internal static class Sweep
 {
     public const string Defaults =
-        "workload a, 10s measured after 3s, 256MiB of records (64 to 300000), and "
+        "workload a, a 3s warm-up, a 10s measurement, 256MiB of data (64 to 300000 records), and "
         + "2000 operations/s capped at 32MiB/s";
 
     private const long LoadedBytes = 256L << 20;

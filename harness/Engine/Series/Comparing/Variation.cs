@@ -21,7 +21,7 @@ internal sealed record VariedOption(Flag Flag, string? Property = null)
         }
 
         var flag = Flags.Find("--" + name.ToLowerInvariant()) ?? Flags.Find("-" + name) ?? throw new FormatException(
-            $"a run has no option '{name}'"
+            $"unknown run option '{name}'"
             + (Suggestions.Hint(name, Flags.All.Select(each => each.Name[2..])) is { Length: > 0 } hint
                 ? hint : $"; for a workload property, write p.{name}"));
         return flag.Section == Flags.OfOutput || flag == Flags.Results
@@ -53,7 +53,7 @@ internal sealed partial record Variant(
         ];
         if (settings.Find(setting => setting.Text.Length == 0).Option is { } empty)
         {
-            throw new FormatException($"a value of {empty.Name} is empty; {None} leaves the option out");
+            throw new FormatException($"empty value for '{empty.Name}'; use '{None}' to leave the option unset");
         }
 
         try
@@ -129,7 +129,7 @@ internal sealed record Variation(VariedOption Option, IReadOnlyList<Variant> Val
     {
         if (text.Split('=', 2) is not [var name, var list])
         {
-            throw Forms.Wrong(text, "is not an option with its values, such as rate=1000,2000");
+            throw Forms.Wrong(text, "must have the form OPTION=A,B, such as rate=1000,2000");
         }
 
         var (option, separator) = (VariedOption.Read(name), list.Contains(';') ? ';' : ',');
@@ -146,7 +146,7 @@ internal sealed record Variation(VariedOption Option, IReadOnlyList<Variant> Val
 
         var count = read.Values.Count;
         return count is < 2 or > MaxValues || read.Values.DistinctBy(value => value.Spec).Count() < count
-            ? throw Forms.Wrong(text, $"does not have 2 to {MaxValues} different values")
+            ? throw Forms.Wrong(text, $"must list 2 to {MaxValues} distinct values")
             : read.IsOfSizes ? read with { Values = [.. read.Values.OrderBy(v => v.Spec.Get(Flags.ValueSize))] } : read;
     }
 

@@ -31,22 +31,22 @@ internal static class CostProbe
             cancel).ConfigureAwait(false);
         if (result is null)
         {
-            return Failure("did not answer --costs within a minute");
+            return Failure("did not finish within a minute when run with --costs");
         }
 
         // Older versions reject the option with a usage error.
         if (result.ExitCode == ExitCodes.Usage)
         {
-            return new CostAnswer(null, $"{build.Name} is too old to report counters");
+            return new CostAnswer(null, $"{build.Name} is too old to report cost counters");
         }
 
         if (result.ExitCode != ExitCodes.Ok)
         {
-            return Failure($"failed with exit code {result.ExitCode} when asked for --costs: {result.LastLine}");
+            return Failure($"failed with exit code {result.ExitCode} when run with --costs: {result.LastLine}");
         }
 
         return CostSheet.Read(result.Output) is { } sheet ? new CostAnswer(sheet)
-            : Failure("printed no counters when asked for --costs");
+            : Failure("printed no counters when run with --costs");
 
         CostAnswer Failure(string what) => new(null, TableLayout.Printable($"{build.Name} {what}"), HasFailed: true);
     }

@@ -18,13 +18,13 @@ internal static class GateFiles
     public static readonly Flag<Uri?> Harness = new(
         "--harness",
         Forms.Of<Uri?>("URL", text => Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "https" or "http"
-            ? url : throw Forms.Wrong(text, "is not an address such as https://example.org/testbed-linux-x64.tar.gz")),
-        "URL from which an external store's workflow downloads the harness archive.")
+            ? url : throw Forms.Wrong(text, "must be an HTTP or HTTPS URL, such as https://example.org/testbed-linux-x64.tar.gz")),
+        "The URL from which the generated workflow downloads the harness archive. Applies only to external stores.")
     { DefaultText = $"a copy of this harness in {Archive}" };
 
     public static readonly Flag<bool> Comment = new(
         "--comment", Forms.Switch,
-        "Makes the workflow keep the result in one pull request comment. Pull requests from forks get only the job summary.");
+        "Makes the workflow post the result as a pull request comment and update it on each run. Pull requests from forks get only the job summary.");
 
     private const string Archive = ".github/testbed.tar.gz";
 
@@ -71,7 +71,7 @@ internal static class GateFiles
     {
         var there = files.Keys.Where(file => File.Exists(Path.Combine(directory, file))).ToList();
         UsageException.ThrowIf(!spec.Get(Force) && there.Count > 0,
-            $"not replaced: {string.Join(" and ", there)}; add --force to overwrite");
+            $"refusing to replace existing {string.Join(" and ", there)}; add --force to overwrite");
         foreach (var (file, write) in files)
         {
             var path = Path.Combine(directory, file);
@@ -119,7 +119,7 @@ internal static class GateFiles
                     run: |
                       body="$RUNNER_TEMP/comment.md"
                       printf '%s\n\n' "$MARK" > "$body"
-                      cat {{{results}}}/gate-*/gate.md >> "$body" || echo "The gate gave no answer; see its log." >> "$body"
+                      cat {{{results}}}/gate-*/gate.md >> "$body" || echo "The gate produced no result; see its log." >> "$body"
                       ids=$(gh api --paginate "$ISSUES/$NUMBER/comments" \
                         --jq '.[] | select(.user.login == "github-actions[bot]" and (.body | startswith(env.MARK))) | .id')
                       if [ -n "$ids" ]; then

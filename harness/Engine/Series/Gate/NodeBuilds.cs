@@ -55,7 +55,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
         path = Directory.Exists(path) ? Path.Combine(path, OwnPlatform.ProgramFile(ProgramName)) : path;
         return File.Exists(path) ? new GateBuild(text, path, NodeBuild.Kind(path))
             : throw new UsageException(
-                $"there is no node program {path}; give its path, or git:REF to build a commit");
+                $"cannot find the node program {path}; specify an existing path, or git:REF to build a commit");
     }
 
     /// <summary>
@@ -103,7 +103,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
                     throw new UsageException($"{name} cannot be built: {why}");
                 }
 
-                note($"{name} cannot be built with Native AOT, so both sides use the JIT: {why}");
+                note($"{name} cannot be built with Native AOT, so the baseline and the candidate both use the JIT: {why}");
                 return null;
             }
 

@@ -35,7 +35,7 @@ internal static class SliceRules
 
             if (run.Slices?.IdleCpus is { } idle && idle * (trial.Count - 1) > MaxIdleShare * cpus)
             {
-                return $"the nodes of {name} keep {NoiseText.Cpus(idle)} CPUs busy without load";
+                return $"the nodes of {name} keep {NoiseText.Cpus(idle)} CPUs busy even when idle";
             }
         }
 
@@ -65,10 +65,10 @@ internal static class SliceRules
         { Generators: > 0 } => "the load comes from --generators",
         { BasePort: > 0 } => "--base-port gives all clusters the same ports",
         { NodeCpus: not null } => "an idle node would accumulate unused --node-cpus quota",
-        { Nodes: 0 } => $"{run.Strategy} has no nodes, so its work cannot be separated from the other side's",
-        { OperationCount: not null } => "operationcount ends the runs",
-        { Promises.MaxStalenessNanos: not null } => "a bound on staleness must be judged in real time",
-        _ when run.CompilePlan().Faults.Any(f => f.Trigger is not null) => "a fault waits for an event",
+        { Nodes: 0 } => $"{run.Strategy} has no nodes, so its work cannot be separated from that of the other configurations",
+        { OperationCount: not null } => "the run length is set by 'operationcount'",
+        { Promises.MaxStalenessNanos: not null } => "a staleness bound must be checked in real time",
+        _ when run.CompilePlan().Faults.Any(f => f.Trigger is not null) => "a fault is triggered by an event",
         _ when run.CompilePlan().Faults.Any(f => f.Kind != FaultKinds.Kill || f.Phase != FaultPhase.Measured) =>
             "time slicing supports only kills during the measurement, and there are other faults",
         _ => null,

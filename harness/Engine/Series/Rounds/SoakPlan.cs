@@ -36,7 +36,7 @@ internal sealed record SoakPlan(long Nanos)
     {
         Read = (text, directory) => Forms.Duration(zeroAllowed: true).Read(text, directory) switch
         {
-            > 0 and < 3_000_000_000 => throw Forms.Wrong(text, "is too short; give at least 3s, or 0s for no soak round"),
+            > 0 and < 3_000_000_000 => throw Forms.Wrong(text, "is too short; use at least 3s, or 0s to skip the soak round"),
             var nanos => nanos,
         },
     };

@@ -22,7 +22,7 @@ internal static class FindRateExecutor
     {
         using var series = new RunSeries("find-rate", options.ResultsRoot, SeriesPurpose.Measuring, host);
         var search = new RateSearch(options.RatePerSecond
-            ?? throw new ArgumentException("there is no rate to begin with", nameof(options)));
+            ?? throw new ArgumentException("a starting rate is required", nameof(options)));
         var runs = new List<RateRun>();
         Manifest? manifest = null;
         int? exitCode = null;
@@ -32,7 +32,7 @@ internal static class FindRateExecutor
             if (runs.Count == MaxRuns)
             {
                 exitCode = ExitCodes.Undecided;
-                ended = $"{MaxRuns} runs disagree; the machine's speed may be drifting";
+                ended = $"the search did not converge in {MaxRuns} runs; the machine's speed may be drifting";
                 break;
             }
 
@@ -55,7 +55,7 @@ internal static class FindRateExecutor
         exitCode ??= search.Met is null ? ExitCodes.Missed : ExitCodes.Ok;
         if (manifest is null)
         {
-            series.View.Done($"nothing was found: {ended}\n", null);
+            series.View.Done($"no rate was found: {ended}\n", null);
             return exitCode.Value;
         }
 

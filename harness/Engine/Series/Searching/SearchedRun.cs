@@ -33,7 +33,7 @@ internal static class SearchedRun
             options.Thresholds.IsEmpty, "find-rate needs a threshold, such as --limit \"read.p99 < 10ms\"");
         var goodput = options.Thresholds.All.FirstOrDefault(threshold => threshold.Metric.Unit == ThresholdUnit.Rate);
         return goodput is null ? options
-            : throw new UsageException($"find-rate determines the goodput itself; leave out {goodput.Text}");
+            : throw new UsageException($"find-rate does not accept a goodput threshold; remove '{goodput.Text}'");
     }
 
     /// <summary>

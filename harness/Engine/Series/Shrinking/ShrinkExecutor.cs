@@ -51,14 +51,14 @@ internal static class ShrinkExecutor
         if (whole.IsAbandoned)
         {
             series.View.Done(
-                Invariant($"{symptom}: neither seen nor ruled out, since {series.Uncounted.Count} repeats of ")
+                Invariant($"{symptom}: neither reproduced nor ruled out, since {series.Uncounted.Count} repeats of ")
                     + $"{options.RunId} were inconclusive; the last was {series.Uncounted[^1].Verdict}",
                 series.DirectoryPath);
             return ExitCodes.Void;
         }
 
         var advice = whole.Runs < options.Tries ? "increase --budget" : "increase --tries";
-        series.View.Done(Invariant($"{symptom}: not seen again in {whole.Runs} repeats of {options.RunId}; {advice}"), null);
+        series.View.Done(Invariant($"{symptom}: not reproduced in {whole.Runs} repeats of {options.RunId}; {advice}"), null);
         return ExitCodes.Undecided;
     }
 
@@ -72,7 +72,7 @@ internal static class ShrinkExecutor
 
         if (shrinker.WasStopped)
         {
-            yield return "time ran out before all smaller sets were tried; increase --budget";
+            yield return "time ran out before all smaller sets of faults were tried; increase --budget";
         }
 
         if (shrinker.HasUntestedPlans)

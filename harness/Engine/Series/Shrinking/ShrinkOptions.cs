@@ -8,11 +8,11 @@ internal sealed record ShrinkOptions
 {
     public static readonly Flag<int> TriesFlag = new(
         "--tries", Forms.Number(1, 100),
-        "Attempts to reproduce the failure with a set of faults before that set is ruled out.")
+        "Number of attempts to reproduce the failure with a set of faults before that set is ruled out.")
     { Default = 3 };
 
     public static readonly Flag<long> BudgetFlag = new(
-        "--budget", Forms.Duration(), "Time limit; the smallest set found by then is the result.")
+        "--budget", Forms.Duration(), "Time limit for the search. When it expires, the smallest set of faults found so far is reported.")
     { Default = 3_600_000_000_000 };
 
     public required string RunId { get; init; }
@@ -34,7 +34,7 @@ internal sealed record ShrinkOptions
     public static ShrinkOptions Of(RunDirectory directory, RunOptions run)
     {
         var summary = directory.ReadSummary()
-            ?? throw new UsageException($"{directory.RunId} was cut off before it wrote its summary");
+            ?? throw new UsageException($"{directory.RunId} has no summary because the run did not finish");
         var symptom = Symptom.Of(summary) ?? throw new UsageException(
             $"{directory.RunId} has no failure that faults could have caused: {Standing.Of(summary).Word}, "
                 + summary.VerdictReason);
