@@ -219,7 +219,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
 
             if (failure is { IsFinal: true })
             {
-                throw new ClusterStartException($"the readiness probe is wrong: {failure.Why}")
+                throw new ClusterStartException($"invalid readiness probe: {failure.Why}")
                 {
                     Stage = StartStage.Ready, Node = index,
                 };

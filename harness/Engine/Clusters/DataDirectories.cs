@@ -51,13 +51,13 @@ internal static class DataDirectories
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new NodeControlException($"the data of {node} cannot be removed: {e.Message}");
+            throw new NodeControlException($"cannot delete the data of {node}: {e.Message}");
         }
 
         if (Directory.Exists(data))
         {
             throw new NodeControlException(
-                $"the data of {node} cannot be removed: {directory} is not marked as a Testbed data directory");
+                $"cannot delete the data of {node}: {directory} is not marked as a Testbed data directory");
         }
     }
 

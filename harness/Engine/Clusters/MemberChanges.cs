@@ -38,7 +38,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
     {
         var begun = Stopwatch.GetTimestamp();
         await AskAsync(MembersChange.AddLearner, node, address, cancel).ConfigureAwait(false);
-        progress(Invariant($"n{node} may join"));
+        progress(Invariant($"n{node} is allowed to join"));
         await start(cancel).ConfigureAwait(false);
         await UntilAsync(s => s.IncarnationIn("learners", node) > 0 || s.Voter(node) > 0,
             Invariant($"n{node} did not become a learner"), cancel).ConfigureAwait(false);
@@ -55,7 +55,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         var begun = Stopwatch.GetTimestamp();
         await AskAsync(MembersChange.Remove, node, "", cancel).ConfigureAwait(false);
         await UntilAsync(
-            s => !s.IsMember(node) && s.AreMembersSettled, Invariant($"n{node} is still a member"), cancel)
+            s => !s.IsMember(node) && s.AreMembersSettled, Invariant($"n{node} was not removed"), cancel)
             .ConfigureAwait(false);
         return new MemberRemoved(node, Stopwatch.GetElapsedTime(begun));
     }
@@ -67,7 +67,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         // The leader abandons a transfer if the target lags for too long. Repeating the request is harmless.
         var status = await UntilAsync(
             s => s.KnownLeader == Invariant($"n{node}"),
-            Invariant($"n{node} did not take over"), cancel,
+            Invariant($"n{node} did not become the leader"), cancel,
             () => AskAsync(MembersChange.Transfer, node, "", cancel)).ConfigureAwait(false);
         return new LeaderChanged(before?.KnownLeader, before?.Term, node, status.Term, Stopwatch.GetElapsedTime(begun));
     }
@@ -104,13 +104,13 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         var node = Enumerable.Range(0, MaxNodes).FirstOrDefault(n => !status.IsMember(n), MaxNodes);
         return node < MaxNodes
             ? node
-            : throw new NodeControlException(Invariant($"a cluster has at most {MaxNodes} nodes"));
+            : throw new NodeControlException(Invariant($"cannot add a node: a cluster can have at most {MaxNodes} nodes"));
     }
 
     private async Task AskAsync(MembersChange change, int node, string address, CancellationToken cancel)
     {
         var begun = Stopwatch.GetTimestamp();
-        var last = "no node responds";
+        var last = "no node responded";
         while (Stopwatch.GetElapsedTime(begun) < WaitTimeout)
         {
             foreach (var at in addresses())

@@ -28,7 +28,7 @@ internal static class KnownSystems
 
     /// <summary>Returns the system with this name, or throws <see cref="UsageException"/>.</summary>
     public static SystemDescription Of(string name) => Find(name) ?? throw new UsageException(
-        $"there is no strategy '{name}'; this version knows {string.Join(" and ", Names)}");
+        $"unknown strategy '{name}'; this version supports {string.Join(" and ", Names)}");
 
     /// <summary>Returns the first system that supports the option.</summary>
     public static SystemDescription OwnerOf(SystemOption option) =>

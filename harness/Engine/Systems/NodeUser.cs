@@ -30,7 +30,7 @@ internal sealed record NodeUser(string Name, uint Id, uint Group, string Home)
 
     public static string? Missing(string? name) => !IsNeeded(name) || Of(name) is not null ? null
         : Setpriv is null ? $"nodes cannot run as {name} without setpriv (Linux: util-linux); run the harness as an ordinary user"
-        : $"there is no user '{name}' to run the nodes as; add it, or name another in start.user, such as nobody";
+        : $"cannot run the nodes as '{name}': no such user; create the user, or set start.user to another, such as 'nobody'";
 
     /// <summary>
     /// Wraps a command in setpriv. Unlike su, setpriv execs the command, which keeps its resource limits and parent.

@@ -15,10 +15,10 @@ internal abstract class OwnNodeSystem : SystemDescription
     {
         Name = "--transport",
         Key = "transport",
-        Help = "Transport of the built-in stores: raw, frames on a TCP "
-            + "connection; grpc, the same frames in gRPC streams.",
+        Help = "The transport for the built-in stores: 'raw' sends frames over a TCP "
+            + "connection; 'grpc' sends the same frames over gRPC streams.",
         Words = ["raw", "grpc"],
-        Refusal = "--transport is for the built-in stores, raft and ecc",
+        Refusal = "--transport applies only to the built-in stores, raft and ecc",
         OnAttach = AttachRule.MustAgree,
     };
 

@@ -154,7 +154,7 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
         if (call[Parameter.OffsetPointer] != 0)
         {
             return _caller.NumberAt(call[Parameter.OffsetPointer])
-                ?? throw new IOException($"the offset of a {call.Call.Name} cannot be read");
+                ?? throw new IOException($"cannot read the offset argument of {call.Call.Name}");
         }
 
         return call.Has(Parameter.Offset) && call[Parameter.Offset] >= 0 ? call[Parameter.Offset] : null;
@@ -196,7 +196,7 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
         var range = ByteRange.Of(call[Parameter.Offset], call[Parameter.Count]);
         if ((mode & (CollapseRange | InsertRange)) != 0 && write.Path is not null)
         {
-            throw new IOException($"fallocate shifts the contents of {write.Path}");
+            throw new IOException($"unsupported fallocate range insertion or collapse in {write.Path}");
         }
 
         if ((mode & (PunchHole | ZeroRange)) != 0)

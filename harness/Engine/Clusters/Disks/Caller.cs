@@ -41,7 +41,7 @@ internal readonly struct Caller(int thread)
     {
         if (Head(Invariant($"fdinfo/{descriptor}")).Split('\t', '\n') is not ["pos:", var at, "flags:", var flags, ..])
         {
-            throw new IOException("/proc does not show the position of a descriptor");
+            throw new IOException("cannot read a file descriptor's position from /proc");
         }
 
         return (long.Parse(at, CultureInfo.InvariantCulture), Convert.ToInt32(flags, 8));

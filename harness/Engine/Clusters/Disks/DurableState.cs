@@ -94,7 +94,7 @@ internal sealed class DurableState
     {
         if (!_tree.IsAt(_tree.RootPath))
         {
-            return "has replaced its data directory; give it a directory within {data}";
+            return "has replaced its data directory; configure the store to use a subdirectory of {data}";
         }
 
         foreach (var (path, inode) in _tree.Paths().Prepend(new("{data}", _tree.Root.Inode)))
@@ -102,7 +102,7 @@ internal sealed class DurableState
             var file = _tree.Files[inode];
             if (_unsyncedOutside.Contains(file.Attributes.Identity))
             {
-                return $"wrote {path} outside its data directory and moved it in without a sync; write it in {{data}}";
+                return $"wrote {path} outside its data directory and moved it in without a sync; create the file inside {{data}} instead";
             }
 
             if (file.Kind != FileKind.Link && InodeAttributes.IsSynchronous(file.Handle))
@@ -248,7 +248,7 @@ internal sealed class DurableState
         if (!_copies.Allows(mapped))
         {
             throw new IOException(FormattableString.Invariant(
-                $"it syncs {mapped >> 20} MiB of the mapping of {file.LastName?.Text ?? "a file"} too often for the harness to copy it each time"));
+                $"it syncs {mapped >> 20} MiB of memory-mapped data in {file.LastName?.Text ?? "a file"} too often for the harness to copy it each time"));
         }
 
         file.Contents?.Sync(range);

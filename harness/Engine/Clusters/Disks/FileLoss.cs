@@ -67,7 +67,7 @@ internal sealed record FileLoss(string Path, long UnsyncedBytes, NameFate Name, 
                 { IsSyncHeld: true } => "sync still in progress",
                 { SyncedAt: { } synced } => $"last synced {When(synced)}",
                 { WasEmpty: true } => "never synced",
-                _ => "not synced since the start",
+                _ => "not synced since startup",
             });
         }
 

@@ -204,7 +204,7 @@ internal static class Linux
     public static byte[] Text(string text) => Encoding.UTF8.GetBytes(text + '\0');
 
     private static string NameOf(ReadOnlySpan<byte> bytes) =>
-        Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : throw new IOException("a file's name is not UTF-8");
+        Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : throw new IOException("a file name is not valid UTF-8");
 
     [DllImport("libc", EntryPoint = "syscall", SetLastError = true)]
     private static extern nint GetEntries(nint call, SafeFileHandle directory, ref byte buffer, nint bytes);

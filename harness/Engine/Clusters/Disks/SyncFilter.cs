@@ -167,7 +167,7 @@ internal static class SyncFilter
         if (!OperatingSystem.IsLinux() || Environment.OSVersion.Version < new Version(5, 8)
             || RuntimeInformation.ProcessArchitecture is not (Architecture.X64 or Architecture.Arm64))
         {
-            return "syncs can be watched only on Linux 5.8 or later, on x64 and arm64";
+            return "intercepting syncs requires Linux 5.8 or later on x64 or arm64";
         }
 
         try
@@ -177,7 +177,7 @@ internal static class SyncFilter
         }
         catch (IOException e)
         {
-            return $"syncs cannot be watched here ({e.Message}): a sandbox forbids it, or has its own seccomp listener, "
+            return $"cannot intercept syncs ({e.Message}): a sandbox blocks seccomp or already has a seccomp listener, "
                 + "as WSL2 with mirrored networking does";
         }
     }

@@ -122,7 +122,7 @@ internal sealed class TrackedTree : IPresentNames, IDisposable
             listed = again;
         }
 
-        throw new IOException("a directory changes too fast to be listed");
+        throw new IOException("cannot list a directory because it is changing too quickly");
     }
 
     /// <summary>Returns a map from current paths to inodes. Each directory precedes its contents.</summary>

@@ -21,9 +21,9 @@ internal sealed record Bypass(int? From, int To, int Port, string? Name)
         (null, _) => $"n{To} receives UDP on {Placeholder}, but the link proxy carries only TCP",
         (Client, _) => Invariant($"the client connects directly to port {Port} of n{To}, bypassing the link proxy; ")
             + $"make it use only the addresses in its init message, or have nodes advertise {{reach_{Name ?? "NAME"}}}",
-        (_, null) => Invariant($"n{From} dials port {Port} of n{To} directly, which the description does not name; ")
+        (_, null) => Invariant($"n{From} dials port {Port} of n{To} directly, but the store description does not declare that port; ")
             + "make it a placeholder such as {bus_port}, and have other nodes dial {reach_bus}",
-        _ => $"n{From} dials {Placeholder} of n{To} directly; in the description, have other nodes dial "
+        _ => $"n{From} dials {Placeholder} of n{To} directly; in the store description, have other nodes dial "
             + $"{{reach_{Name}}}, or {{reach_host}} and {{reach_{Name}_port}}",
     };
 

@@ -54,7 +54,7 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
         catch (OperationCanceledException)
         {
             Dispose();
-            throw new NodeControlException("the link proxy did not answer in time");
+            throw new NodeControlException("the link proxy did not respond in time");
         }
         finally
         {
@@ -102,7 +102,7 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
 
             if (line.StartsWith("error ", StringComparison.Ordinal))
             {
-                throw new NodeControlException("the link proxy refused: " + line["error ".Length..])
+                throw new NodeControlException("the link proxy rejected the command: " + line["error ".Length..])
                 {
                     IsRefusal = true,
                 };

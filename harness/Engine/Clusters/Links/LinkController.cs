@@ -96,7 +96,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                 return silent.Count == 0 || isOneWay
                     ? new LinksHealed(links.Without(silent), sinceLifted.Elapsed, waited, delays) : null;
             },
-            within => $"no bytes flowed over the links of {links.Name} for {within} after they were healed",
+            within => $"traffic on the links of {links.Name} did not resume within {within} after the fault was healed",
             cancel).ConfigureAwait(false);
     }
 
@@ -130,8 +130,8 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                 return isQuiet && links.Show(pairs => now.Sum(pairs).Held > 0, isOneEnough)
                     ? new LinksCut(links.Name, took - quietFrom, now.Sum(links.Towards), now.Sum(links.From)) : null;
             },
-            within => last.Held > 0 ? $"bytes still passed on the links of {links.Name} {within} after they were cut"
-                : $"nothing was sent over the cut links of {links.Name} for {within}, so the cut had no effect; make it longer, or raise --rate",
+            within => last.Held > 0 ? $"the links of {links.Name} still carried traffic {within} after they were cut"
+                : $"nothing was sent over the cut links of {links.Name} for {within}, so the cut had no effect; increase the fault's duration or --rate",
             cancel);
     }
 
@@ -194,7 +194,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
             var count = answer.Sum(line => ProxyCounters.Number(line.Split(' ')[^1]));
             return count > 0 ? new LinksReset(links.Name, count) : null;
         },
-        within => $"{links.Name} had no connection to reset for {within}",
+        within => $"cannot reset the connections of {links.Name}: found no open connection within {within}",
         cancel);
 
     /// <param name="look">Returns evidence that the change took effect, or null if there is none yet. Its arguments are

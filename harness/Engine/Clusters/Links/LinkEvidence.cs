@@ -44,7 +44,7 @@ internal sealed record LinksSlow(string Name, PairDelays Towards, PairDelays Fro
     protected override FormattableString Words =>
         $"delay of {Directions(Name, Towards, From, Median)}{Rates}; requested: {Asked}";
 
-    private string Rates => Carries("the busiest link", LinkRate) + Carries("its busier direction", NodeRate);
+    private string Rates => Carries("the busiest link", LinkRate) + Carries("the node's busier direction", NodeRate);
 
     private static string Carries(string what, double? rate) =>
         rate is { } bytes ? $"; {what} carries {Size(bytes)} per second" : "";
@@ -70,10 +70,10 @@ internal sealed record LinksHealed(LinkSet Links, TimeSpan Took, PairCounters? W
 
     public override string? Refutation => Delays is { AreEnough: true } slow && slow.Late > slow.Pieces / 2
         ? Invariant($"the link proxy exceeded the requested delay: {100 * slow.Late / slow.Pieces} % of its transfers took ")
-            + "over 1.5 times as long; ask for a longer delay, or lower the load on this machine"
+            + "over 1.5 times as long; specify a longer delay, or reduce the load on this machine"
         : null;
 
-    protected override FormattableString Words => Links.All.Count == 0 ? $"removed; the links are still cut by other faults"
+    protected override FormattableString Words => Links.All.Count == 0 ? $"fault removed; the links are still cut by other faults"
         : (FormattableString)$"bytes flow {Way} {Links.Name} again {Took.TotalMilliseconds:F0} ms after the links were healed; {Meanwhile}";
 
     private string Way => Links.From.Count == 0 ? "to" : Links.Towards.Count == 0 ? "from" : "to and from";

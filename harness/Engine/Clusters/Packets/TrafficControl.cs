@@ -22,7 +22,7 @@ internal static class TrafficControl
         Program is not { } program ? NotThere
         : PacketRights.Lacks(program, cluster)
         ?? (cluster == ClusterKind.Process && !PacketRights.HasOwnNetwork(program)
-            ? "processes share this machine's network, so other programs' packets would be affected; add --cluster docker, or run in a "
+            ? "packet faults on local processes would also affect other programs on this machine's network; add --cluster docker, or run in a "
                 + "separate network namespace: unshare --map-root-user --net sh -c 'ip link set lo up; harness run ...'"
             : null);
 
@@ -41,5 +41,5 @@ internal static class TrafficControl
 
     /// <summary>Creates an exception from the error output of <c>tc</c>.</summary>
     public static NodeControlException Refusal(string errors) =>
-        new("the kernel's netem cannot be used: tc says " + errors.ReplaceLineEndings(" ").Trim());
+        new("cannot configure netem: tc failed with: " + errors.ReplaceLineEndings(" ").Trim());
 }

@@ -128,7 +128,7 @@ internal sealed record ClusterState
         Strategy = Strategy,
         System = System is var system && system.MorePorts.Count == (Members[0].Ports?.Count ?? 0) ? system
             : throw new UsageException(
-                $"{Description} has changed its ports since the cluster was started; revert the change, or run: harness cluster down"),
+                $"the ports in {Description} have changed since the cluster was started; revert the change, or run: harness cluster down"),
         Nodes = Members.Count,
         Founders = Founders,
         DataElements = DataElements,

@@ -291,7 +291,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         if (ErrorOf(signal) is not 0 and var error)
         {
             throw new NodeControlException(
-                FormattableString.Invariant($"signal {signal} to {Name} was refused (errno {error})"));
+                FormattableString.Invariant($"cannot send signal {signal} to {Name} (errno {error})"));
         }
     }
 

@@ -54,7 +54,7 @@ internal static class NodeProgram
             : File.Exists(library) ? Runnable(library)
             : there ? [StartRights.Copy(program, UserDirectories.Cache)]
             : throw new ClusterStartException(
-                $"the program {name} is not in {directory}; build the solution first");
+                $"cannot find the program '{name}' in {directory}; build the solution first");
     }
 
     /// <summary>

@@ -81,8 +81,8 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
             if (_processes.Values.Any(process => process.Tree is { MayMissChildren: true }))
             {
-                notes.Add("WARNING: CPU time and disk bytes of the nodes may be too low: a process ignores SIGCHLD, "
-                    + "so its children count only until their last sample; let it wait for them");
+                notes.Add("WARNING: the nodes' CPU time and disk I/O may be underreported: a process ignores SIGCHLD, "
+                    + "so its children's usage after their last sample is lost; make the process wait() for its children");
             }
 
             return notes;
@@ -320,7 +320,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new ClusterStartException("cannot write the cluster's directories: " + e.Message);
+            throw new ClusterStartException("cannot create the cluster's directories: " + e.Message);
         }
     }
 

@@ -49,7 +49,7 @@ internal sealed class Starving(Cluster cluster)
     {
         if (!_starved.TryRemove(node, out var turns))
         {
-            return "the node was no longer starved";
+            return "CPU starvation had already ended";
         }
 
         turns.End.Set();

@@ -50,7 +50,7 @@ internal sealed class CommandFaults : IAsyncDisposable
         (_system, _options) = (system, options);
         var (places, names) = (NodePlace.Of(options.AttachTo), system.File.Names);
         Require(names.Count == 0 || names.Count == places.Count,
-            Invariant($"the description has {names.Count} names, but --nodes has {places.Count} addresses"));
+            Invariant($"the store description lists {names.Count} node names, but --nodes has {places.Count} addresses"));
         _nodes = [.. places.Select((_, node) => system.Values(places, node))];
         foreach (var (node, name) in names.Index())
         {
@@ -60,10 +60,10 @@ internal sealed class CommandFaults : IAsyncDisposable
         foreach (var (kind, section) in options.Faults.Select(kind => (kind, system.FaultCommands[kind.Name])))
         {
             Require(_nodes[0].Covers([.. section.Inject, .. section.Undo, .. section.Evidence?.Texts ?? []]),
-                $"{kind} has a placeholder that attached nodes lack, such as an additional port; use a literal value");
+                $"fault '{kind}' uses a placeholder that is not available for attached nodes, such as an additional port; use a literal value");
             foreach (var program in _nodes[0].Expand(section.Inject.Take(1).Concat(section.Undo.Take(1))))
             {
-                Require(system.File.Find(program) is not null, $"there is no program '{program}' for the fault {kind}");
+                Require(system.File.Find(program) is not null, $"cannot find the program '{program}' for fault '{kind}'");
             }
 
             // ssh joins its arguments and passes them to a remote shell.
@@ -108,7 +108,7 @@ internal sealed class CommandFaults : IAsyncDisposable
             await running.ConfigureAwait(false);
             return took is { } time ? new CommandSeen(Text(section.Inject, node), time, true, section.Evidence is null)
                 : throw new NodeControlException(Invariant($"{EffectTimeout.TotalSeconds} s after {Text(section.Inject, node)}, ")
-                    + (section.Evidence is null ? $"{name} was still ready; if that is expected, give the fault an evidence probe"
+                    + (section.Evidence is null ? $"{name} was still ready; if that is expected, add an 'evidence' probe to the fault"
                         : $"the evidence probe still failed on {name}"));
         }
         catch (NodeControlException)
@@ -124,7 +124,7 @@ internal sealed class CommandFaults : IAsyncDisposable
         if (fault.Kind is { Fate: NodeFate.Ends or NodeFate.Silent, EndsAtOnce: false } && _toUndo.ContainsKey(fault.Id)
             && await ShowsAsync(section, node, GlanceTimeout, cancel).ConfigureAwait(false) is false)
         {
-            _flaws[-fault.Id] = Invariant($"fault {fault.Id} ({fault.Kind}) did not last: {name} was back before the undo command; ")
+            _flaws[-fault.Id] = Invariant($"fault {fault.Id} ({fault.Kind}) ended early: {name} recovered before the undo command ran; ")
                 + "disable automatic restarts, or name the fault 'restart'";
         }
 
@@ -134,7 +134,7 @@ internal sealed class CommandFaults : IAsyncDisposable
             var seen = SeenAsync(section, node, isInForce: false, running, _system.StartTimeout, cancel);
             await Task.WhenAll(running, seen).ConfigureAwait(false);
             var took = await seen.ConfigureAwait(false) ?? throw new NodeControlException(
-                Invariant($"{name} was not back within {_system.StartTimeout.TotalSeconds} s"));
+                Invariant($"{name} did not recover within {_system.StartTimeout.TotalSeconds} s"));
             _flaws.TryRemove(fault.Id, out _);
             return new CommandSeen(Text(section.Undo, node), took, false, section.Evidence is null);
         }

@@ -44,7 +44,7 @@ internal sealed class CorruptFault(Cluster cluster)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             _ = isKilled ? await node.EnsureRunningAsync(cancel).ConfigureAwait(false) : null;
-            throw new NodeControlException($"the files of {node.Name} were not damaged: {e.Message}");
+            throw new NodeControlException($"cannot corrupt the files of {node.Name}: {e.Message}");
         }
     }
 
@@ -69,7 +69,7 @@ internal sealed class CorruptFault(Cluster cluster)
 
     private static string WhyNone(Corruption how, NodeFiles files) =>
         files.List(null) is not { Count: > 0 } all ? "its data directory contains no files"
-        : files.List(how.Files).Count == 0 ? $"no file matches {how.Files}; it has {Few(all, MaxNames)}"
+        : files.List(how.Files).Count == 0 ? $"no file matches {how.Files}; available files: {Few(all, MaxNames)}"
         : how.Form == CorruptionForm.Older ? $"no file has changed in {FaultAmounts.TimeText(how.Amount)}"
         : "no file contains data";
 

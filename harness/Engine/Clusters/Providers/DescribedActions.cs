@@ -29,7 +29,7 @@ internal sealed class DescribedActions(Cluster cluster)
                 .ConfigureAwait(false);
             if (answer is not null && step.IsAlreadyDone(answer, values))
             {
-                return "the node answered that this is already done or under way";
+                return "the node reported that the action is already done or in progress";
             }
 
             if (answer?.Match is not { } match)
@@ -43,6 +43,6 @@ internal sealed class DescribedActions(Cluster cluster)
             }
         }
 
-        return "the node answered as its description expects";
+        return "the node returned the expected response";
     }
 }

@@ -32,7 +32,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
                 _ = await AskAsync(Steps.Remove!, asked, node, id, cancel).ConfigureAwait(false);
             }
 
-            return _former[node] is null ? "it was not a member" : new MemberChanged(_former[node]!, "removed");
+            return _former[node] is null ? "the node was not a member" : new MemberChanged(_former[node]!, "removed");
         },
         cancel);
 
@@ -60,7 +60,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
             seen.Add(await RepeatAsync("join", node, async _ =>
             {
                 await AskAsync(join, node, node, _former[node] ?? "", cancel).ConfigureAwait(false);
-                return "it has joined";
+                return "joined the cluster";
             }, cancel).ConfigureAwait(false));
         }
 
@@ -76,7 +76,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
             if (leader != node)
             {
                 var id = await FindAsync(leader, node, cancel).ConfigureAwait(false)
-                    ?? throw new NodeControlException("it is not a member");
+                    ?? throw new NodeControlException("the node is not a member");
                 await AskAsync(Steps.Transfer!, leader, node, id, cancel).ConfigureAwait(false);
             }
 

@@ -167,7 +167,7 @@ internal sealed class DiskFaults(Cluster cluster)
         (watch.Rule, cluster[node].ExitExpected) = (default, false);
         var unseen = watch.Life.Bypass ?? (watch.Life.MayWriteThrough ? "O_SYNC" : null);
         throw new NodeControlException(FormattableString.Invariant(
-            $"n{node} issued too few syncs within {timeout.TotalSeconds:0.##} s to notice that its disk was {what}")
+            $"n{node} issued too few syncs within {timeout.TotalSeconds:0.##} s to be affected by the {what} disk")
             + (unseen is null ? "" : $"; the fault does not affect writes that use {unseen}"));
     }
 

@@ -66,7 +66,7 @@ internal sealed class InProcessFaults(Cluster cluster)
 
         _ = await SpeedUpAsync(fault, node, cancel).ConfigureAwait(false);
         throw new NodeControlException(Text(
-            $"n{node} wrote too little within {limit.TotalSeconds:F0} s to notice that its disk was slow"));
+            $"n{node} issued too few writes within {limit.TotalSeconds:F0} s to be affected by the slow disk"));
     }
 
     private async Task<FaultEvidence> SpeedUpAsync(PlannedFault fault, int node, CancellationToken cancel)
@@ -104,7 +104,7 @@ internal sealed class InProcessFaults(Cluster cluster)
             }
 
             throw new NodeControlException(
-                refusal ?? Text($"n{node} made no disk write that could have failed, and is still running"));
+                refusal ?? Text($"the disk error had no effect: n{node} did not write to disk and is still running"));
         }
 
         async Task BeginAsync()

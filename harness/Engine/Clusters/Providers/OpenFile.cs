@@ -61,5 +61,5 @@ internal readonly record struct OpenFile(int Pid, int Descriptor, string Path, F
     }
 
     private static string Unreadable(string link) => Linux.Stat(link) is null ? ""
-        : throw new IOException("its open files cannot be inspected; the harness needs CAP_SYS_PTRACE");
+        : throw new IOException("cannot inspect the process's open files; the harness needs CAP_SYS_PTRACE");
 }

@@ -18,10 +18,10 @@ internal sealed class EccSystem : OwnNodeSystem
     {
         Name = "--width",
         Key = "width",
-        Help = "Data elements per value in ecc: adaptive, fewer than k while nodes are down or slow; fixed, "
-            + "always k, which needs k more live nodes than failures tolerated.",
+        Help = "How many data elements ecc splits a value into. 'adaptive' uses fewer than k while nodes are down or slow. 'fixed' "
+            + "always uses k, and needs k + f live nodes to tolerate f failures.",
         Words = ["adaptive", FixedWidth],
-        Refusal = "--width is for --strategy ecc; raft keeps a full copy on each of --nodes",
+        Refusal = "--width is for --strategy ecc; raft keeps a full copy on every node",
         OnAttach = AttachRule.Chosen,
     };
 
@@ -30,7 +30,7 @@ internal sealed class EccSystem : OwnNodeSystem
     {
         Name = "--rebuild-rate",
         Key = "rebuild_bytes_per_second",
-        Help = "Maximum bytes per second that an ecc node reads from others to rebuild what it lost. [default: 128MiB]",
+        Help = "Maximum bytes per second that an ecc node reads from its peers to rebuild lost data. [default: 128MiB]",
         Refusal = "--rebuild-rate is for --strategy ecc; raft sends snapshots",
     };
 

@@ -119,7 +119,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
             var ofStore = Start.Sidecars.Values.Concat(probes.Select(probe => probe.Command))
                 .Concat(Start.Sections.SelectMany(each => each.Prepare)).SelectMany(command => command.Take(1));
             var install = file.Install is { } how ? $"; install it with: {how}" : "";
-            return Lack(Program, install + "; or name it with --node-program")
+            return Lack(Program, install + "; or specify its path with --node-program")
                 ?? ofStore.Select(needed => Lack(needed, install)).FirstOrDefault(lack => lack is not null)
                 ?? Lack(file.Client.Program ?? "", "") ?? NodeUser.Missing(User) ?? UnreadableCertificate();
         }
@@ -216,7 +216,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         var asked = file.Leader is not { } leader || !Values(places).Covers(leader.Texts) ? null
             : await TimeProvider.System.WithinAsync(
                 ProbeTimeout, token => leader.AskAsync(transport, Values(places), token), cancel).ConfigureAwait(false);
-        return asked?.Failure is { IsFinal: true } wrong ? "the leader probe is wrong: " + wrong.Why : null;
+        return asked?.Failure is { IsFinal: true } wrong ? "invalid leader probe: " + wrong.Why : null;
     }
 
     public override INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null)
@@ -228,7 +228,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
             Start.Ready, Values(places).Covers(file.Leader?.Texts ?? []) ? file.Leader : null,
             places.Index().ToDictionary(place => place.Item.Address, place => Values(places, place.Index)), Security())
         {
-            NotReady = IsEmbedded ? new("it has not answered init on standard output; flush each answer") : null,
+            NotReady = IsEmbedded ? new("no response to 'init' on standard output; flush the output after each response") : null,
         };
     }
 

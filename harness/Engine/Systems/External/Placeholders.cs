@@ -52,9 +52,9 @@ internal static partial class Placeholders
     public static string Expand(string text, IReadOnlyDictionary<string, string> values) =>
         Pattern().Replace(text, found => found.Groups["text"] is { Success: true } plain ? $"{{{plain.Value}}}"
             : values.GetValueOrDefault(found.Groups["name"].Value) ?? throw new UsageException(
-                $"the placeholder {found.Value} has no value where the description uses it; " + (Spread(found.Value) is null
+                $"the placeholder {found.Value} is not available in this part of the store description; " + (Spread(found.Value) is null
                     ? "extra ports, for example, are known only for nodes that the harness starts. Use a literal value"
-                    : "the dots work only in an argument, and only for one list. Remove the dots")));
+                    : "'...' is allowed only in arguments, with one list per argument. Remove the '...'")));
 
     /// <summary>Splits a template into literals and placeholders, to be filled in for each request.</summary>
     public static IEnumerable<TemplatePart> Parts(string text)
@@ -95,13 +95,13 @@ internal static partial class Placeholders
                 variables[name] = Environment.GetEnvironmentVariable(variable) ?? throw part.Wrong(
                     name.StartsWith(Secret, StringComparison.Ordinal)
                         ? $"is a secret, which the run did not save; set it in the environment variable {variable}"
-                        : $"needs the environment variable {variable}; set it");
+                        : $"uses the environment variable {variable}, which is not set");
             }
             else if (PortReachedBy(name) is { } port)
             {
                 part.Refuse(
                     port != NodePlace.ClientPort && !Ports(description.All.Select(each => each.Text)).Contains(port),
-                    $"has {{{name}}}, but no node listens on {{{port}{PortEnding}}}; pass that port to the node");
+                    $"uses {{{name}}}, but no node listens on {{{port}{PortEnding}}}; pass that port to the node");
             }
             else if (!Known.Contains(OfMember(name).TrimEnd('.')) && PortReachedBy(OfMember(name)) is null
                 && !name.EndsWith(PortEnding, StringComparison.Ordinal)

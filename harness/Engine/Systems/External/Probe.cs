@@ -33,16 +33,16 @@ internal record Probe : JsonSection
 {
     private const int MaxBytes = 256 * 1024;
 
-    [Key("A path on the client port, or a URL. Fails unless the status is 2xx.")]
+    [Key("The URL to request, or a path on the node's client port. The probe fails unless the status is 2xx.")]
     public string? Http { get; init; }
 
-    [Key("Makes the HTTP request a POST with this JSON.")]
+    [Key("A JSON request body. If set, the HTTP request is a POST.")]
     public string? Post { get; init; }
 
     [Key("Text to send over TCP to the client port.")]
     public string? Send { get; init; }
 
-    [Key("A program and its arguments. Fails unless the exit code is 0.")]
+    [Key("The program to run, and its arguments. The probe fails unless the exit code is 0.")]
     public IReadOnlyList<string> Command { get; init; } = [];
 
     [Key("A regular expression that the response must match.")]
@@ -58,7 +58,7 @@ internal record Probe : JsonSection
 
     public override void Check(JsonPart part) => part.Refuse(
         new[] { Http is not null, Send is not null, Command.Count > 0 }.Count(way => way) > 1,
-        "combines several probes; keep only one of http, send and command");
+        "must have only one of 'http', 'send' and 'command'");
 
     /// <summary>
     /// Probes a node. Errors are returned in the result, except that a timeout throws
@@ -83,7 +83,7 @@ internal record Probe : JsonSection
                 return new(text, match, null);
             }
 
-            return Failed($"the answer {Quote(text)} does not match '{pattern}'") with { Text = text };
+            return Failed($"the response {Quote(text)} does not match '{pattern}'") with { Text = text };
         }
         catch (RegexMatchTimeoutException)
         {
@@ -138,7 +138,7 @@ internal record Probe : JsonSection
             .ConfigureAwait(false);
         UsageException.ThrowIf(result.IsEndless, ProgramRun.Endless);
         return (result.Output + result.Errors,
-            result.ExitCode == 0 ? null : $"{Path.GetFileName(Command[0])} ended with exit code {result.ExitCode}");
+            result.ExitCode == 0 ? null : $"{Path.GetFileName(Command[0])} failed with exit code {result.ExitCode}");
     }
 
     private async Task<(string Text, string? Failure)> PageAsync(

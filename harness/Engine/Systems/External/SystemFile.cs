@@ -26,9 +26,9 @@ internal sealed record SystemFile : JsonSection
     [Key("The command that installs the store.")]
     public string? Install { get; init; }
 
-    [Key("One or a list of: linearizable, read-your-writes, monotonic-reads, staleness <= 500ms, no-lost-writes, "
+    [Key("The consistency guarantees that the store claims. One or more of: linearizable, read-your-writes, monotonic-reads, staleness <= 500ms, no-lost-writes, "
         + "converges, cache, nothing; for transactions read-committed, snapshot-isolation, serializable, "
-        + "strict-serializable. A broken promise is INVALID; other wrong answers are FOUND.", TakesLines = true)]
+        + "strict-serializable. Violating a claimed guarantee gives the verdict INVALID; other anomalies give FOUND.", TakesLines = true)]
     public string? Promises { get; init; }
 
     public Promises Promised => PromiseText.Parse(Promises ?? "", Suggestions.Hint);
@@ -42,38 +42,38 @@ internal sealed record SystemFile : JsonSection
     [Key("How many nodes may fail at once. If several rules match the cluster, the last one applies.")]
     public IReadOnlyList<ToleranceSection> Tolerates { get; init; } = [new() { Failures = "minority" }];
 
-    [Key("How one node starts. Without it no nodes are started.")]
+    [Key("How to start a node. If omitted, the harness starts no nodes.")]
     public StartSection Start { get; init; } = new() { Program = "" };
 
     [Key("Extra arguments for each durability level. The default level is memory if listed, otherwise the first.")]
     public IReadOnlyDictionary<Durability, IReadOnlyList<string>> Levels { get; init; } =
         new Dictionary<Durability, IReadOnlyList<string>> { [Durability.Memory] = [] };
 
-    [Key("Named settings that --setting can set and that a hunt varies.")]
+    [Key("Tunable store settings, by name. Set them with --setting; 'harness hunt' tries different values.")]
     public IReadOnlyDictionary<string, SettingSection> Settings { get; init; } =
         new Dictionary<string, SettingSection>();
 
-    [Key("Named requests that --fault and a hunt can send to a node: a probe, or a list of probes. "
-        + "The group (?<found>...) in matches becomes {found} in the next probe.")]
+    [Key("Named actions that --fault and 'harness hunt' can run on a node. Each is a probe or a list of probes. "
+        + "The capture group (?<found>...) in 'matches' sets {found} for the next probe.")]
     public IReadOnlyDictionary<string, IReadOnlyList<ActionStep>> Actions { get; init; } =
         new Dictionary<string, IReadOnlyList<ActionStep>>();
 
     [Key("How clients talk to the store.")]
     public ClientSection Client { get; init; } = null!;
 
-    [Key(@"A probe that succeeds only on the leader. With a group (?<term>\d+) the highest term wins.")]
+    [Key(@"A probe that succeeds only on the leader. If its pattern captures (?<term>\d+), the node with the highest term is the leader.")]
     public LeaderProbe? Leader { get; init; }
 
-    [Key(@"A probe that identifies the running store for reports, with groups (?<version>...) and (?<store>...).")]
+    [Key(@"A probe that identifies the running store for reports, using the capture groups (?<version>...) and (?<store>...).")]
     public VersionProbe? Version { get; init; }
 
-    [Key("Each node holds only some keys, so availability is reported by share of keys, too.")]
+    [Key("Whether each node holds only some of the keys. If true, reports also show the fraction of keys available.")]
     public bool Sharded { get; init; }
 
-    [Key("How members are removed and added. Without it, a node that is replaced just starts empty.")]
+    [Key("How to add and remove cluster members. If omitted, a replaced node simply restarts without its data.")]
     public MembersSection Members { get; init; } = new();
 
-    [Key("How harness gate builds the store from a commit.")]
+    [Key("How 'harness gate' builds the store from a commit.")]
     public BuildSection? Build { get; init; }
 
     [Key("Commands that inject faults into an already running cluster, by fault name.")]
@@ -85,7 +85,7 @@ internal sealed record SystemFile : JsonSection
     [Key("A container image that contains the program.")]
     public string? Image { get; init; }
 
-    [Key("A built-in description to inherit from. This file overrides only the keys that it sets.")]
+    [Key("A built-in store description to inherit from. This file overrides only the keys that it sets.")]
     public string? Like { get; init; }
 
     /// <summary>The text of the file, with secrets redacted.</summary>
@@ -166,17 +166,17 @@ internal sealed record SystemFile : JsonSection
 
     public override void Check(JsonPart part)
     {
-        part["client"]?.Refuse(Client.WritesToLeader && Leader is null, "has writes_to_leader, which needs a leader probe");
+        part["client"]?.Refuse(Client.WritesToLeader && Leader is null, "sets 'writes_to_leader', which requires a 'leader' probe");
         part["levels"]?.Refuse(
-            Levels.Count == 0, "needs at least one of " + string.Join(", ", ChoicesOf(typeof(Durability))!.Keys));
+            Levels.Count == 0, "must contain at least one of " + string.Join(", ", ChoicesOf(typeof(Durability))!.Keys));
         try
         {
             _ = Promised;
         }
         catch (FormatException e)
         {
-            throw part["promises"]?.Wrong("is wrong: " + e.Message)
-                ?? part.Wrong("needs promises: one or a list of " + string.Join(", ", PromiseText.Words));
+            throw part["promises"]?.Wrong("is invalid: " + e.Message)
+                ?? part.Wrong("is missing the key 'promises', which must be one or more of " + string.Join(", ", PromiseText.Words));
         }
     }
 
@@ -205,9 +205,9 @@ internal sealed record SystemFile : JsonSection
         {
             var part = whole["actions"]![name]!;
             FaultSection.CheckName(name, part);
-            part.Refuse(FaultKinds.Find(name) is not null || Faults.ContainsKey(name), "is the name of a fault; choose another");
+            part.Refuse(FaultKinds.Find(name) is not null || Faults.ContainsKey(name), "has the same name as a fault; rename the action");
             part.Refuse(steps.Count == 0 || steps.Any(step => step is { Http: null, Send: null, Command: [] }),
-                "needs a request: http, send or command");
+                "requires 'http', 'send' or 'command' in each step");
         }
     }
 
@@ -217,16 +217,16 @@ internal sealed record SystemFile : JsonSection
     /// </summary>
     private SystemFile AsEmbedded(JsonPart whole)
     {
-        whole.Refuse(whole["start"] is null, "needs start, with the program that opens the embedded store in {data}");
-        whole["nodes"]?.Refuse(Nodes.Max > 1, "must be left out: an embedded store has one node");
-        whole["start"]!["ready"]?.Refuse(true, "must be left out: an embedded store is ready once it answers init");
+        whole.Refuse(whole["start"] is null, "requires a 'start' section with the program that opens the embedded store in {data}");
+        whole["nodes"]?.Refuse(Nodes.Max > 1, "must be omitted: an embedded store has one node");
+        whole["start"]!["ready"]?.Refuse(true, "must be omitted: an embedded store is ready once it responds to 'init'");
         var durable = new Dictionary<Durability, IReadOnlyList<string>> { [Durability.Fsync] = [] };
         return this with { Nodes = new() { Max = 1 }, Levels = whole["levels"] is null ? durable : Levels };
     }
 
     private static JsonPart Inheriting(JsonPart whole) => whole["like"] is not { } like ? whole
         : whole.Over(Inheriting(JsonPart.Parse(like.AsText(), ExternalSystems.TextOf(like.Text)
-            ?? throw like.Wrong($"'{like.Text}' is not a built-in description; see: harness systems"))));
+            ?? throw like.Wrong($"'{like.Text}' is not a built-in store description; see: harness systems"))));
 
     /// <summary>Converts text to a name that is safe in paths and commands.</summary>
     private static string NameOf(string text)

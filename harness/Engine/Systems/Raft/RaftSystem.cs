@@ -13,8 +13,8 @@ internal sealed class RaftSystem : OwnNodeSystem
     {
         Name = "--reads",
         Key = "reads",
-        Help = "How a raft leader serves reads: index asks a quorum first; lease skips that while its lease "
-            + "lasts, and needs clock rates within 10 % of each other.",
+        Help = "How a raft leader serves reads: 'index' checks with a quorum first; 'lease' skips the check while the leader's lease "
+            + "is valid, and requires clock rates within 10 % of each other.",
         Words = ["index", "lease"],
         Refusal = "--reads lease is for --strategy raft: ecc has no leader that could hold a lease",
         OnAttach = AttachRule.MustAgree,

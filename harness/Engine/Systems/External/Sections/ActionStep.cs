@@ -5,7 +5,7 @@ namespace Testbed.Harness.Systems.External;
 /// <summary>One step of a custom action, such as a compaction, that is defined in a store description.</summary>
 internal sealed record ActionStep : ClusterStep
 {
-    [Key("A regular expression for an error that means the work is already done or in progress. It counts as success.")]
+    [Key("A regular expression for errors that count as success because the action is already done or in progress.")]
     public Regex? AlreadyDone { get; init; }
 
     public bool IsAlreadyDone(ProbeResult answer, NodeValues node)

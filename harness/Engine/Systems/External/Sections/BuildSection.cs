@@ -10,7 +10,7 @@ internal sealed record BuildSection : JsonSection
 
     public override void Check(JsonPart part)
     {
-        part["command"]?.Refuse(Command.Any(command => command.Count == 0), "needs a program in each command");
+        part["command"]?.Refuse(Command.Any(command => command.Count == 0), "must not contain an empty command");
 
         // A program outside the checkout would be the same for the baseline and the candidate, so 'harness gate' would
         // always pass.

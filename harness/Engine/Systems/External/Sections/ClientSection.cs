@@ -4,19 +4,19 @@ namespace Testbed.Harness.Systems.External;
 
 internal sealed record ClientSection : HttpSection
 {
-    [Key("The protocol. Use exec for your own client program, or embedded if that program is the node.", IsShorthand = true)]
+    [Key("The client protocol. Use 'exec' for your own client program, or 'embedded' if that program also contains the store.", IsShorthand = true)]
     public required ClientKind Kind { get; init; }
 
-    [Key("For exec: the program that talks to the store.")]
+    [Key("For 'exec' clients: the program that talks to the store.")]
     public string? Program { get; init; }
 
     [Key("Arguments for the client program.")]
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
-    [Key("Settings of this kind of client, such as user and password.")]
+    [Key("Client-specific settings, such as 'user' and 'password'.")]
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 
-    [Key("For exec and embedded: whether the program supports scans.")]
+    [Key("For 'exec' and 'embedded' clients: whether the program supports scans.")]
     public bool Scans { get; init; }
 
     public bool IsEmbedded => Kind == ClientKind.Embedded;
@@ -41,12 +41,12 @@ internal sealed record ClientSection : HttpSection
     public override void Check(JsonPart part)
     {
         _ = part["settings"]?.Allowing([.. Kind.Settings]);
-        part.Refuse(!bool.TryParse(ReplicaReads ?? "false", out _), "takes true or false for replica_reads");
+        part.Refuse(!bool.TryParse(ReplicaReads ?? "false", out _), "setting 'replica_reads' must be true or false");
         CheckRequests(part, IsHttp);
-        part.Refuse(IsHttp && ReadsReplicas && LocalRead is null, "needs local_read for replica_reads");
-        part["scans"]?.Refuse(!Kind.NeedsProgram && !IsEmbedded, "is only for the kinds exec and embedded");
-        (part["program"] ?? part["arguments"])?.Refuse(IsEmbedded, "belongs in \"start\", since the program is the node");
+        part.Refuse(IsHttp && ReadsReplicas && LocalRead is null, "requires 'local_read' when 'replica_reads' is true");
+        part["scans"]?.Refuse(!Kind.NeedsProgram && !IsEmbedded, "applies only to 'exec' and 'embedded' clients");
+        (part["program"] ?? part["arguments"])?.Refuse(IsEmbedded, "belongs in \"start\", because an embedded store has no separate client program");
         part.Refuse(Kind.NeedsProgram && Program is null,
-            "needs a program that talks to the store; see docs/guides/write-a-client.md");
+            "requires 'program', the client executable; see docs/guides/write-a-client.md");
     }
 }

@@ -18,10 +18,10 @@ internal sealed partial record FaultSection : JsonSection
     [Key("The command that undoes the fault. Without one, the fault must clear on its own.")]
     public IReadOnlyList<string> Undo { get; init; } = [];
 
-    [Key("A probe that succeeds only under the fault. Default: the node's readiness probe fails.")]
+    [Key("A probe that succeeds only while the fault is active. By default, a failing readiness probe confirms the fault.")]
     public Probe? Evidence { get; init; }
 
-    [Key("Set to false if the node stays available during the fault. Requires a custom fault name and evidence.")]
+    [Key("Set to false if the node stays available during the fault. Requires a custom fault name and an 'evidence' probe.")]
     public bool Away { get; init; } = true;
 
     public IEnumerable<IReadOnlyList<string>> Commands => [Inject, Undo, Evidence?.Command ?? []];
@@ -30,7 +30,7 @@ internal sealed partial record FaultSection : JsonSection
         Array.Find(OnProcess, kind => kind.Name == name) ?? FaultKinds.Described(name, Away);
 
     public static void CheckName(string name, JsonPart part) =>
-        part.Refuse(!Name().IsMatch(name), "needs a name of lowercase letters, digits and hyphens");
+        part.Refuse(!Name().IsMatch(name), "has an invalid name; use lowercase letters, digits and hyphens");
 
     /// <summary>Throws if this section is not valid for a fault with the given name.</summary>
     public void CheckAs(string name, JsonPart part)
@@ -39,9 +39,9 @@ internal sealed partial record FaultSection : JsonSection
         CheckName(name, part);
         part.Refuse(known is not null && !Known.Contains(known),
             $"is a fault that only the harness can inject; use {string.Join<FaultKind>(", ", Known)} or a name of your own");
-        part.Refuse(Inject.Count == 0, "needs a program in inject");
+        part.Refuse(Inject.Count == 0, "requires a command in 'inject'");
         part.Refuse(!Away && (known is not null || Evidence is null),
-            "can have away: false only with a custom name and an evidence probe");
+            "can set 'away' to false only with a custom fault name and an 'evidence' probe");
         foreach (var words in Commands)
         {
             var script = words.SkipWhile(word => !Shells.Contains(Path.GetFileName(word)))

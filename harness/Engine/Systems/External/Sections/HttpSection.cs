@@ -5,37 +5,37 @@ namespace Testbed.Harness.Systems.External;
 /// <summary>The store description keys that apply only to HTTP clients.</summary>
 internal abstract record HttpSection : JsonSection
 {
-    [Key("For http: the request that reads {key}.")]
+    [Key("For HTTP clients: the request that reads {key}.")]
     public RequestSection? Read { get; init; }
 
-    [Key("For http: the request that sets {key} to {value}.")]
+    [Key("For HTTP clients: the request that sets {key} to {value}.")]
     public RequestSection? Write { get; init; }
 
-    [Key("For http: the request that removes {key}.")]
+    [Key("For HTTP clients: the request that removes {key}.")]
     public RequestSection? Delete { get; init; }
 
-    [Key("For http: the request that sets {key} to {value} if it holds {expected}.")]
+    [Key("For HTTP clients: the request that sets {key} to {value} if it holds {expected}.")]
     public RequestSection? Cas { get; init; }
 
-    [Key("For http: the request that sets {key} to {value} if it is absent.")]
+    [Key("For HTTP clients: the request that sets {key} to {value} if it is absent.")]
     public RequestSection? Create { get; init; }
 
-    [Key("For http: a read that a node serves from its own state. Required to show that replicas are equal.")]
+    [Key("For HTTP clients: a read request that a node serves from its local state. Required to check that replicas converge.")]
     public RequestSection? LocalRead { get; init; }
 
-    [Key("For http: headers to send with every request.")]
+    [Key("For HTTP clients: headers to send with every request.")]
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
-    [Key("For http: responses that prove a request had no effect and never will. The request is retried.")]
+    [Key("For HTTP clients: responses that prove a request had no effect and never will. The request is retried.")]
     public IReadOnlyList<AnswerSection> NoEffect { get; init; } = [];
 
-    [Key("For http: writes go to a node that passes the leader probe.")]
+    [Key("For HTTP clients: whether to send writes to the node that passes the leader probe.")]
     public bool WritesToLeader { get; init; }
 
-    [Key("For http: the encoding of keys. Default: raw.")]
+    [Key("For HTTP clients: the encoding of keys. Default: raw.")]
     public ByteEncoding KeyEncoding { get; init; } = ByteEncoding.Raw;
 
-    [Key("For http: the encoding of binary values in requests and responses. Default: base64url.")]
+    [Key("For HTTP clients: the encoding of binary values in requests and responses. Default: base64url.")]
     public ByteEncoding ValueEncoding { get; init; } = ByteEncoding.Base64url;
 
     /// <summary>Builds the HTTP API definition. Returns null for other kinds of client.</summary>
@@ -63,11 +63,11 @@ internal abstract record HttpSection : JsonSection
     {
         foreach (var (name, _, _) in KeysOf(typeof(HttpSection)))
         {
-            part[name]?.Refuse(!isHttp, "is only for the kind http");
+            part[name]?.Refuse(!isHttp, "applies only to 'http' clients");
         }
 
         part.Refuse(isHttp && (Read is null || Write is null),
-            "needs read and write, such as \"read\": \"GET /kv/{key}\"; see docs/guides/http.md");
+            "requires 'read' and 'write' requests, such as \"read\": \"GET /kv/{key}\"; see docs/guides/http.md");
         RequestSection.CheckHeaders(part["headers"]);
         Read?.With(Headers).CheckAs(RequestPurpose.Read, part["read"]!);
         Write?.With(Headers).CheckAs(RequestPurpose.Write, part["write"]!);

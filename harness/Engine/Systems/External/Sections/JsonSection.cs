@@ -67,7 +67,7 @@ internal abstract record JsonSection
 
     /// <summary>Creates the error for a missing key.</summary>
     public static UsageException Lacks(JsonPart part, string name, Type type) =>
-        part.Wrong($"needs {name}" + (ChoicesOf(type) is { } choices ? $", which is {OneOf(choices.Keys)}" : ""));
+        part.Wrong($"is missing the key '{name}'" + (ChoicesOf(type) is { } choices ? $", which must be {OneOf(choices.Keys)}" : ""));
 
     private static JsonSection ReadSection(Type type, JsonPart part)
     {
@@ -102,7 +102,7 @@ internal abstract record JsonSection
         _ when type == typeof(int) =>
             int.TryParse(part.AsText(), CultureInfo.InvariantCulture, out var number)
             && number >= key.Min && number <= key.Max ? number
-            : throw part.Wrong($"is '{part.Text}', not a whole number from {key.Min} to {key.Max}"),
+            : throw part.Wrong($"must be an integer from {key.Min} to {key.Max}, got '{part.Text}'"),
         _ when ChoicesOf(type) is { } choices => Choose(part, choices),
         { GenericTypeArguments: [var item] } => ReadList(item, part, key),
         { GenericTypeArguments: [var name, var value] } => ReadEntries(name, value, part, key),
@@ -151,7 +151,7 @@ internal abstract record JsonSection
 
     private static object Choose(JsonPart part, Dictionary<string, object> choices) =>
         part.AsText().ToLowerInvariant() is var word && choices.TryGetValue(word, out var value) ? value
-        : throw part.Wrong($"is '{word}', not {OneOf(choices.Keys)}" + Suggestions.Hint(word, choices.Keys));
+        : throw part.Wrong($"must be {OneOf(choices.Keys)}; got '{word}'" + Suggestions.Hint(word, choices.Keys));
 
     private static string OneOf(IReadOnlyCollection<string> words) =>
         words.Count > 2 ? "one of " + string.Join(", ", words) : string.Join(" or ", words);

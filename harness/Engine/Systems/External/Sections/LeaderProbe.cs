@@ -3,6 +3,6 @@ namespace Testbed.Harness.Systems.External;
 /// <summary>Checks whether a node is the leader.</summary>
 internal sealed record LeaderProbe : Probe
 {
-    [Key("A probe to use if this one fails, for example without a login. A response that does not match is not a failure.")]
+    [Key("The probe to try if the leader probe returns an error, such as an authentication failure. It is not used for a response that merely does not match.")]
     public Probe? Fallback { get; init; }
 }

@@ -6,13 +6,13 @@ namespace Testbed.Harness.Systems.External;
 /// </summary>
 internal sealed record MembersSection : JsonSection
 {
-    [Key("Looks up the member on another node. The group (?<found>...) in matches becomes {found}. No match means it is not a member.")]
+    [Key("Asks another node for the member's ID. The capture group (?<found>...) in 'matches' sets {found}. No match means that the node is not a member.")]
     public ClusterStep? Find { get; init; }
 
     [Key("Tells another node to remove the member.")]
     public ClusterStep? Remove { get; init; }
 
-    [Key("Tells another node to add the member, before it starts empty.")]
+    [Key("Tells another node to add the member. Runs before the new member starts.")]
     public ClusterStep? Add { get; init; }
 
     [Key("Extra arguments for a joining node.")]
@@ -27,10 +27,10 @@ internal sealed record MembersSection : JsonSection
     public override void Check(JsonPart part)
     {
         part["find"]?.Refuse(!Find!.Matches.GetGroupNames().Contains(Placeholders.Found),
-            "needs matches with a group (?<found>...) around the member's id");
+            "requires a 'matches' pattern that captures the member's ID in (?<found>...)");
         part.Refuse(
             Find is null && new[] { Remove, Add, Join, Transfer }.SelectMany(step => step?.Texts ?? [])
                 .SelectMany(Placeholders.Names).Contains(Placeholders.Found),
-            "uses {found} but has no find step");
+            "uses {found} but has no 'find' step");
     }
 }

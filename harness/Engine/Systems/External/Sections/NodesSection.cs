@@ -21,7 +21,7 @@ internal sealed record NodesSection : JsonSection
 
 internal sealed record ToleranceSection : JsonSection
 {
-    [Key("A number, minority or all-but-one.", IsShorthand = true)]
+    [Key("The number of node failures tolerated: a node count, 'minority' or 'all-but-one'.", IsShorthand = true)]
     public required string Failures { get; init; }
 
     [Key("The minimum cluster size to which this rule applies.", Min = 1, Max = NodesSection.Limit)]
@@ -38,5 +38,5 @@ internal sealed record ToleranceSection : JsonSection
     };
 
     public override void Check(JsonPart part) =>
-        part.Refuse(Of(1) is null, $"is '{Failures}', not a number of nodes, minority or all-but-one");
+        part.Refuse(Of(1) is null, $"must be a node count, 'minority' or 'all-but-one'; got '{Failures}'");
 }

@@ -12,7 +12,7 @@ internal sealed partial record RequestSection : JsonSection
     [Key("Method and path, such as GET /kv/{key}.", IsShorthand = true)]
     public required string Request { get; init; }
 
-    [Key("Headers of this request.")]
+    [Key("The HTTP headers to send with this request.")]
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
     [Key("The request body, as JSON or text. Default: the value, unless the path or a header contains it.", TakesJson = true)]
@@ -24,10 +24,10 @@ internal sealed partial record RequestSection : JsonSection
     [Key("Responses that mean success. Default: 200, and for writes also 201 and 204.")]
     public IReadOnlyList<AnswerSection>? Ok { get; init; }
 
-    [Key("For reads and delete: responses that mean the key is absent. Default: 404.")]
+    [Key("For reads and deletes: responses that mean the key is absent. Default: 404.")]
     public IReadOnlyList<AnswerSection>? Absent { get; init; }
 
-    [Key("For cas and create: responses that mean the condition did not hold.")]
+    [Key("For 'cas' and 'create' requests: responses that mean the condition did not hold.")]
     public IReadOnlyList<AnswerSection> Conflict { get; init; } = [];
 
     private IEnumerable<string> Names =>
@@ -37,7 +37,7 @@ internal sealed partial record RequestSection : JsonSection
     public override void Check(JsonPart part)
     {
         part.Refuse(!RequestLine().IsMatch(Request),
-            "needs a method and a path in ASCII without spaces, such as GET /kv/{key}");
+            "must be an HTTP method and an ASCII path without spaces, such as 'GET /kv/{key}'");
         CheckHeaders(part["headers"]);
     }
 
@@ -76,14 +76,14 @@ internal sealed partial record RequestSection : JsonSection
             .FirstOrDefault(name => !name.StartsWith(Placeholders.Variable, StringComparison.Ordinal));
         part.Refuse(stray is not null, $"cannot use {{{stray}}}, only {{{string.Join("}, {", needed)}}} and {{env:NAME}}");
         var missing = needed.Except(used).FirstOrDefault();
-        part.Refuse(missing is not null, $"needs {{{missing}}} in its path, headers or body");
+        part.Refuse(missing is not null, $"must use {{{missing}}} in its path, headers or body");
 
         var isConditional = purpose is RequestPurpose.Cas or RequestPurpose.Create;
         part.Refuse(isConditional && Conflict.Count == 0,
-            "needs conflict: the responses that mean the condition did not hold, such as 412");
-        part["conflict"]?.Refuse(!isConditional, "is only for cas and create");
-        part["absent"]?.Refuse(SendsValue(purpose), "is only for reads and delete");
-        part["value"]?.Refuse(purpose != RequestPurpose.Read, "is only for reads; send {value} in body");
+            "requires 'conflict', the responses that indicate a failed precondition, such as 412");
+        part["conflict"]?.Refuse(!isConditional, "applies only to 'cas' and 'create' requests");
+        part["absent"]?.Refuse(SendsValue(purpose), "applies only to reads and deletes");
+        part["value"]?.Refuse(purpose != RequestPurpose.Read, "applies only to reads; to send a value, put {value} in 'body'");
     }
 
     public HttpEndpoint ToEndpoint(RequestPurpose purpose, IReadOnlyDictionary<string, string> variables)

@@ -9,7 +9,7 @@ internal abstract record NodeSection : JsonSection
     [Key("Arguments for a node's first start only, such as --join. They come before its role's arguments.")]
     public IReadOnlyList<string> InitialArguments { get; init; } = [];
 
-    [Key("Environment variables. null removes one, and NAME_* all with that prefix.", KeepsNull = true)]
+    [Key("Environment variables to set. A null value unsets a variable, or all matching variables if the name ends in '*'.", KeepsNull = true)]
     public IReadOnlyDictionary<string, string?> Environment { get; init; } = new Dictionary<string, string?>();
 
     [Key("Files to put into the data directory before the first start.", TakesLines = true)]
@@ -26,11 +26,11 @@ internal abstract record NodeSection : JsonSection
 
     public override void Check(JsonPart part)
     {
-        part["prepare"]?.Refuse(Prepare.Any(command => command.Count == 0), "needs a program in each command");
+        part["prepare"]?.Refuse(Prepare.Any(command => command.Count == 0), "must not contain an empty command");
         foreach (var name in Files.Keys)
         {
             part["files"]![name]!.Refuse(Path.IsPathRooted(name) || name.Contains("..", StringComparison.Ordinal),
-                "must be inside the node's data directory: use a relative path without ..");
+                "must be inside the node's data directory: use a relative path without '..'");
         }
     }
 }
@@ -40,7 +40,7 @@ internal sealed record RoleSection : NodeSection
     [Key("How many nodes have the role. Default: all remaining nodes.", Min = 1, Max = NodesSection.Limit)]
     public int Count { get; init; } = NodesSection.Limit;
 
-    [Key("An earlier role whose nodes must be ready before these are prepared and started.")]
+    [Key("An earlier role whose nodes must be ready before this role's nodes are prepared and started.")]
     public string? After { get; init; }
 
     [Key("The minimum cluster size that uses this role.", Min = 1, Max = NodesSection.Limit)]

@@ -5,10 +5,10 @@ namespace Testbed.Harness.Systems.External;
 /// </summary>
 internal sealed record SettingSection : JsonSection
 {
-    [Key("Extra arguments for each node, with {value} for the value.")]
+    [Key("Extra arguments for each node. {value} is replaced with the setting's value.")]
     public required IReadOnlyList<string> Arguments { get; init; }
 
-    [Key("The values that a hunt tries besides the default. Choose ones that make rare work frequent.")]
+    [Key("The values that 'harness hunt' tries besides the default. Choose values that trigger rare operations, such as snapshots, more often.")]
     public required IReadOnlyList<string> Values { get; init; }
 
     public IEnumerable<string> ArgumentsFor(string value)
@@ -20,7 +20,7 @@ internal sealed record SettingSection : JsonSection
     public override void Check(JsonPart part)
     {
         var names = Arguments.SelectMany(Placeholders.Names).Distinct();
-        part.Refuse(!names.SequenceEqual([Placeholders.Value]), "needs arguments with {value}, and no other placeholder");
-        part.Refuse(Values.Count == 0, "needs at least one entry in values");
+        part.Refuse(!names.SequenceEqual([Placeholders.Value]), "must use {value}, and no other placeholder, in 'arguments'");
+        part.Refuse(Values.Count == 0, "must have at least one entry in 'values'");
     }
 }

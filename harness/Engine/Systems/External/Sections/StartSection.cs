@@ -2,10 +2,10 @@ namespace Testbed.Harness.Systems.External;
 
 internal sealed record StartSection : NodeSection
 {
-    [Key("An executable on the PATH or next to the description.")]
+    [Key("The node executable, on the PATH or in the same directory as this file.")]
     public required string Program { get; init; }
 
-    [Key("Extra directories to search for programs. If several match a *, the highest version comes first.")]
+    [Key("Extra directories to search for programs. If a '*' wildcard matches several, the highest version is searched first.")]
     public IReadOnlyList<string> Path { get; init; } = [];
 
     [Key("The user that nodes run as if the harness is root.")]
@@ -23,14 +23,14 @@ internal sealed record StartSection : NodeSection
     [Key("Node roles, by name. They are assigned in this order, starting with n0.")]
     public IReadOnlyDictionary<string, RoleSection> Roles { get; init; } = new Dictionary<string, RoleSection>();
 
-    [Key("Helper processes of each node, exempt from faults: a name and a command.", Former = "beside")]
+    [Key("Helper processes to run alongside each node, as a map from name to command. Faults do not affect them.", Former = "beside")]
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Sidecars { get; init; } =
         new Dictionary<string, IReadOnlyList<string>>();
 
-    [Key("A probe that succeeds once a node serves and has caught up. Default: it accepts connections.")]
+    [Key("A probe that succeeds once a node is serving and has caught up. By default, a node is ready when it accepts connections.")]
     public Probe Ready { get; init; } = new();
 
-    [Key("Probes that are repeated until they succeed, once all nodes have started.", Former = "once")]
+    [Key("Setup steps to run after all nodes have started. Each is a probe that is retried until it succeeds.", Former = "once")]
     public IReadOnlyList<SetupStep> Setup { get; init; } = [];
 
     [Key("The timeout in seconds for a node to become ready, and for each prepare and setup step.", Min = 1, Max = 3600)]
@@ -54,13 +54,13 @@ internal sealed record StartSection : NodeSection
         base.Check(part);
         foreach (var (name, command) in Sidecars)
         {
-            part["sidecars"]![name]!.Refuse(command.Count == 0, "needs a program");
+            part["sidecars"]![name]!.Refuse(command.Count == 0, "must not be an empty command");
         }
 
         foreach (var (at, (name, role)) in Roles.Index())
         {
             part["roles"]![name]!["after"]?.Refuse(
-                !Roles.Keys.Take(at).Contains(role.After), $"is '{role.After}', which is not an earlier role");
+                !Roles.Keys.Take(at).Contains(role.After), $"must name a role that is defined earlier, got '{role.After}'");
         }
 
         foreach (var step in part["setup"]?.AsList() ?? [])
@@ -68,17 +68,17 @@ internal sealed record StartSection : NodeSection
             step["nodes"]?.Refuse(
                 !Roles.ContainsKey(step["nodes"]!.Text)
                 && step["nodes"]!.Text.ToLowerInvariant() is not ("first" or "others" or "all"),
-                $"is '{step["nodes"]!.Text}', not first, others, all or a role");
+                $"must be 'first', 'others', 'all' or a role name; got '{step["nodes"]!.Text}'");
         }
     }
 }
 
 internal sealed record PeersSection : JsonSection
 {
-    [Key("How one node appears, such as {name}=http://{reach}. Default: {reach}.", IsShorthand = true)]
+    [Key("The template for each entry in the peer list, such as {name}=http://{reach}. Default: {reach}.", IsShorthand = true)]
     public string Each { get; init; } = "{reach}";
 
-    [Key("How a node appears in its own {peers}. Default: the same as the others.")]
+    [Key("The template for a node's own entry in {peers}. Default: the same as 'each'.")]
     public string Self { get => field ?? Each; init; }
 
     [Key("The separator between nodes. Default: a comma.")]
@@ -87,7 +87,7 @@ internal sealed record PeersSection : JsonSection
 
 internal sealed record SetupStep : ClusterStep
 {
-    [Key("The nodes to run the step on: first (default), others, all, or a role.")]
+    [Key("The nodes to run the step on: 'first' (default), 'others', 'all' or a role name.")]
     public string Nodes { get; init; } = "first";
 
     [Key("The minimum cluster size for which this step runs.", Min = 1, Max = NodesSection.Limit)]
