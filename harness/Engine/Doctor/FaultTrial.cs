@@ -66,7 +66,7 @@ internal sealed class FaultTrial(
 
     private async Task InjectAsync(Sample sample, ICluster cluster, int writtenNode)
     {
-        // The leader is sure to have traffic and syncs.
+        // Target the leader if there is one, because it always has network traffic and fsync calls to intercept.
         var node = await cluster.LeaderAsync(cancel).ConfigureAwait(false) ?? writtenNode;
         var fault = Abilities.PlanOf(sample.Kind, run).Faults[0];
         string? failure = null;
@@ -109,12 +109,13 @@ internal sealed class FaultTrial(
         }
     }
 
-    /// <param name="StandsFor">The kinds of fault that are ruled out if this one has no effect.</param>
+    /// <param name="StandsFor">The fault types that are marked unsupported if this test fault has no effect.</param>
     private sealed record Sample(TrialStep Step, FaultKind Kind, IReadOnlyList<FaultKind> StandsFor)
     {
         /// <summary>
-        /// This sample extended to all link faults, for failures that affect every link, such as a bypassed proxy. A
-        /// mere lack of traffic between nodes does not rule out faults on client links.
+        /// A copy of this test that marks all link faults unsupported if it fails. Use it for failures that affect
+        /// every link, such as a bypassed proxy. A lack of traffic between nodes does not rule out faults on client
+        /// links.
         /// </summary>
         public Sample WithAllLinks => Kind.NeedsLinkProxy ? this with { StandsFor = OnLinks } : this;
     }

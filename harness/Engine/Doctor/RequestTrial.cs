@@ -107,8 +107,8 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
     }
 
     /// <summary>
-    /// Reads until the key has the expected value. Brief replica lag is tolerated here; runs check whether it is
-    /// allowed.
+    /// Reads until the key has the expected value. The smoke test tolerates brief replica lag; only a full run checks
+    /// whether stale reads are allowed.
     /// </summary>
     private async Task<string?> HoldsAsync(char name, byte[]? value)
     {

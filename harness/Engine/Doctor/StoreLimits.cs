@@ -7,8 +7,8 @@ namespace Testbed.Harness.Doctor;
 internal sealed class StoreLimits
 {
     /// <summary>
-    /// The operations that the store or its client rejected. For a hunt, operations with wrong results are not listed,
-    /// so that runs can expose them.
+    /// The operation types that the store or its client rejected. For <c>harness hunt</c>, an operation type that
+    /// returned a wrong result is not listed, so that later runs can expose the bug.
     /// </summary>
     public Dictionary<OperationType, string> Operations { get; } = [];
 

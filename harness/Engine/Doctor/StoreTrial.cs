@@ -24,12 +24,12 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
 
     public StoreLimits Limits { get; } = new();
 
-    /// <summary>The kinds of fault that the caller may want to inject.</summary>
+    /// <summary>The fault types that the caller may want to inject.</summary>
     public IReadOnlyList<FaultKind> Faults { get; init; } = FaultKinds.All;
 
     /// <summary>
-    /// True to determine only the store's limitations. Reads, restarts and clean-up are then left to real runs, which
-    /// preserve the evidence of a failure.
+    /// True to test only which features the store supports, for <c>harness hunt</c>. The read, restart and clean-up
+    /// checks are skipped, because full runs cover them and save the evidence of any failure.
     /// </summary>
     public bool IsForHunt { get; init; }
 
@@ -103,7 +103,8 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
                 await RestartAsync((Cluster)cluster, node, requests).ConfigureAwait(false);
             }
 
-            // Test transactions last, because a client program that lacks them is treated as broken afterwards.
+            // Test transactions last. A client program that does not support them is marked as failed and cannot be
+            // used again.
             if (Store.CanTransact && run.Promises.Isolation is not null)
             {
                 await OfferAsync(TrialStep.Transaction, requests, () => requests.TransactAsync('e'), "an append is committed")
@@ -236,7 +237,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         Require(await requests.WriteAsync('d').ConfigureAwait(false) is { } why ? "no write succeeds afterwards: " + why : null);
         var text = $"{cluster[node].Name} was killed and restarted, and writes succeed{Took}";
 
-        // Only warn about a lost value. A run decides whether the loss breaks a promise.
+        // A lost value is only a warning here. A full run determines whether the loss violates the store's guarantees.
         var isKept = await requests.HoldsAsync('a').ConfigureAwait(false) is null;
         Say(isKept ? Severity.Ok : Severity.Warn, isKept ? text : text + "; but an earlier value can no longer be read");
         Require(await requests.WriteAsync('a').ConfigureAwait(false));

@@ -11,13 +11,16 @@ internal sealed class ClosedLoopPhase(
     LoadEngine engine, StreamPart stream, int clients, long durationNanos, OperationBudget budget)
     : LoadPhase(engine, clients, pauseMicros: 1_000)
 {
-    /// <summary>The minimum ratio of a time slice to the drain at its end, during which clients are idle.</summary>
+    /// <summary>
+    /// A time slice lasts at least this many times as long as draining its in-flight operations takes. This limits the
+    /// fraction of time in which clients are idle.
+    /// </summary>
     private const int SlicePerDrain = 25;
 
     private readonly long _endNanos = engine.Clock.NowNanos + durationNanos;
     private bool _over = budget.IsSpent;
 
-    // Set while the clients finish their operations, so that the turn can pass to another load.
+    // The time at which in-flight operations began to drain at the end of a time slice, or null if not draining.
     private long? _drainFromNanos;
     private long _shortestDrainNanos = long.MaxValue;
     private long _nextDrainNanos;

@@ -13,7 +13,7 @@ internal sealed class Connections : IKvClient
     /// <summary>The maximum number of clients per process. Each built-in client has its own thread.</summary>
     public const int Max = 64;
 
-    // Clients vary the high bits of the seed, because generators vary the low bits.
+    // The client index is added to the high bits of the seed, because the generator index is added to the low bits.
     private const int SeedShift = 32;
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(15);
@@ -21,7 +21,8 @@ internal sealed class Connections : IKvClient
     private readonly IKvClient[] _clients;
     private readonly Lazy<IKvClient>[] _pinned;
 
-    // The clients that carry the load. A client that only compares replicas may fail without invalidating the run.
+    // The clients that send the workload. Clients used only for replica comparison are excluded, so their failure does
+    // not invalidate the run.
     private readonly IKvClient[] _working;
     private readonly bool _hasTransactions;
     private uint _submitted;
@@ -61,7 +62,10 @@ internal sealed class Connections : IKvClient
     /// <summary>Sends a read to check whether the store responds.</summary>
     public Task<KvResult> ProbeAsync() => ProbeAsync(this, null);
 
-    /// <summary>Compiles the clients' failure handling, so that the first fault costs the same as the rest.</summary>
+    /// <summary>
+    /// JIT-compiles the clients' error handling in advance, so that compilation does not add latency to the first
+    /// fault.
+    /// </summary>
     public void PrecompileFailurePaths() =>
         Precompiler.Compile(Precompiler.Reachable(_working.SelectMany(client => client.PrepareForFaults())));
 
@@ -80,7 +84,7 @@ internal sealed class Connections : IKvClient
         _ => _clients[Interlocked.Increment(ref _submitted) % _clients.Length],
     };
 
-    // A client program may support only transactions.
+    // Probe with a transaction in transactional workloads, because the client may not support plain reads.
     private Task<KvResult> ProbeAsync(IKvClient client, TimeSpan? timeout) => _hasTransactions
         ? client.TransactAsync([new ListStep(0, "readiness")], timeout)
         : client.GetAsync("readiness"u8.ToArray(), timeout);

@@ -7,7 +7,7 @@ namespace Testbed.Harness.Load;
 /// </summary>
 internal sealed class KeyTable
 {
-    /// <summary>The maximum number of cached names, which is 24 MB at the usual key length.</summary>
+    /// <summary>The maximum number of cached key names. A full table takes 24 MB at the usual key length.</summary>
     private const long MaxKept = 512 * 1024;
 
     private readonly KeyFormat _format;

@@ -186,7 +186,8 @@ internal sealed class LoadEngine
         slot.Connection = _nextConnection;
         _nextConnection = (_nextConnection + 1) % _options.Connections;
 
-        // Each generator has its own keys, so its sessions must cover all nodes.
+        // Pin sessions to nodes round-robin within each generator. Generators use disjoint keys, so each generator
+        // needs sessions on every node.
         var isWorkload = _phase is not ListPhase;
         (slot.Session, slot.PinnedNode) = !isWorkload || _options.PinnedNodes == 0 ? default((int?, int?))
             : ((slot.Number * _options.Parts) + _options.Part, (slot.Number + _options.Part) % _options.PinnedNodes);
@@ -317,7 +318,8 @@ internal sealed class LoadEngine
         var outcome = _reporter.Ended(slot);
         if (Slices is { } slices && !outcome.IsAnswer())
         {
-            // Extend this load's time slice during an outage. Otherwise the outage would look shorter than it was.
+            // Extend this run's time slice during an outage. Its clock stops between time slices, which would make the
+            // outage look shorter than it was.
             slices.ExtendTurn(slot.EndNanos + SliceTurns.MeanSliceNanos);
         }
 

@@ -46,7 +46,7 @@ internal sealed class LoadGenerator
     /// </summary>
     public int InFlight => _engine.InFlight;
 
-    /// <summary>Maximum operations this generator has in flight at once.</summary>
+    /// <summary>The maximum number of operations that this generator can have in flight at once.</summary>
     public int PeakInFlight => Math.Max(_loadConcurrency, IsOpenLoop ? _maxInFlight : _clients);
 
     public WorkloadSpec Spec => _spec;
@@ -75,7 +75,7 @@ internal sealed class LoadGenerator
     public Task<LoadReport> LoadFirstRecordsAsync(int count, CancellationToken cancel) =>
         RunPhaseAsync(() => CreateInsertPhase(Inserts.Take(count), _firstRecords), cancel);
 
-    /// <summary>Inserts all other records; those that never succeeded are counted as unfinished.</summary>
+    /// <summary>Inserts the remaining records. Records that could not be inserted are counted as unfinished.</summary>
     public Task<LoadReport> LoadRecordsAsync(CancellationToken cancel) =>
         RunPhaseAsync(CreateInsertPhase, cancel);
 
@@ -91,7 +91,8 @@ internal sealed class LoadGenerator
     /// Runs the workload for the given time, or until <see cref="LoadOptions.OperationCount"/> operations have started.
     /// Then waits for the operations in flight.
     /// </summary>
-    /// <param name="countFromNanos">Operations before this time (a warm-up) do not count.</param>
+    /// <param name="countFromNanos">The end of the warm-up. Earlier operations do not count toward the operation
+    /// limit.</param>
     /// <param name="startNanos">The start time, or null to start immediately.</param>
     public async Task<LoadReport> RunAsync(
         long nanos, long countFromNanos, long? startNanos, CancellationToken cancel)

@@ -7,10 +7,12 @@ internal sealed record LoadOptions
     /// <summary>The offered rate of the open loop, in operations per second. Null selects a closed loop.</summary>
     public double? RatePerSecond { get; init; }
 
-    /// <summary>The zero-based index of the part of the stream that this generator runs.</summary>
+    /// <summary>This generator's zero-based index, which selects its partition of the operation stream.</summary>
     public int Part { get; init; }
 
-    /// <summary>The number of generators that share the stream. The rate is their total.</summary>
+    /// <summary>
+    /// The number of generators that share the operation stream. <c>RatePerSecond</c> is the total across all of them.
+    /// </summary>
     public int Parts { get; init; } = 1;
 
     /// <summary>The number of operations after which a run ends. If null, only the duration limits the run.</summary>
@@ -25,8 +27,8 @@ internal sealed record LoadOptions
     public int Connections { get; init; } = 1;
 
     /// <summary>
-    /// If positive, clients are sessions, each pinned to one of this many nodes. The open loop uses
-    /// <see cref="Clients"/> sessions, and adds more while all are busy.
+    /// The number of nodes that client sessions are pinned to, or 0 to disable pinning. An open loop uses
+    /// <see cref="Clients"/> sessions, and adds more if all of them are busy.
     /// </summary>
     public int PinnedNodes { get; init; }
 
@@ -55,12 +57,12 @@ internal sealed record LoadOptions
     /// <summary>Stops loading if no insert succeeds for this long. If null, only the attempt limit applies.</summary>
     public long? InsertPatienceNanos { get; init; }
 
-    /// <summary>Lowers <see cref="LoadConcurrency"/> while records are loaded.</summary>
+    /// <summary>An upper limit on <see cref="LoadConcurrency"/> that applies only to the initial inserts.</summary>
     public int MaxInsertsAtOnce { get; init; } = int.MaxValue;
 
     public int FinalReadAttempts { get; init; } = 30;
 
-    /// <summary>Pause before a failed load insert or final read is tried again.</summary>
+    /// <summary>The delay before a failed initial insert or final read is retried.</summary>
     public long RetryPauseMicros { get; init; } = 50_000;
 
     /// <summary>The maximum total size of the value buffers. Concurrency is reduced to stay within it.</summary>

@@ -16,7 +16,8 @@ internal sealed record LoadReport
     public long NotFound { get; set; }
 
     /// <summary>
-    /// The number of records without a confirmed insert or, in the final read, of keys that could not be read.
+    /// The number of records that could not be inserted in the load phase, or the number of keys that could not be read
+    /// in the final read.
     /// </summary>
     public long Unfinished { get; set; }
 
@@ -30,7 +31,7 @@ internal sealed record LoadReport
 
     public long StartNanos { get; init; }
 
-    /// <summary>When the last operation ended.</summary>
+    /// <summary>The time at which the last operation completed.</summary>
     public long EndNanos { get; set; }
 
     /// <summary>True if the phase reached <see cref="LoadOptions.OperationCount"/> before its time limit.</summary>

@@ -17,7 +17,10 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, i
     /// <summary>The slot's index in the engine.</summary>
     public readonly int Number = number;
 
-    /// <summary>The current operation's session and that session's node. Both are null without sessions.</summary>
+    /// <summary>
+    /// The current operation's session id and the node that the session is pinned to. Both are null if clients are not
+    /// pinned.
+    /// </summary>
     public int? Session, PinnedNode;
 
     /// <summary>The index of the store client that executes the current operation.</summary>
@@ -48,13 +51,17 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, i
 
     public ulong KeyHash;
 
-    /// <summary>The current request's kind in the history, or null if it is not recorded.</summary>
+    /// <summary>
+    /// The operation type recorded in the history for the current request, or null if it is not recorded.
+    /// </summary>
     public HistoryKind? RecordedAs;
 
-    /// <summary>Identity of the value being written, or of the value read; 0 for none.</summary>
+    /// <summary>
+    /// The unique id of the value being written or the value that was read, or 0 if there is no value.
+    /// </summary>
     public ulong Identity;
 
-    /// <summary>Identity of the value that a compare-and-set expects; else 0.</summary>
+    /// <summary>The id of the value that a compare-and-set expects, or 0 for other requests.</summary>
     public ulong ExpectedIdentity;
 
     /// <summary>The result of the integrity check on the value read. Written on the client's thread.</summary>
@@ -93,7 +100,9 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, i
         return new Memory<byte>(_value, 0, bytes);
     }
 
-    /// <summary>Resets the slot for the next request, and sets its kind for the client and for the history.</summary>
+    /// <summary>
+    /// Resets the slot for the next request, and sets the request type and the type recorded in the history.
+    /// </summary>
     public void Request(RequestKind kind, HistoryKind? recordedAs, ulong identity = 0) =>
         (Kind, RecordedAs, Identity, Check, ExpectedIdentity, ExpectsValue, Expected) =
             (kind, recordedAs, identity, RecordCheck.Whole, 0, false, default);
@@ -111,7 +120,7 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, i
         EndNanos = engine.Clock.NowNanos;
         if (Outcome == Outcome.Ok)
         {
-            // Check the value here on the client's thread, so that it need not be kept for the engine's owner.
+            // Verify the value on the client's thread, because the response buffer is valid only during this callback.
             engine.Shape.Inspect(this);
         }
 

@@ -12,7 +12,7 @@ internal static class OpenLoopPacer
     /// <summary>The minimum sleep at high rates. Operations that become due meanwhile are sent as a batch.</summary>
     private const long BatchNanos = 50_000;
 
-    /// <summary>Longest sleep, so that a stop is noticed.</summary>
+    /// <summary>The maximum sleep duration, so that the pacer promptly notices when the phase is stopped.</summary>
     private const long LongestNanos = 10_000_000;
 
     /// <summary>
@@ -29,7 +29,7 @@ internal static class OpenLoopPacer
         {
             Thread.CurrentThread.Name = "load pacer";
 
-            // Linux ignores this. There, the background threads lower their own priority instead.
+            // Thread.Priority has no effect on Linux, where the background threads lower their own priority instead.
             Thread.CurrentThread.Priority = ThreadPriority.AboveNormal;
             using var sleeper = new PreciseSleeper();
             while (!phase.IsExhausted)

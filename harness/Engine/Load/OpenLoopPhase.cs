@@ -51,8 +51,8 @@ internal sealed class OpenLoopPhase : LoadPhase
             var now = Engine.Clock.NowNanos;
             if (now < intended)
             {
-                // Switch to another load only while idle, so that the switch neither delays an arrival nor drains a
-                // queue.
+                // End the time slice only when nothing is due or in flight, so that switching to another run neither
+                // delays an operation nor gives the store time to clear a backlog.
                 if (Taken == 0 && Engine.Slices is { } slices && slices.IsTurnOver(now))
                 {
                     slices.Turns.Pass(slices);

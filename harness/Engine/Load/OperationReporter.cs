@@ -41,7 +41,8 @@ internal sealed class OperationReporter(IOperationSink sink)
             return false;
         }
 
-        // "Not found" counts as a success. So does reading another key's value, whose id the checker will trace.
+        // Record "not found" as a success. Also record a read of another key's value as a success, so that the checker
+        // can report which write it came from.
         var type = OutcomeOf(slot) switch
         {
             Outcome.NotFound when slot.Kind == RequestKind.CompareAndSet => HistoryEventType.Fail,
@@ -57,7 +58,8 @@ internal sealed class OperationReporter(IOperationSink sink)
     /// <summary>Records the metrics of an operation after its last request, and returns its outcome.</summary>
     public Outcome Ended(LoadSlot slot)
     {
-        // A miss counts as a miss even if its fill fails. Otherwise a cache that refuses writes would show only hits.
+        // Count a cache miss even if the write that fills the cache fails. Otherwise a cache that rejects writes would
+        // appear to have a 100% hit ratio.
         var outcome = IsFill(slot) ? Outcome.NotFound : OutcomeOf(slot);
         if (outcome == Outcome.Ok && slot.Kind == RequestKind.Get)
         {

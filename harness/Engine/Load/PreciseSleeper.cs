@@ -33,7 +33,7 @@ internal sealed class PreciseSleeper : IDisposable
         }
     }
 
-    /// <summary>Sleeps about this long; may return early.</summary>
+    /// <summary>Sleeps for approximately the given number of nanoseconds. May return early.</summary>
     public void Sleep(long nanos)
     {
         if (OperatingSystem.IsWindows())

@@ -13,7 +13,7 @@ internal delegate Task<ReplicaAnswers> ReplicaReader(int node, byte[][] keys, bo
 
 internal static class ReplicaReaders
 {
-    // A client program may have to start first.
+    // The timeout is long because the first read may have to wait for an external client program to start.
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Creates a reader that uses a client pinned to each node.</summary>

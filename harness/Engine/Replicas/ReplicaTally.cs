@@ -40,7 +40,8 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
     public bool CanAsk(int node) => gaps[node] is null;
 
     /// <summary>
-    /// Adds each node's responses for a batch of keys. A key may be added again only while it differs.
+    /// Adds each node's responses for a batch of keys. A key may be added a second time only if the replicas still
+    /// disagree on it.
     /// </summary>
     public void Add(long[] keys, ReplicaAnswers[] answers)
     {

@@ -18,7 +18,8 @@ internal sealed class SimulateOptions
     private const int MaxJobs = 256;
     private const long LongestNanos = SimulationLimits.LongestPlanMicros * 1_000;
 
-    // Leaves 10 s within the limit for faults that have no end time.
+    // The plan duration for --fault. It is 10 s below the simulator's limit, to leave time for faults without an
+    // explicit end.
     private const long WrittenNanos = LongestNanos - 10_000_000_000;
 
     private static readonly SystemDescription[] Simulated = [.. KnownSystems.All.Where(s => s.Simulated is not null)];
@@ -130,7 +131,7 @@ internal sealed class SimulateOptions
             .With(Keep, one.KeepFaults).With(Clients, one.Clients).With(Operations, one.Operations)
             .Arguments.Select(ShellWord.Quote));
 
-    /// <summary>Draws a random fault plan that does not depend on which programs this machine has.</summary>
+    /// <summary>Generates a random fault plan that does not depend on the tools installed on this machine.</summary>
     private static FaultPlan Random(ChaosLevel level, SystemDescription system, ulong seed)
     {
         var run = new RunOptions(RunSpec.Empty.With(Flags.Strategy, system), RunContext.None with { Seed = seed });
@@ -161,7 +162,7 @@ internal sealed class SimulateOptions
     // The cluster size depends on the seed, so compile the plan for the smallest cluster: n0 to n2.
     private FaultPlan Written()
     {
-        // A plan for both stores must be valid for the more restricted one, which has no leader.
+        // When simulating both stores, validate the plan against the leaderless store, which supports fewer faults.
         var system = Systems.MinBy(description => description.Facts.HasLeader)!;
         return FaultPlanCompiler.Compile(
             new FaultRequest { Faults = _spec.Get(Flags.Fault) },

@@ -1,9 +1,9 @@
 namespace Testbed.Harness.Slices;
 
 /// <summary>
-/// The clock of a run that alternates with other runs in time slices. It pauses during their turns, so rates, windows,
-/// phases and the fault plan behave as in an ordinary run. It pauses only when no operation is in flight, so latencies
-/// and the order of the history are unaffected.
+/// The clock of a run that alternates with other runs in time slices. The clock pauses while another run is active, so
+/// rates, windows, phases and the fault plan behave as in an ordinary run. It pauses only when no operation is in
+/// flight, so latencies and the order of the history are unaffected.
 /// </summary>
 internal sealed class SliceClock(SliceTurns turns, TimeProvider time) : RunClock(time)
 {
@@ -31,13 +31,15 @@ internal sealed class SliceClock(SliceTurns turns, TimeProvider time) : RunClock
 
     public bool IsStopped => _state.Pause is not null;
 
-    /// <summary>Completes when the run waits for its first turn.</summary>
+    /// <summary>Completes when the run is ready and waiting for its first time slice.</summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>Returns whether the run must keep its turn at the given time, for example around a fault.</summary>
+    /// <summary>
+    /// Returns true if the run must not yield to another run at the given time, for example during a fault.
+    /// </summary>
     public Func<long, bool> KeepsTurn { get; set; } = _ => false;
 
-    /// <summary>How many turns the run has had.</summary>
+    /// <summary>The number of time slices that the run has been granted.</summary>
     public int TurnCount { get; private set; }
 
     public override async Task DelayUntilAsync(long nanos, CancellationToken cancel)
@@ -53,7 +55,9 @@ internal sealed class SliceClock(SliceTurns turns, TimeProvider time) : RunClock
         while (NowNanos < nanos);
     }
 
-    /// <summary>Returns true if the load should yield its turn as soon as no operation is in flight.</summary>
+    /// <summary>
+    /// Returns true if the time slice has ended. The run should then yield as soon as no operation is in flight.
+    /// </summary>
     public bool IsTurnOver(long nowNanos)
     {
         if (nowNanos >= _turnEndNanos && KeepsTurn(nowNanos))
@@ -67,8 +71,8 @@ internal sealed class SliceClock(SliceTurns turns, TimeProvider time) : RunClock
     public void ExtendTurn(long untilNanos) => _turnEndNanos = Math.Max(_turnEndNanos, untilNanos);
 
     /// <summary>
-    /// Waits for the next turn and resumes the clock. Must be called by the thread that sends the load, so that the
-    /// thread's wake-up time does not count as latency.
+    /// Waits for the run's next time slice and resumes the clock. Must be called by the thread that sends the load, so
+    /// that the thread's wake-up time does not count as latency.
     /// </summary>
     public void WaitForTurn()
     {
@@ -96,7 +100,9 @@ internal sealed class SliceClock(SliceTurns turns, TimeProvider time) : RunClock
         _ready.TrySetResult();
     }
 
-    /// <summary>Grants a turn until the given time. Called only by <see cref="SliceTurns"/>.</summary>
+    /// <summary>
+    /// Grants the run a time slice that ends at the given time. Called only by <see cref="SliceTurns"/>.
+    /// </summary>
     public void Grant(long untilNanos)
     {
         _turnEndNanos = untilNanos;

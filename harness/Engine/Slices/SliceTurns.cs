@@ -4,7 +4,8 @@ namespace Testbed.Harness.Slices;
 
 /// <summary>
 /// Interleaves the loads of several runs in short time slices, so that drift in machine performance affects them
-/// equally. The run that is furthest behind gets the next turn, and keeps it until it leads by about half a slice.
+/// equally. The run with the least elapsed time is scheduled next, and continues until it is about half a time slice
+/// ahead of the others.
 /// </summary>
 internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
 {
@@ -18,10 +19,10 @@ internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
     private Side? _current;
     private double _chargedCpuSeconds;
 
-    /// <summary>Completes when every run has left.</summary>
+    /// <summary>Completes when all runs have finished their load and called <c>Leave</c>.</summary>
     public Task Over => _over.Task;
 
-    /// <summary>Starts the clock of the next run. The first run gets the first turn.</summary>
+    /// <summary>Registers a run and returns its clock. The first run registered gets the first time slice.</summary>
     public SliceClock Add()
     {
         lock (_lock)
@@ -32,7 +33,7 @@ internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
         }
     }
 
-    /// <summary>Waits until all runs are ready to start their load, and then for this run's first turn.</summary>
+    /// <summary>Waits until all runs are ready to start their load, and then for this run's first time slice.</summary>
     /// <param name="otherProcesses">Lists the harness's child processes that are not in this run's cluster.</param>
     public Task JoinAsync(SliceClock clock, Func<IReadOnlyList<int>> otherProcesses)
     {
@@ -48,7 +49,7 @@ internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
         return clock.WaitForTurnAsync();
     }
 
-    /// <summary>Ends the turn of a run that has no operation in flight.</summary>
+    /// <summary>Ends a run's time slice and schedules the next run. No operation may be in flight.</summary>
     public void Pass(SliceClock clock)
     {
         lock (_lock)
@@ -74,7 +75,9 @@ internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
         }
     }
 
-    /// <summary>The CPU time that the harness and its client programs have used during the turns of a run.</summary>
+    /// <summary>
+    /// Returns the CPU time that the harness and its client programs used during the given run's time slices.
+    /// </summary>
     public double ClientCpuSeconds(SliceClock clock)
     {
         lock (_lock)
@@ -109,12 +112,15 @@ internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
             return;
         }
 
-        // Randomize the slice length, or a periodic task in a store or the harness could always hit the same run.
+        // Randomize the length of the time slice, so that a periodic task in a store or the harness does not always
+        // affect the same run.
         var lead = (long)(MeanSliceNanos * (0.3 + (0.4 * _random.NextDouble())));
         _current.Clock.Grant(_current.JoinedNanos + waiting.Max(side => side.ProgressNanos) + lead);
     }
 
-    /// <summary>The processes that belong to no run's cluster.</summary>
+    /// <summary>
+    /// Returns the ids of the client programs: the child processes that are not part of any run's cluster.
+    /// </summary>
     private static int[] ClientPrograms(List<Side> sides) =>
         [.. sides.Select(side => side.OtherProcesses!().AsEnumerable()).Aggregate(Enumerable.Intersect)];
 
@@ -126,7 +132,7 @@ internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
             used += ProcessCpu.Seconds(pid) ?? 0;
         }
 
-        // The total decreases when a client program exits.
+        // Clamp at zero, because the total CPU time drops when a client program exits.
         _current?.CpuSeconds += Math.Max(0, used - _chargedCpuSeconds);
         _chargedCpuSeconds = used;
     }
@@ -135,7 +141,9 @@ internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
     {
         public SliceClock Clock => clock;
 
-        /// <summary>Null until the run has joined.</summary>
+        /// <summary>
+        /// Lists the child processes outside this run's cluster. Null until the run calls <c>JoinAsync</c>.
+        /// </summary>
         public Func<IReadOnlyList<int>>? OtherProcesses { get; set; }
 
         public long JoinedNanos { get; set; }

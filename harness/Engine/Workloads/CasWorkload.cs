@@ -69,7 +69,8 @@ internal sealed class CasWorkload(WorkloadSpec spec) : YcsbWorkload(spec)
             slot.Work.Type == OperationType.CompareAndSet && slot.Work.Sequence % OutdatedEvery == 0;
 
         /// <summary>
-        /// Returns a key's recent values. A generator does not see the load phase, so it guesses the initial value.
+        /// Returns the values recently written to a key. A separate generator process does not observe the initial
+        /// inserts, so the initial value is predicted from the key number.
         /// </summary>
         private Values ValuesOf(LoadSlot slot)
         {

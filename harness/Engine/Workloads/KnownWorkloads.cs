@@ -16,7 +16,8 @@ internal static class KnownWorkloads
             [OperationType.Read, OperationType.Insert], spec => new YcsbWorkload(spec)),
         new("append", AppendWorkload.Defaults, AppendWorkload.Types, spec => new AppendWorkload(spec)),
 
-        // YCSB's zipfian distribution spreads over half of its draws evenly, which no eviction policy could use.
+        // Use an exact Zipf distribution. YCSB's zipfian spreads more than half of all requests uniformly over the
+        // keys, leaving little locality for an eviction policy to exploit.
         new("cache", "recordcount=10000 valuesize=1024 writeallfields=true requestdistribution=zipf-exact "
             + "readproportion=0.95 updateproportion=0.04 deleteproportion=0.01",
             [OperationType.Read, OperationType.Update, OperationType.Delete], spec => new YcsbWorkload(spec))
