@@ -60,7 +60,7 @@ internal sealed class FaultTrial(
         catch (ClusterStartException e)
         {
             samples.ForEach(sample => RuleOut(
-                sample.WithAllLinks, $"the cluster does not work once it is prepared for {sample.Kind}: {e.Message}"));
+                sample.WithAllLinks, $"the cluster failed when started with {sample.Kind} injection enabled: {e.Message}"));
         }
     }
 
@@ -105,7 +105,7 @@ internal sealed class FaultTrial(
         report(new(Severity.Warn, why) { Step = sample.Step });
         foreach (var kind in sample.StandsFor)
         {
-            limits.Faults[kind] = "in the trial, " + why;
+            limits.Faults[kind] = "in the smoke test, " + why;
         }
     }
 

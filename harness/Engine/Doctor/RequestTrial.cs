@@ -89,7 +89,7 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
         var scan = client.ScanAsync(_prefix, 1, Timeout);
         return await ExpectAsync(scan, Outcome.Ok).ConfigureAwait(false)
             ?? ((await scan.ConfigureAwait(false)).Entries is [var entry] && entry.Key.Span.SequenceEqual(Key(written))
-                ? null : "the scan did not return exactly the next key");
+                ? null : "a scan with limit 1 did not return the expected key");
     }
 
     public async Task<string?> DeleteAsync(char name) =>

@@ -118,7 +118,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         }
 
         await (IsStarted ? RequireAsync(TrialStep.CleanUp, () => CleanUpAsync((Cluster)cluster), "all nodes and data were removed")
-            : Skip(TrialStep.CleanUp, "no nodes were started; keys with the prefix doctor- remain")).ConfigureAwait(false);
+            : Skip(TrialStep.CleanUp, "no nodes to remove; test keys with the prefix 'doctor-' remain in the store")).ConfigureAwait(false);
     }
 
     private async Task CheckProgramsAsync()
@@ -195,7 +195,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         Begin(TrialStep.Leader);
         if (!Store.Facts.HasLeader || cluster.Count == 0)
         {
-            Say(Severity.Info, "there is no leader probe, so faults cannot target leader or follower");
+            Say(Severity.Info, "no leader probe is defined, so faults cannot target 'leader' or 'follower'");
             return;
         }
 
@@ -204,7 +204,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         {
             if (_watch.Elapsed >= ElectionTimeout)
             {
-                Limits.WhyNoLeader = Store.Redact($"no node passes the leader probe within {ElectionTimeout.Seconds} s"
+                Limits.WhyNoLeader = Store.Redact($"no node passed the leader probe within {ElectionTimeout.Seconds} s"
                     + (cluster.WhyNoLeader is { } why ? ": " + why : ""));
                 Require(IsForHunt ? null : Limits.WhyNoLeader);
                 Say(Severity.Warn, Limits.WhyNoLeader);
@@ -230,11 +230,11 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         while (Store.HasStatusApi
             && !(await cluster.StatusAsync(node, cancel).ConfigureAwait(false) is { } status && Store.Serves(status)))
         {
-            Require(_watch.Elapsed < Store.StartTimeout ? null : $"{cluster[node].Name} came back, but does not catch up");
+            Require(_watch.Elapsed < Store.StartTimeout ? null : $"{cluster[node].Name} restarted but did not catch up");
             await Task.Delay(Poll, cancel).ConfigureAwait(false);
         }
 
-        Require(await requests.WriteAsync('d').ConfigureAwait(false) is { } why ? "no write succeeds afterwards: " + why : null);
+        Require(await requests.WriteAsync('d').ConfigureAwait(false) is { } why ? "writes failed after the restart: " + why : null);
         var text = $"{cluster[node].Name} was killed and restarted, and writes succeed{Took}";
 
         // A lost value is only a warning here. A full run determines whether the loss violates the store's guarantees.

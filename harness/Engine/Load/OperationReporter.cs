@@ -152,7 +152,7 @@ internal sealed class OperationReporter(IOperationSink sink)
             EndNanos = endNanos,
             Degraded = degraded,
             Reason = outcome == Outcome.Corrupt
-                ? slot.Check == RecordCheck.OtherKey ? "value of another key" : "value fails its checksum"
+                ? slot.Check == RecordCheck.OtherKey ? "value belongs to another key" : "value fails its checksum"
                 : outcome == Outcome.NotFound ? null : reason,
         };
     }

@@ -29,14 +29,14 @@ internal sealed class SimulateOptions
     { Alias = Flags.Strategy.Alias, Default = Both };
 
     private static readonly Flag<(ulong First, ulong Last)> Range = new(
-        "--seeds", Forms.Of("A..B", ReadRange, range => $"{range.First}..{range.Last}"), "Seeds from A to B.")
+        "--seeds", Forms.Of("A..B", ReadRange, range => $"{range.First}..{range.Last}"), "Range of seeds to simulate, inclusive.")
     { Default = (1, 1000) };
 
     private static readonly Flag<int> JobCount =
         new("--jobs", Forms.Number(1, MaxJobs), "Simulations to run in parallel.") { DefaultText = "cores" };
 
     private static readonly Flag<string?> Run = new(
-        "--plan", Forms.Text("RUN")!, "Uses the faults of a run: its directory, name or --label, or latest.");
+        "--plan", Forms.Text("RUN")!, "Replays the faults of an earlier run, given by directory, name, label or 'latest'.");
 
     private static readonly Flag<bool> Trace = new("--trace", Forms.Switch, "Prints one line per event; needs --seed.");
 
@@ -45,13 +45,13 @@ internal sealed class SimulateOptions
 
     private static readonly Flag<IReadOnlyList<int>?> Keep = new(
         "--keep-faults", Forms.Of("N,N", ReadKept, kept => kept.Count == 0 ? "none" : string.Join(',', kept))!,
-        "Injects only the listed faults of the seed, or none.");
+        "Numbers of the generated faults to keep, or 'none'. All other faults are skipped.");
 
     private static readonly Flag<int> Clients =
         new("--clients", Forms.Number(0, 4), "Number of client processes.") { DefaultText = "chosen by the seed" };
 
     private static readonly Flag<int> Operations = new(
-        "--operations", Forms.Number(0, 1_000_000), "Maximum operations per logical client during the faults.");
+        "--operations", Forms.Number(0, 1_000_000), "Maximum operations per logical client while faults are injected.");
 
     private readonly RunSpec _spec;
     private readonly FaultPlan? _plan;
@@ -85,13 +85,13 @@ internal sealed class SimulateOptions
     [
         .. ((Flag[])
         [
-            Strategy, Range, Flags.Seed with { Help = "One seed.", DefaultText = null }, JobCount,
+            Strategy, Range, Flags.Seed with { Help = "Simulates a single seed.", DefaultText = null }, JobCount,
             Flags.Fault with
             {
                 Typed = Flags.Fault.Typed with { Placeholder = "FAULT" },
-                Help = "A fault instead of the seed's random ones, such as \"kill:leader@2s for 1s\"; repeatable.",
+                Help = "Injects this fault instead of random faults, for example \"kill:leader@2s for 1s\"; repeatable.",
             },
-            Flags.Chaos with { Help = "Random faults as in 'harness run --chaos', instead of the simulator's own." },
+            Flags.Chaos with { Help = "Uses the random fault schedule of 'harness run --chaos' instead of the simulator's." },
             Run,
         ]).Select(flag => flag with { Section = "What to run" }),
         .. ((Flag[])[Trace, NoShrink, Keep, Clients, Operations, Flags.Plant])
@@ -147,9 +147,9 @@ internal sealed class SimulateOptions
         var manifest = RunDirectory.Open(run).ReadManifest();
         var plan = FaultPlan.FromJson(manifest.FaultPlan ?? "");
         ThrowIf(plan.Faults.Any(fault => fault.Kind.IsDescribed),
-            $"--plan: {manifest.RunId} used fault commands from its description, which cannot be simulated");
+            $"--plan: {manifest.RunId} used custom fault commands from its store description, which cannot be simulated");
         ThrowIf(plan.Faults.Any(fault => fault.NeedsRealNodes),
-            $"--plan: {manifest.RunId} had faults triggered by events or targeting |others, which cannot be simulated");
+            $"--plan: {manifest.RunId} used event triggers or the '|others' target, which cannot be simulated");
         var isLed = plan.Faults.Any(fault =>
             fault.Kind.IsMembership || fault.Target.Kind is TargetKind.Leader or TargetKind.Follower);
         var other = Systems.FirstOrDefault(system => isLed && !system.Facts.HasLeader);
@@ -189,5 +189,5 @@ internal sealed class SimulateOptions
 
     private static IReadOnlyList<int> ReadKept(string text) => text == "none" ? [] : [.. text.Split(',').Select(word =>
         int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? number : throw Forms.Wrong(text, "is not a list such as 1,4,9, or none"))];
+            ? number : throw Forms.Wrong(text, "is invalid; expected a list such as 1,4,9, or 'none'"))];
 }

@@ -100,7 +100,7 @@ internal sealed class SimulationSweep(SimulateOptions options, SystemDescription
         if (smallest != failing)
         {
             output.WriteLine(
-                $"smallest found, {smallest.Faults.Count} faults, {smallest.Clients} client processes: {smallest.Violation}");
+                $"minimized to {smallest.Faults.Count} faults, {smallest.Clients} client processes: {smallest.Violation}");
         }
 
         foreach (var fault in smallest.Faults)
