@@ -16,7 +16,7 @@ namespace Testbed.Clients;
 /// they time out. Throws <see cref="ExternalClientException"/> if the options are invalid.</param>
 public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClient> Connect)
 {
-    /// <summary>etcd's version 3 API.</summary>
+    /// <summary>The client for etcd's v3 API.</summary>
     public static ClientKind Etcd { get; } = new("etcd", options => new EtcdClient(options))
     {
         CanScan = true, CanTransact = true, NeedsNodes = true,
@@ -67,7 +67,9 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
 
     public bool CanTransact { get; init; }
 
-    /// <summary>True if a pinned client can read its node's local state, so that replicas can be compared.</summary>
+    /// <summary>
+    /// True if a client pinned to one node can read that node's local state, which allows replicas to be compared.
+    /// </summary>
     public bool ReadsSingleNodes { get; init; } = true;
 
     /// <summary>

@@ -16,7 +16,9 @@ public sealed class ClientSecurity
     private readonly X509Certificate2Collection? _authorities;
     private readonly SslStreamCertificateContext? _identity;
 
-    /// <summary>Reads the certificates; throws <see cref="ExternalClientException"/>.</summary>
+    /// <summary>
+    /// Reads the settings and loads the certificates. Throws <see cref="ExternalClientException"/> if they are invalid.
+    /// </summary>
     public ClientSecurity(ExternalClientOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -133,9 +135,9 @@ public sealed class ClientSecurity
     }
 
     /// <summary>
-    /// Returns true if the server speaks plain text. Such servers ignore a TLS handshake, which proves nothing, but
-    /// they do respond to an HTTP request: Redis with an error, and etcd with a 404. Go servers with TLS respond with a
-    /// 400.
+    /// Returns true if the server responds without TLS. A plaintext server may simply ignore a TLS handshake, so this
+    /// sends an HTTP request instead. Without TLS, Redis replies with an error and etcd with status 404. A Go server
+    /// that expects TLS replies with status 400.
     /// </summary>
     private static async Task<bool> AnswersPlainTextAsync(Uri server, CancellationToken cancel)
     {

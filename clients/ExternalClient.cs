@@ -5,10 +5,11 @@ namespace Testbed.Clients;
 
 /// <summary>The result of an operation.</summary>
 /// <param name="Outcome">Indicates whether the operation took effect, if that is known.</param>
-/// <param name="Reason">A fixed phrase that explains a failed or unknown outcome. Null for a success.</param>
+/// <param name="Reason">A short error message for a failed or unknown outcome, used to group failures in reports. Null
+/// on success.</param>
 public readonly record struct ClientAnswer(Outcome Outcome, string? Reason = null)
 {
-    /// <summary>Stands for an unidentified node, which may differ from the pinned node.</summary>
+    /// <summary>The value of <c>Node</c> when the client cannot tell which node responded.</summary>
     public const int OtherNode = -1;
 
     /// <summary>The value of a successful get. Its buffer must not be modified afterwards.</summary>
@@ -27,8 +28,8 @@ public readonly record struct ClientAnswer(Outcome Outcome, string? Reason = nul
     public bool IsDenied { get; init; }
 
     /// <summary>
-    /// The node that responded, or <see cref="OtherNode"/>. Null means the pinned or only node if there is one, and an
-    /// unknown node otherwise.
+    /// The index of the node that responded, or <see cref="OtherNode"/>. If null, the response is attributed to the
+    /// node that the client is pinned to, or to the only node of a single-node cluster. Otherwise the node is unknown.
     /// </summary>
     public int? Node { get; init; }
 }
@@ -121,7 +122,8 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
         ArgumentNullException.ThrowIfNull(operation);
         var isRead = operation.IsRead;
 
-        // A denial indicates wrong credentials only before the first success. Later it is an ordinary store error.
+        // Treat "access denied" as a configuration error only until the first success. After that, the credentials are
+        // known to be valid, so it is an ordinary store error.
         if (!(isRead ? _hasRead : _hasWritten))
         {
             if (answer.IsDenied)

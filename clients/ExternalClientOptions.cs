@@ -8,7 +8,10 @@ public sealed record ExternalClientOptions
     /// <summary>The environment variable that identifies the processes of a client program.</summary>
     public const string ProgramVariable = "TESTBED_CLIENT_PROCESS";
 
-    /// <summary>The setting that makes the engine set <see cref="Client.KvOperation.ReadsReplica"/> on gets.</summary>
+    /// <summary>
+    /// The name of the setting that lets replicas serve reads. It makes the harness set
+    /// <see cref="Client.KvOperation.ReadsReplica"/> on each get.
+    /// </summary>
     public const string ReplicaReadsSetting = "replica_reads";
 
     /// <summary>The client address (host:port) of each node, in node order.</summary>
@@ -17,10 +20,15 @@ public sealed record ExternalClientOptions
     /// <summary>The peer address (host:port) of each node, in node order. Empty if unknown.</summary>
     public IReadOnlyList<string> Peers { get; init; } = [];
 
-    /// <summary>Additional lists of addresses (host:port) that a redirect may use, each in node order.</summary>
+    /// <summary>
+    /// Alternative addresses (host:port) by which a redirect may refer to the nodes. Each list is in node order.
+    /// </summary>
     public IReadOnlyList<IReadOnlyList<string>> Aliases { get; init; } = [];
 
-    /// <summary>Maps each extra port in the description, such as sentinel, to its host:port on every node.</summary>
+    /// <summary>
+    /// Maps the name of each extra port in the store description, such as <c>sentinel</c>, to its host:port on every
+    /// node.
+    /// </summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Ports { get; init; } =
         new Dictionary<string, IReadOnlyList<string>>();
 
@@ -49,13 +57,13 @@ public sealed record ExternalClientOptions
     /// <inheritdoc cref="Client.KvClientOptions.MaxValueBytes"/>
     public long? MaxValueBytes { get; init; }
 
-    /// <summary>Returns true if the bytes could be a truncated value of the workload.</summary>
+    /// <summary>Returns true if the bytes could be a truncated copy of a value that the workload wrote.</summary>
     public Func<byte[], bool> IsIncomplete { get; init; } = _ => false;
 
     /// <summary>The maximum number of outstanding operations.</summary>
     public int MaxInFlight { get; init; } = 4096;
 
-    /// <summary>Chooses which node is asked first.</summary>
+    /// <summary>The seed that determines which node the client contacts first.</summary>
     public required ulong Seed { get; init; }
 
     /// <summary>The client program, as a path or a name on PATH. Null if this kind of client needs none.</summary>
@@ -72,5 +80,7 @@ public sealed record ExternalClientOptions
     public Func<string, string> Redact { get; init; } = text => text;
 }
 
-/// <summary>The client options are invalid. The message is a single line that says how to fix them.</summary>
+/// <summary>
+/// Thrown when the client options are invalid. The message is a single line that says how to fix them.
+/// </summary>
 public sealed class ExternalClientException(string message) : Exception(message);

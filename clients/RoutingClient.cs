@@ -25,12 +25,14 @@ internal sealed class StoreCall(KvOperation operation)
 
     public bool ReadsReplica { get; } = operation is { IsRead: true, ReadsReplica: true };
 
-    /// <summary>Set just before a write is handed to the library.</summary>
+    /// <summary>
+    /// True if the write may have reached the server. Set just before the write is passed to the client library.
+    /// </summary>
     public bool IsWritten { get; set; }
 }
 
 /// <summary>The classification of a request's error.</summary>
-/// <param name="Reason">A fixed, human-readable phrase.</param>
+/// <param name="Reason">A short error message, used to group failures in reports.</param>
 /// <param name="NothingDone">True if the error proves that a write did not and will not take effect.</param>
 /// <param name="IsTransient">True if the error is transient, so a retry on this or another node may succeed.</param>
 internal sealed record StoreFault(string Reason, bool NothingDone = false, bool IsTransient = true)
@@ -43,9 +45,9 @@ internal sealed record StoreFault(string Reason, bool NothingDone = false, bool 
 }
 
 /// <summary>
-/// The base class for clients that use one node until it fails, and then search for a healthy one. Operations wait for
-/// the search, so an outage causes probes of each node instead of one attempt per operation. A write is retried only
-/// after an error that proves it had no effect.
+/// The base class for clients that use one node until it fails, and then probe all nodes to find a healthy one. During
+/// an outage, operations wait for this shared search instead of each trying the nodes on its own. A write is retried
+/// only after an error that proves it had no effect.
 /// </summary>
 internal abstract class RoutingClient : ExternalClient
 {
@@ -75,8 +77,8 @@ internal abstract class RoutingClient : ExternalClient
     protected abstract bool NodesForward { get; }
 
     /// <summary>
-    /// True if a node may never respond to a probe. Probes then overlap, because waiting for a timeout would count as
-    /// the store's downtime.
+    /// True if a node may silently drop probes. In that case, the client sends the next probe without waiting for the
+    /// previous one to time out, which would inflate the measured downtime.
     /// </summary>
     protected virtual bool DropsProbes => false;
 
@@ -114,7 +116,7 @@ internal abstract class RoutingClient : ExternalClient
         }
     }
 
-    // The client libraries are too slow to call on the load generator's scheduling thread.
+    // Use the thread pool, because client libraries are too slow to call on the load generator's scheduling thread.
     protected override void Begin(KvOperation operation) => _ = Task.Run(async () =>
         End(operation, await AnswerAsync(operation).ConfigureAwait(false)));
 

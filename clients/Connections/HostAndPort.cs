@@ -4,7 +4,7 @@ namespace Testbed.Clients.Connections;
 
 internal static class HostAndPort
 {
-    /// <summary>Reads host:port; throws <see cref="ExternalClientException"/>.</summary>
+    /// <summary>Parses a host:port address. Throws <see cref="ExternalClientException"/> if it is invalid.</summary>
     public static DnsEndPoint Parse(string address, int defaultPort) =>
         Uri.TryCreate("tcp://" + address, UriKind.Absolute, out var uri) && uri.IdnHost.Length > 0
             ? new DnsEndPoint(uri.IdnHost, uri.Port < 0 ? defaultPort : uri.Port)

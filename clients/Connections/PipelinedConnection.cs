@@ -7,8 +7,8 @@ namespace Testbed.Clients.Connections;
 
 /// <summary>
 /// A TCP connection with many requests in flight. It accepts requests while still connecting, and never reconnects or
-/// resends. A request needs no thread switch: the caller writes it, and the <see cref="EventThread"/> completes it.
-/// Requests sent by those completions are batched into one write.
+/// resends. To avoid thread switches, requests are written on the caller's thread and completed on the
+/// <see cref="EventThread"/>. New requests issued by completion callbacks are batched into one write.
 /// </summary>
 internal abstract class PipelinedConnection : IDisposable
 {
@@ -16,7 +16,9 @@ internal abstract class PipelinedConnection : IDisposable
     private const int MaxAnswerBytes = 1 << 30;
     private const int MaxStalledBytes = 16 << 20;
 
-    /// <summary>Flush after this many responses, so that the server has work while the rest are processed.</summary>
+    /// <summary>
+    /// The number of responses to process before flushing new requests, so that the server is not left idle.
+    /// </summary>
     private const int AnswersPerWrite = 32;
 
     /// <summary>After this many synchronous reads, the reader yields the event thread to other sockets.</summary>
@@ -39,7 +41,9 @@ internal abstract class PipelinedConnection : IDisposable
 
     public bool IsClosed => _isClosed;
 
-    /// <summary>Guards <see cref="Output"/> and the calls. No call is completed while it is held.</summary>
+    /// <summary>
+    /// Guards <see cref="Output"/> and the pending calls. Completion callbacks never run while this lock is held.
+    /// </summary>
     protected Lock Gate { get; } = new();
 
     /// <summary>The buffer that the next <see cref="Flush"/> sends.</summary>
@@ -60,7 +64,8 @@ internal abstract class PipelinedConnection : IDisposable
         using var stopping = stop.UnsafeRegister(_ => Dispose(), null);
         var end = Delivery.Unreachable;
 
-        // Yield, because the caller may hold a lock, and no call may complete under it. A failed write does the same.
+        // Yield first, because the caller may hold a lock and completion callbacks must not run under that lock.
+        // WriteAsync yields after a failed write for the same reason.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {

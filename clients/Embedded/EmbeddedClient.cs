@@ -7,8 +7,8 @@ using Testbed.Operations;
 namespace Testbed.Clients.Embedded;
 
 /// <summary>
-/// The client of an embedded store, whose node speaks the protocol of client programs. Operations wait while the node
-/// is down. A write that may have reached the program is never resent.
+/// The client for an embedded store. The store's process uses the same JSON lines protocol as an <c>exec</c> client
+/// program. Operations wait while the process is down. A write that may have reached the process is never resent.
 /// </summary>
 internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalClient(options)
 {

@@ -10,7 +10,7 @@ internal sealed class EmbeddedCall(ExecCall request) : PendingCall(request.Deadl
 {
     public long Number => request.Number;
 
-    /// <summary>Set once the call is <see cref="Delivery.Answered"/>.</summary>
+    /// <summary>The parsed reply. Valid once the call has completed with <see cref="Delivery.Answered"/>.</summary>
     public ExecReply Reply { get; set; }
 
     /// <summary>The reason why the reply could not be parsed, or null if it is valid.</summary>
@@ -31,7 +31,7 @@ internal sealed class EmbeddedConnection : PipelinedConnection
 
     protected override IEnumerable<PendingCall> Calls => _calls.Values;
 
-    /// <summary>The operation's buffers are copied before this returns.</summary>
+    /// <summary>Sends a request. The operation's buffers are copied before this method returns.</summary>
     public EmbeddedCall Send(ExecCall request)
     {
         var call = new EmbeddedCall(request);

@@ -58,7 +58,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // The next start of the node waits for this, so a pipe that does not close must not hold it up.
+        // Limit the wait, so that a pipe that never closes cannot block the node's restart.
         await Task.WhenAll(_stop.CancelAsync(), _running, _closingInput ?? Task.CompletedTask).WaitAsync(CloseTimeout)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _listener.Dispose();

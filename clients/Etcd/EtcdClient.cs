@@ -12,7 +12,9 @@ namespace Testbed.Clients.Etcd;
 /// </summary>
 internal sealed class EtcdClient : ExternalClient
 {
-    /// <summary>The backoff after each time a majority of the members has refused, as in etcd's own client.</summary>
+    /// <summary>
+    /// The retry backoff. As in etcd's own client, it is applied each time a quorum of members has been tried.
+    /// </summary>
     private const int PauseMillis = 25;
 
     private static readonly EtcdLogin LateLogin =

@@ -8,7 +8,7 @@ namespace Testbed.Clients.Etcd;
 /// Classifies the error of a call. Misjudging whether a write took effect causes a false verdict, so a write counts as
 /// failed only if the error proves that it had no effect. Otherwise its outcome is unknown.
 /// </summary>
-/// <param name="Reason">A fixed, human-readable phrase.</param>
+/// <param name="Reason">A short error message, used to group failures in reports.</param>
 /// <param name="NothingDone">True if the request can never take effect, so even a write may be resent.</param>
 /// <param name="IsTransient">True if the error is transient, so a retry on this or another member may succeed.</param>
 /// <param name="Member">The member state that the error implies, or null if it implies none.</param>
@@ -19,7 +19,7 @@ internal readonly record struct EtcdFault(
 
     public const string AuthIsOff = "etcdserver: authentication is not enabled";
 
-    // Begins grpc-go's refusal of a message that it has not read to the end; sizes follow.
+    // The prefix of the error that grpc-go returns when it rejects an oversized message without reading it.
     private const string TooLarge = "grpc: received message larger than max";
 
     /// <summary>
@@ -50,9 +50,9 @@ internal readonly record struct EtcdFault(
         // The request itself is invalid: v3rpc/key.go, checkPutRequest and similar functions.
         Final("etcdserver: key is not provided"),
 
-        // Authentication is enabled and the client is not logged in. apply_auth.go checks this before it changes
-        // anything. Its other errors prove nothing, because members whose permissions have diverged do not all refuse
-        // (etcd issue 11651).
+        // Authentication is enabled and the client is not logged in. apply_auth.go checks this before applying a write.
+        // Other auth errors do not prove that the write had no effect: if the members' permissions have diverged, some
+        // members may still apply it (etcd issue 11651).
         Final("etcdserver: user name is empty") with { IsDenied = true },
         Final("etcdserver: authentication failed, invalid user ID or password") with { IsDenied = true },
         new("etcdserver: permission denied", NothingDone: false, IsTransient: false) { IsDenied = true },

@@ -57,7 +57,7 @@ internal sealed class EtcdMember : IAsyncDisposable
     private Task _probe = Task.CompletedTask;
 
     /// <param name="address">The member's address, as host:port.</param>
-    /// <param name="security">User, password and TLS.</param>
+    /// <param name="security">The credentials and TLS settings.</param>
     /// <param name="reachable">Called when an unreachable member becomes reachable again.</param>
     public EtcdMember(
         string address, ClientSecurity security, ByteCounters network, Action reachable,
@@ -87,7 +87,9 @@ internal sealed class EtcdMember : IAsyncDisposable
         return call.Read(await call.Task.ConfigureAwait(false), parser);
     }
 
-    /// <summary>Logs in. All calls share one login, because it takes the member about 100 ms. Never throws.</summary>
+    /// <summary>
+    /// Logs in to the member. All calls share one login, because authentication takes about 100 ms. Never throws.
+    /// </summary>
     public Task<EtcdLogin> LoginAsync()
     {
         if (_login is { } known)
@@ -147,7 +149,8 @@ internal sealed class EtcdMember : IAsyncDisposable
 
     public void Failed(in EtcdFault fault)
     {
-        // Check for silence before decrementing, because this may be the only call that was waiting.
+        // Check whether the member is unresponsive before decrementing the count of pending calls, because the check is
+        // skipped when that count is zero.
         Look();
         Interlocked.Decrement(ref _waiting);
         if (fault.Member is { } state)
@@ -249,7 +252,8 @@ internal sealed class EtcdMember : IAsyncDisposable
             fault = why;
         }
 
-        // A denied read also proves health, because a member checks permissions only after linearizing the read.
+        // A permission error also shows that the member is healthy, because etcd checks permissions only after it has
+        // confirmed the read with a quorum.
         if (fault is not { IsDenied: false } failure)
         {
             Serves();

@@ -34,7 +34,7 @@ internal sealed class EtcdTransaction(KvOperation operation)
                 : new ClientAnswer(Outcome.Aborted, "aborted: a list was modified"))).ConfigureAwait(false);
     }
 
-    /// <summary>Carries out the steps on the snapshot, and prepares the commit.</summary>
+    /// <summary>Executes the transaction's steps against the snapshot and builds the commit request.</summary>
     private ClientAnswer Execute(TxnResponse snapshot)
     {
         if (snapshot.Responses.Count != _names.Length)

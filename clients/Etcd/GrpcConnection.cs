@@ -32,7 +32,7 @@ internal sealed class GrpcConnection : PipelinedConnection
     private readonly HeaderBlocks _decoder = new();
     private long _window = DefaultWindow, _streamWindow = DefaultWindow;
 
-    // Until the server's SETTINGS frame arrives, assume the recommended minimum.
+    // The concurrent stream limit. Until the server's SETTINGS frame arrives, use the minimum that RFC 9113 recommends.
     private long _maxStreams = 100;
     private int _nextStream = 1, _unrenewed;
     private bool _hasSettings, _headersEndStream;

@@ -3,13 +3,17 @@ using System.Text;
 
 namespace Testbed.Clients.Etcd;
 
-/// <summary>HPACK (RFC 7541): writes plain literals, and reads the header blocks of one connection.</summary>
+/// <summary>
+/// Encodes and decodes the HPACK (RFC 7541) header blocks of one connection. The encoder writes only uncompressed
+/// literals.
+/// </summary>
 internal sealed class HeaderBlocks
 {
     private const int StaticEntries = 61;
 
     /// <summary>
-    /// The most entries that fit in the default dynamic table. Only the sender needs to track evictions.
+    /// The maximum number of entries in a dynamic table of the default size. The decoder does not track evictions,
+    /// because the sender never refers to an evicted entry.
     /// </summary>
     private const int MaxEntries = 4096 / 32;
 
@@ -90,7 +94,8 @@ internal sealed class HeaderBlocks
             return Encoding.Latin1.GetString(bytes);
         }
 
-        // The offset is the distance of the bits read so far from the first code of that length.
+        // Decode the canonical Huffman code bit by bit. The offset is the value of the bits read so far, minus the
+        // first code of the same length.
         var (text, offset, bits) = (new StringBuilder(), 0, 0);
         for (var i = 0; i < 8 * bytes.Length; i++)
         {

@@ -4,8 +4,8 @@ using Testbed.Operations;
 namespace Testbed.Clients.Exec;
 
 /// <summary>
-/// Tracks one request to a client program. The operation's buffers are read only while the request is being written, so
-/// the call cannot end during that time. A call that ends earlier counts as never sent.
+/// Tracks one request to a client program. The call cannot complete while the request is being serialized, because the
+/// operation's buffers are in use. If it completes before serialization starts, the request is never sent.
 /// </summary>
 internal sealed class ExecCall(KvOperation operation, long number, long deadlineMillis)
 {
@@ -20,7 +20,9 @@ internal sealed class ExecCall(KvOperation operation, long number, long deadline
 
     public KvOperation Operation { get; } = operation;
 
-    /// <summary>A copy of the operation's kind, because the operation object is reused after the call ends.</summary>
+    /// <summary>
+    /// The operation type. It is copied because the operation object is reused after the call completes.
+    /// </summary>
     public RequestKind Kind { get; } = operation.Kind;
 
     public bool IsRead { get; } = operation.IsRead;

@@ -78,7 +78,7 @@ internal sealed class ExecClient : ExternalClient
             Environment.TickCount64 + (operation.TimeoutMicros / 1000));
         _calls[call.Number] = call;
 
-        // If the program is gone, the final sweep may have missed this call, so sweep again.
+        // If the program has exited, this call may have been added after the pending calls were failed. Fail it now.
         if (_gone || !_queue.TryAdd(call))
         {
             Sweep();
@@ -281,7 +281,7 @@ internal sealed class ExecClient : ExternalClient
 
     private async Task RetryAsync(ExecCall call)
     {
-        // Registered before the backoff, so that a sweep ends the call if the program exits or the client is closed.
+        // Register the call before the backoff, so that Sweep fails it if the program exits or the client is closed.
         _calls[call.Number] = call;
         await Task.Delay(call.BackoffMillis).ConfigureAwait(false);
         try

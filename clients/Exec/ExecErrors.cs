@@ -21,7 +21,7 @@ internal sealed class ExecErrors(Func<string, string> redact)
     private const int KeyExists = 21;
     private const int Conflict = 30;
 
-    // Errors are counted by message. This limit bounds the memory if every message is different.
+    // The maximum number of distinct error messages. Errors are counted per message, so this bounds memory use.
     private const int MaxPhrases = 100;
 
     private static readonly Dictionary<int, (string Name, bool IsDefinite)> Known = new()
@@ -53,8 +53,8 @@ internal sealed class ExecErrors(Func<string, string> redact)
         {
             (RequestKind.Get or RequestKind.Delete, KeyDoesNotExist) => new ClientAnswer(Outcome.NotFound),
 
-            // The key is absent, so the condition held. The program may follow plain lin-kv, which has no
-            // create_if_not_exists.
+            // A create cannot legitimately fail because the key is absent. The program probably implements only
+            // Maelstrom's basic lin-kv workload, which has no create_if_not_exists.
             (_, KeyDoesNotExist) when call.Creates =>
                 new ClientAnswer(Outcome.Failed, "the client program ignores create_if_not_exists"),
             (RequestKind.CompareAndSet, KeyDoesNotExist or KeyExists or PreconditionFailed) =>

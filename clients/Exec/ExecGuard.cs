@@ -5,9 +5,9 @@ using System.Globalization;
 namespace Testbed.Clients.Exec;
 
 /// <summary>
-/// A watchdog that kills a client program if it outlives this process. Most programs exit when their input closes. To
-/// catch the rest, a shell waits on a pipe that closes however this process exits, and then kills the program unless it
-/// was dismissed first. Not available on Windows.
+/// A watchdog that kills a client program if it outlives the harness. Most programs exit when their standard input
+/// closes, but some do not. The watchdog is a shell that blocks on a pipe from the harness, and kills the program if
+/// the pipe closes without a call to <c>Dispose</c>. Not available on Windows.
 /// </summary>
 internal sealed class ExecGuard : IDisposable
 {
@@ -49,7 +49,9 @@ internal sealed class ExecGuard : IDisposable
         }
     }
 
-    /// <summary>Dismisses the watchdog. Call it when the program has exited or is about to be stopped.</summary>
+    /// <summary>
+    /// Stops the watchdog without killing the program. Call this when the program has exited or is about to be stopped.
+    /// </summary>
     public void Dispose()
     {
         try

@@ -8,7 +8,8 @@ namespace Testbed.Clients.Exec;
 
 /// <summary>A parsed reply from a client program.</summary>
 /// <param name="To">The id of the request, or 0 if the line is not a reply.</param>
-/// <param name="Done">The kind of operation that succeeded. Null for an error or any other reply type.</param>
+/// <param name="Done">The operation type that the reply acknowledges. Null for an error or any other reply
+/// type.</param>
 /// <param name="Code">The error code, as defined by Maelstrom's protocol.</param>
 /// <param name="Text">The error message, or null if there is none.</param>
 /// <param name="Value">The value read, or null if there is none.</param>
@@ -23,7 +24,8 @@ internal readonly record struct ExecReply(
     public JsonElement? Entries { get; init; }
 
     /// <summary>
-    /// True if this reply rejects init. "Not supported" is accepted, because a program may not need init.
+    /// True if this reply rejects the <c>init</c> request. A "not supported" error does not count, because programs are
+    /// not required to implement <c>init</c>.
     /// </summary>
     public bool RefusesInit => IsError && Code != ExecErrors.NotSupported;
 }

@@ -5,7 +5,10 @@ using Testbed.Operations;
 
 namespace Testbed.Clients.Exec;
 
-/// <summary>The field <c>txn</c> of Maelstrom's txn-list-append: <c>[["append","k",3],["r","k",null]]</c>.</summary>
+/// <summary>
+/// Writes and parses the <c>txn</c> field of Maelstrom's txn-list-append workload, for example
+/// <c>[["append","k",3],["r","k",null]]</c>.
+/// </summary>
 internal static class ExecTransactions
 {
     public static void Write(Utf8JsonWriter json, IReadOnlyList<ListStep> steps)
@@ -76,7 +79,7 @@ internal static class ExecTransactions
     private static JsonElement[] Items(JsonElement? list) =>
         list is { ValueKind: JsonValueKind.Array } array ? [.. array.EnumerateArray()] : [];
 
-    // Some languages have only floating point, and write 3 as 3.0.
+    // Accept 3.0 as well as 3, because some languages have only floating-point numbers.
     private static long Number(JsonElement element) =>
         element.ValueKind == JsonValueKind.Number && element.TryGetDecimal(out var number)
         && decimal.IsInteger(number) && number is >= 0 and <= long.MaxValue ? (long)number : ListStep.Garbage;

@@ -9,7 +9,7 @@ public enum ByteEncoding
     Raw,
     Base64,
 
-    /// <summary>Letters, digits, - and _, which need no escaping anywhere.</summary>
+    /// <summary>URL-safe base64. It uses only letters, digits, '-' and '_', so it never needs escaping.</summary>
     Base64url,
     Hex,
 }
@@ -24,10 +24,12 @@ internal static class ByteEncodings
         _ => bytes.ToArray(),
     };
 
-    /// <summary>Text that cannot be decoded is returned as it is, so that the check finds a damaged value.</summary>
+    /// <summary>
+    /// Decodes text. Invalid input is returned unchanged, so that the checker reports it as a corrupt value.
+    /// </summary>
     public static byte[] Decode(this ByteEncoding encoding, byte[] text) => TryDecode(encoding, text) ?? text;
 
-    /// <summary>Decodes text that may be truncated in the middle of a character group.</summary>
+    /// <summary>Decodes text that may be truncated, ignoring an incomplete base64 or hex group at the end.</summary>
     public static byte[] DecodeBeginning(this ByteEncoding encoding, byte[] text)
     {
         const int GroupLength = 4;

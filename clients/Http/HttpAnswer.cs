@@ -57,7 +57,8 @@ internal sealed class HttpAnswer(int status, HttpBody body, Uri? location, byte[
         }
         catch (InvalidOperationException)
         {
-            // The string is invalid Unicode, so it was never written. The checker will report it as corrupt.
+            // The string is invalid Unicode, so the workload cannot have written it. Return the raw body, which the
+            // checker will report as corrupt.
             return body.Bytes;
         }
     }

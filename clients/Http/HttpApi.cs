@@ -1,7 +1,8 @@
 namespace Testbed.Clients.Http;
 
 /// <summary>
-/// The requests of an HTTP store. An endpoint is null if the store does not support it. See docs/guides/http.md.
+/// Defines the HTTP request for each operation type of a store. An endpoint is null if the store does not support the
+/// operation. See docs/guides/http.md.
 /// </summary>
 public sealed record HttpApi
 {
@@ -13,10 +14,10 @@ public sealed record HttpApi
 
     public HttpEndpoint? CompareAndSet { get; init; }
 
-    /// <summary>A compare-and-set that needs the key to be absent.</summary>
+    /// <summary>The request that writes a key only if it does not exist.</summary>
     public HttpEndpoint? Create { get; init; }
 
-    /// <summary>A read that a node answers from its own state, and never forwards.</summary>
+    /// <summary>The request that reads a node's local state, without being forwarded to another node.</summary>
     public HttpEndpoint? LocalRead { get; init; }
 
     /// <summary>The responses that prove that a request did not and will not take effect.</summary>
@@ -27,7 +28,7 @@ public sealed record HttpApi
     public required ByteEncoding ValueEncoding { get; init; }
 }
 
-/// <summary>Defines one kind of request and how to interpret its responses.</summary>
+/// <summary>Defines the HTTP request for one operation type, and how to interpret the responses.</summary>
 public sealed record HttpEndpoint
 {
     public required HttpMethod Method { get; init; }

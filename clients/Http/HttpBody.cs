@@ -112,7 +112,7 @@ internal sealed record HttpBody(byte[] Bytes)
             "deflate" => new DeflateStream(coded, CompressionMode.Decompress),
             "zstd" or "compress" or "x-compress" or "lz4" or "snappy" => null,
 
-            // Ignore other values. Some servers put a charset here, or echo a label from the upload.
+            // Ignore other Content-Encoding values. Some servers put a charset there, or echo what the writer sent.
             _ => coded,
         };
     }

@@ -15,16 +15,20 @@ internal readonly record struct HttpStep(ClientAnswer Result, bool MayRepeat = f
 
     public (int Node, string Target)? Redirect { get; init; }
 
-    /// <summary>Explains why such responses make it impossible to judge the store. Normally null.</summary>
+    /// <summary>
+    /// An error message if the client cannot interpret the response, which makes the run's result unreliable. Normally
+    /// null.
+    /// </summary>
     public string? Fault { get; init; }
 }
 
 /// <summary>
-/// Classifies HTTP responses. If the description does not cover a response, the write's outcome is unknown.
+/// Classifies HTTP responses. If the response to a write matches no pattern in the store description, the write's
+/// outcome is unknown.
 /// </summary>
 internal sealed class HttpRules
 {
-    // Errors are counted by reason. This limit bounds the memory if every error message is different.
+    // The maximum number of distinct error messages. Errors are counted per message, so this bounds memory use.
     private const int MaxReasons = 100;
 
     private readonly HttpApi _api;
@@ -85,7 +89,8 @@ internal sealed class HttpRules
             return Unreadable(call, answer);
         }
 
-        // 307 and 308 ask for the same request elsewhere. Other redirects can also follow a successful write.
+        // Only redirects 307 and 308 prove that a write was not executed. A server may send the other redirect codes
+        // after a successful write.
         if (answer.IsAny(_api.NoEffect) || (answer.Location is not null && (call.IsRead || answer.Status >= 307)))
         {
             return Refusal(answer);

@@ -51,7 +51,7 @@ internal sealed class HttpStoreClient : ExternalClient
         [PoolWaits.Counter] = _transport.Waits.Count,
     };
 
-    // HttpClient is too slow to call on the load generator's scheduling thread.
+    // Use the thread pool, because HttpClient is too slow to call on the load generator's scheduling thread.
     protected override void Begin(KvOperation operation) => _ = Task.Run(async () =>
         End(operation, await AnswerAsync(operation).ConfigureAwait(false)));
 

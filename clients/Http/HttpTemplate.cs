@@ -22,7 +22,9 @@ public readonly record struct TemplatePart(string Text, bool IsPlaceholder);
 /// <summary>The key and the values of one operation, already encoded.</summary>
 internal readonly record struct HttpArguments(byte[] Key, byte[] Value, byte[] Expected);
 
-/// <summary>A part of a request with placeholders.</summary>
+/// <summary>
+/// A template for the URL, a header or the body of a request, with placeholders such as <c>{key}</c>.
+/// </summary>
 /// <param name="constants">The values of the placeholders that do not depend on the operation.</param>
 public sealed class HttpTemplate(
     IReadOnlyList<TemplatePart> parts, TextPlace place, IReadOnlyDictionary<string, string> constants)
@@ -84,7 +86,9 @@ public sealed class HttpTemplate(
         }
     }
 
-    /// <summary>Dots are escaped too, or the key ".." would name another path.</summary>
+    /// <summary>
+    /// Percent-encodes bytes for a URL. Dots are also escaped, so that the key ".." is not treated as a parent path.
+    /// </summary>
     private static void PercentEncode(ReadOnlySpan<byte> bytes, ArrayBufferWriter<byte> text)
     {
         var digits = "0123456789ABCDEF"u8;

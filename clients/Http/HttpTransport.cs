@@ -78,8 +78,9 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize, long 
     {
         var request = new HttpRequestMessage(call.Endpoint.Method, uri);
 
-        // When a server hangs up without an answer, SocketsHttpHandler resends a request that has no content,
-        // whatever its method (HttpConnection.SendAsync, _canRetry). So every write has content, if only an empty one.
+        // If the server closes the connection without responding, SocketsHttpHandler resends any request that has no
+        // content, regardless of its method (HttpConnection.SendAsync, _canRetry). To prevent duplicate writes, always
+        // attach content to a write, even if it is empty.
         if (!call.IsRead || call.Endpoint.Body is not null)
         {
             request.Content = new SingleUseContent(call.Endpoint.Body?.Fill(call.Arguments) ?? default);
@@ -116,7 +117,7 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize, long 
             Timeout = Timeout.InfiniteTimeSpan,
         };
 
-        // Compression would add to the measured latency. A description can override this header.
+        // Disable compression, which would add to the measured latency. A store description can override this header.
         client.DefaultRequestHeaders.AcceptEncoding.ParseAdd("identity");
 
         // Avoid the handler's Credentials property, which would resend the request after a challenge.
@@ -137,7 +138,7 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize, long 
     {
         private bool _isUsed;
 
-        /// <summary>True only for the first caller.</summary>
+        /// <summary>Marks the content as used. Returns false if it was already used.</summary>
         public bool TryUse() => !Interlocked.Exchange(ref _isUsed, true);
 
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>

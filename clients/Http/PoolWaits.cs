@@ -8,7 +8,10 @@ internal sealed class PoolWaits(int poolSize)
 {
     public const string Counter = "pool_waits";
 
-    /// <summary>Below this fraction of operations, waits do not affect the 99th percentile.</summary>
+    /// <summary>
+    /// The fraction of operations that must wait for a connection to trigger a warning. Fewer waits do not affect the
+    /// 99th percentile.
+    /// </summary>
     private const double MinShare = 0.01;
 
     private readonly Lock _lock = new();

@@ -46,7 +46,7 @@ internal sealed class NatsClient : RoutingClient
 
     protected override bool NodesForward => true;
 
-    // A follower that has not noticed its leader's death does not respond (jsStreamInfoRequest in nats-server).
+    // A follower ignores probes until it detects that its leader is down (jsStreamInfoRequest in nats-server).
     protected override bool DropsProbes => true;
 
     protected override StoreFault FaultOf(Exception exception) => NatsFaults.Of(exception);
@@ -94,7 +94,8 @@ internal sealed class NatsClient : RoutingClient
                 return (new ClientAnswer(Outcome.PreconditionFailed) { Node = node }, null);
             }
 
-            // NATS compares revisions, not values. After a refusal the value is read and compared again.
+            // NATS compares revisions, not values. If the revision has changed, the retry reads and compares the value
+            // again.
             headers = new() { ["Nats-Expected-Last-Subject-Sequence"] = $"{revision}" };
         }
 
@@ -178,11 +179,11 @@ internal sealed class NatsClient : RoutingClient
             ReconnectWaitMax = wait,
             ReconnectJitter = wait,
 
-            // Operations have timeouts of their own.
+            // Effectively disable the library's timeout, because each operation has its own deadline.
             RequestTimeout = TimeSpan.FromMinutes(10),
         })
         {
-            // The library learns of the other servers, and would reconnect to any of them.
+            // Always reconnect to the same server. By default, the library may pick any server that it has discovered.
             OnConnectingAsync = _ => ValueTask.FromResult((address.IdnHost, address.Port)),
         };
     }

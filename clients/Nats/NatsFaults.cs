@@ -5,9 +5,9 @@ namespace Testbed.Clients.Nats;
 
 /// <summary>
 /// Classifies JetStream errors by code (errors.json in nats-server). Only errors raised before the message is stored
-/// prove that a write had no effect (processJetStreamMsg in stream.go). Lack of space or of a leader proves nothing,
-/// because one replica may report it while the others store the message. Older servers can disagree on 10071 too
-/// (nats-server#6194).
+/// prove that a write had no effect (processJetStreamMsg in stream.go). After an out-of-space or no-leader error, the
+/// outcome is unknown, because one replica may report the error while the others store the message. On older servers,
+/// this can also happen with error 10071, "wrong last sequence" (nats-server#6194).
 /// </summary>
 internal static class NatsFaults
 {

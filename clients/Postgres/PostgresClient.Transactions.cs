@@ -10,7 +10,8 @@ internal sealed partial class PostgresClient
     private const string Serializable = "SERIALIZABLE";
 
     /// <summary>
-    /// Returns the configured isolation level or, by default, the weakest that satisfies the store's promise.
+    /// Returns the configured isolation level. The default is the weakest PostgreSQL level that provides the isolation
+    /// guarantee being checked.
     /// </summary>
     private static string LevelOf(ExternalClientOptions options)
     {
@@ -32,7 +33,8 @@ internal sealed partial class PostgresClient
     private async Task<(ClientAnswer? Answer, StoreFault? Fault)> TransactAsync(
         int node, StoreCall call, CancellationToken cancel)
     {
-        // A standby rejects READ WRITE, so it cannot be mistaken for the primary. It also rejects SERIALIZABLE.
+        // Request READ WRITE explicitly, so that the transaction fails if the node is a standby. Replica reads use at
+        // most REPEATABLE READ, because standbys do not support SERIALIZABLE.
         var begin = !call.ReadsReplica ? $"BEGIN ISOLATION LEVEL {_level} READ WRITE"
             : $"BEGIN ISOLATION LEVEL {(_level == Serializable ? RepeatableRead : _level)} READ ONLY";
         var connection = await (call.IsRead ? _reads : _writes)[node].OpenConnectionAsync(cancel).ConfigureAwait(false);

@@ -15,7 +15,7 @@ internal sealed partial class PostgresClient : RoutingClient
     private const string OptionsSetting = "options";
     private const string Insert = "INSERT INTO testbed_kv VALUES ($1, $2) ON CONFLICT (k) DO ";
 
-    // Writes that wait for a standby keep their connections, so reads have a pool of their own.
+    // Reads use a separate connection pool, because writes that are waiting for a standby could exhaust a shared one.
     private readonly NpgsqlDataSource[] _reads;
     private readonly NpgsqlDataSource[] _writes;
     private readonly string _level;
@@ -130,7 +130,8 @@ internal sealed partial class PostgresClient : RoutingClient
             reader.GetValues(row);
         }
 
-        // The commit follows the statement's result. Just disposing the reader would hide an error between the two.
+        // Read to the end, because the server commits after it sends the statement's result. Simply disposing the
+        // reader would hide an error during the commit.
         await reader.NextResultAsync().ConfigureAwait(false);
         return (reader.RecordsAffected, row);
     }

@@ -33,7 +33,8 @@ internal sealed record HashSlots(int First, int Last, DnsEndPoint Primary, long 
     /// <summary>Parses the reply to <c>CLUSTER NODES</c>, skipping the entries for slot migrations.</summary>
     public static HashSlots[] Parse(string nodes, DnsEndPoint asked)
     {
-        // id, address, flags, id of its primary, ping, pong, epoch, link, slots
+        // Each line has these fields: id, address, flags, primary id, ping sent, pong received, epoch, link state,
+        // slots.
         var lines = nodes.Split('\n').Select(line => line.Trim().Split(' ')).Where(line => line.Length >= 8).ToList();
         var self = lines.Find(line => line[2].Split(',').Contains("myself"));
         return

@@ -49,7 +49,7 @@ internal sealed class RespClient : ExternalClient
                 + $"'{SentinelsSetting}' and the master name in '{ServiceSetting}'");
         }
 
-        // The list is empty for attached nodes, because the ports of their sidecars are unknown.
+        // The list is empty when the harness attaches to an existing cluster, because the Sentinel ports are unknown.
         var sentinels = (listed ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
         var (nodes, watched) = (Addresses(options.Nodes), Addresses(sentinels));
         if (nodes.Length + watched.Length == 0)
@@ -72,7 +72,7 @@ internal sealed class RespClient : ExternalClient
             .Append(WatchTlsAsync(_security, [.. options.Nodes, .. sentinels], _stop.Token)));
     }
 
-    /// <summary>The names of its settings; docs/guides/write-a-client.md explains them.</summary>
+    /// <summary>The names of the settings that this client supports. See docs/guides/write-a-client.md.</summary>
     public static IReadOnlyList<string> Settings { get; } =
     [
         WaitSetting, SentinelsSetting, ServiceSetting, SentinelPasswordSetting,
@@ -185,7 +185,8 @@ internal sealed class RespClient : ExternalClient
         return false;
     }
 
-    // A denial indicates wrong credentials only before the first login succeeds. Later it is a store error.
+    // Treat an authentication failure as a configuration error only until the first successful login. After that, it is
+    // an ordinary store error.
     private void Denied()
     {
         if (!_wasAdmitted)

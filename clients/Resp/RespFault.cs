@@ -3,7 +3,7 @@ using Testbed.Clients.Connections;
 namespace Testbed.Clients.Resp;
 
 /// <summary>Classifies a Redis error or a connection error.</summary>
-/// <param name="Reason">A fixed, human-readable phrase.</param>
+/// <param name="Reason">A short error message, used to group failures in reports.</param>
 /// <param name="NothingDone">True if the command can never take effect, so even a write may be resent.</param>
 /// <param name="IsTransient">True if the error is transient, so a retry on this or another node may succeed.</param>
 internal readonly record struct RespFault(string Reason, bool NothingDone, bool IsTransient)
@@ -53,7 +53,8 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
         : new RespFault("server error: " + Phrase(reply.Text), false, false);
 
     /// <summary>
-    /// Removes arguments and words with digits, such as keys, so that similar errors are counted together.
+    /// Normalizes an error message so that similar errors are counted together. Removes command arguments and masks
+    /// words that contain digits, such as keys.
     /// </summary>
     private static string Phrase(string error)
     {

@@ -7,7 +7,9 @@ namespace Testbed.Clients.Resp;
 /// <param name="Slots">The node's slot map, or null if it is not part of a Redis Cluster.</param>
 internal sealed record RespRole(RespConnection Connection, bool IsReplica, HashSlots[]? Slots);
 
-/// <summary>Stays connected to one server, and asks for its role each second and whenever that is in doubt.</summary>
+/// <summary>
+/// Maintains a connection to one Redis server. Queries the server's role once per second, and after a failed operation.
+/// </summary>
 internal sealed class RespNode : IDisposable
 {
     private const int AnswerMillis = 1_000;
@@ -27,9 +29,9 @@ internal sealed class RespNode : IDisposable
     private ReplicatedWrites? _second;
     private long _silentFrom = long.MaxValue;
 
-    /// <param name="number">See <see cref="ClientAnswer.Node"/>.</param>
-    /// <param name="heard">Called with each reported role before it takes effect. Returns true if the node may be
-    /// used.</param>
+    /// <param name="number">The node index to report in <see cref="ClientAnswer.Node"/>.</param>
+    /// <param name="heard">Called whenever the node reports its role, before <c>Role</c> is updated. Returns true if
+    /// the client may use the node.</param>
     /// <param name="denied">Called when the password is missing or wrong.</param>
     public RespNode(
         DnsEndPoint address, int number, ClientSecurity security, Func<RespRole, bool> heard, Action denied,
@@ -51,7 +53,8 @@ internal sealed class RespNode : IDisposable
     public bool WasTried => _wasTried;
 
     /// <summary>
-    /// True if the node reports that it is the primary and has not gone silent after a failed operation.
+    /// True if the node last reported that it is the primary. Becomes false if an operation fails and the node does not
+    /// confirm its role in time.
     /// </summary>
     public bool IsPrimary => Role is { IsReplica: false } && Environment.TickCount64 < Volatile.Read(ref _silentFrom);
 

@@ -60,7 +60,8 @@ internal sealed class RespRoutes
     {
         if (_isPinned)
         {
-            // A session fails while its node is down, even for operations that would be redirected elsewhere.
+            // If the client is pinned to a node that is down, fail every operation, even those that would be redirected
+            // to another node.
             var own = _own.Value[0];
             return own.Role is not { } role ? null
                 : (operation.IsRead ? Answers(role, operation) : role is { IsReplica: false, Slots: null }) ? own

@@ -23,10 +23,15 @@ internal sealed class CliCommand : Command
     /// <summary>The options by help section, in order. The help lists options without a section last.</summary>
     public IReadOnlyList<(string Title, IReadOnlyList<Option> Options)> Sections => _sections;
 
-    /// <summary>The options that the help lists first instead of in their sections.</summary>
+    /// <summary>
+    /// The most commonly used options. The help lists them at the top instead of in their own sections.
+    /// </summary>
     public IReadOnlyList<Flag> MostUsed { get; init; } = [];
 
-    /// <summary>The command whose help describes the options. Null if this command describes them itself.</summary>
+    /// <summary>
+    /// The name of another command whose help documents the shared options. Null if this command's help lists all of
+    /// its options.
+    /// </summary>
     public string? OptionsAsOf { get; init; }
 
     /// <summary>The options that are read into a <see cref="RunSpec"/>.</summary>
@@ -91,7 +96,8 @@ internal sealed class CliCommand : Command
             OptionSources.Read(parse, context), spec => action(spec, parse, cancel)));
 
     /// <summary>
-    /// Runs an action on a spec. If it throws a usage error, adds where the offending option was set.
+    /// Runs an action on a run spec. If the action throws a usage error, adds the file or environment variable that set
+    /// the offending option to the message.
     /// </summary>
     public static async Task<int> LocatingAsync(RunSpec spec, Func<RunSpec, Task<int>> action)
     {

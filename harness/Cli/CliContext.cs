@@ -41,10 +41,10 @@ internal sealed record CliContext
     /// </summary>
     public string? NodeProgram { get; init; }
 
-    /// <summary>Variables whose names begin with <c>TESTBED_</c>.</summary>
+    /// <summary>The environment variables whose names begin with <c>TESTBED_</c>.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Sets a variable of this process's environment, or removes it.</summary>
+    /// <summary>Sets an environment variable of this process. A null value removes the variable.</summary>
     public Action<string, string?> SetVariable { get; init; } = (_, _) => { };
 
     /// <summary>Generates a seed if the user specified none.</summary>
@@ -56,7 +56,7 @@ internal sealed record CliContext
     public Func<CompareOptions, IRunView, CancellationToken, Task<int>> Compare { get; init; } =
         CompareExecutor.ExecuteAsync;
 
-    /// <summary>Searches for the highest rate at which a run meets its limits.</summary>
+    /// <summary>Searches for the highest request rate at which a run meets its thresholds.</summary>
     public Func<RunOptions, IRunView, CancellationToken, Task<int>> FindRate { get; init; } =
         FindRateExecutor.ExecuteAsync;
 
@@ -85,7 +85,7 @@ internal sealed record CliContext
 
     /// <summary>Executes a command that starts runs, or prints its plan if <c>--dry-run</c> is set.</summary>
     /// <param name="run">Provides the verbosity and the results directory.</param>
-    /// <param name="note">An optional note to print first.</param>
+    /// <param name="note">An optional message to print before the first run starts.</param>
     public async Task<int> MakeAsync(
         RunOptions run, Func<Task<int>> show, Func<IRunView, Task<int>> make, string? note = null)
     {

@@ -10,8 +10,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Cli;
 
 /// <summary>
-/// The options that select a command's cluster: the one started by <c>cluster up</c>, or one given by addresses. With a
-/// single address, that node coordinates the operation.
+/// The options that select which cluster a command connects to: the cluster started by <c>cluster up</c>, or an
+/// explicit list of node addresses. If only one address is given, that node coordinates the operation.
 /// </summary>
 internal static class ClusterTarget
 {
@@ -84,8 +84,8 @@ internal static class ClusterTarget
     }
 
     /// <summary>
-    /// Reads the cluster's configuration from the first node that responds. Every node would reject a client with the
-    /// wrong configuration until it timed out.
+    /// Reads the cluster's configuration from the first node that responds. A client with the wrong configuration would
+    /// be rejected by every node, and would keep retrying until it timed out.
     /// </summary>
     private static async Task<(KvClientOptions Options, SystemSettings Settings)> AskAsync(
         string[] addresses, RunSpec spec, CancellationToken cancel)
@@ -103,7 +103,8 @@ internal static class ClusterTarget
             Attachment.MatchCount(addresses, status.Strategy, founders);
             Attachment.Match("--strategy", spec.Get(Strategy), status.Strategy);
 
-            // A node rejects requests meant for another index. Omitting a removed node's address shifts the indexes.
+            // Nodes reject requests addressed to a different node index. If the user omits the address of a removed
+            // node, the indexes of all later nodes are wrong.
             UsageException.ThrowIf(status.Name != $"n{place}",
                 $"--nodes: {address} is node {status.Name}, expected n{place}; list all nodes in order, including removed ones");
             var system = KnownSystems.Of(status.Strategy);

@@ -9,7 +9,7 @@ namespace Testbed.Harness.Cli;
 internal static class Platforms
 {
     /// <summary>
-    /// Returns the platform for a <c>--cluster</c> value, or null if the engine handles that kind itself.
+    /// Returns the platform for a <c>--cluster</c> value, or null for cluster types that are built into the run engine.
     /// </summary>
     public static IPlatform? Of(ClusterKind kind) => kind switch
     {

@@ -6,7 +6,7 @@ namespace Testbed.Harness.Cli;
 /// <summary>Resolves a command-line argument to a run.</summary>
 internal static class RunChoice
 {
-    /// <summary>The accepted forms, for use in help text.</summary>
+    /// <summary>Help text that lists the ways to specify a run.</summary>
     public const string Forms = "a run's directory, name or label, or 'latest'";
 
     /// <summary>

@@ -7,13 +7,15 @@ namespace Testbed.Harness.Cli;
 /// <summary>Turns parse errors into two lines: what is wrong, and how to get help.</summary>
 internal static class UsageErrors
 {
-    /// <summary>The placeholders for keys and values, which may legitimately start with dashes.</summary>
+    /// <summary>
+    /// The help names of the arguments that hold user data (keys and values), which may legitimately start with dashes.
+    /// </summary>
     private static readonly HashSet<string> Data =
         new(["KEY", "VALUE", "EXPECTED", "START"], StringComparer.Ordinal);
 
     /// <summary>
-    /// Returns the error lines for an unknown option that the parser accepted as a file, run or name. Returns null if
-    /// there is none. Text after <c>--</c> or <c>=</c> is taken literally.
+    /// Detects an unknown option that the parser mistook for a value, such as a file name. Returns the error lines, or
+    /// null if there is no such option. Text after <c>--</c> or <c>=</c> is always treated as a value.
     /// </summary>
     public static IReadOnlyList<string>? Stray(ParseResult result, IReadOnlyList<string> typed)
     {
@@ -53,7 +55,8 @@ internal static class UsageErrors
             return Unmatched(result.UnmatchedTokens[0], command, path);
         }
 
-        // Use the first error. Errors from our own parsers name the option and precede the library's duplicates.
+        // Report only the first error. Our own parsers' errors name the option, and come before the errors that
+        // System.CommandLine adds for the same mistake.
         var message = result.Errors[0].Message;
         if (command.Subcommands.Count > 0 && result.Errors[0].SymbolResult == result.CommandResult)
         {

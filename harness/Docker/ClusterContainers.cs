@@ -9,8 +9,8 @@ using Testbed.Harness.Clusters.Containers;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// Creates the containers of one cluster. They have no capabilities, and are labelled so that they can be found later.
-/// Methods throw <see cref="EngineException"/>.
+/// Creates the containers of one cluster. The containers drop all Linux capabilities, and are labelled so that cleanup
+/// can find them. Methods throw <see cref="EngineException"/> on failure.
 /// </summary>
 internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
 {
@@ -38,7 +38,7 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
         Image = image,
         Cmd = [.. arguments],
         Labels = new Dictionary<string, string>(Labels) { [ContainerLabels.Node] = part },
-        // The harness probes the nodes itself, ten times as often as an engine would.
+        // Disable Docker's health check. The harness probes the nodes itself, ten times as often.
         Healthcheck = new HealthcheckConfig { Test = ["NONE"] },
         HostConfig = new HostConfig
         {
@@ -88,8 +88,8 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
         var container = await CreateAsync(plan).ConfigureAwait(false);
         if (options.Certificates is { } certificates)
         {
-            // Copy the certificates in as files: others may run the image, and the engine exposes environment
-            // variables.
+            // Copy the certificates into the container. They would not stay secret in the image, which other users may
+            // run, or in environment variables, which the Docker API exposes.
             var directory = ContainerLayout.CertificateDirectory[1..] + "/";
             await PutAsync(container, "/",
             [
@@ -124,7 +124,7 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
     /// <summary>Extracts files into a directory of a container. The container need not be running.</summary>
     public async Task PutAsync(string container, string directory, IEnumerable<TarEntry> entries)
     {
-        // Compress the archive, because the file that fills a volume is all zeros.
+        // Compress the archive, because the large filler file of the disk-full fault contains only zeros.
         using var archive = new MemoryStream();
         await using (var tar = new TarWriter(new GZipStream(archive, CompressionLevel.Fastest, leaveOpen: true)))
         {

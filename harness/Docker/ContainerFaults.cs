@@ -12,7 +12,7 @@ namespace Testbed.Harness.Clusters.Docker;
 /// </summary>
 internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
 {
-    /// <summary>Length of a quota period, the kernel's default.</summary>
+    /// <summary>The length of a CPU quota (CFS) period. This is the kernel's default.</summary>
     public const long CpuPeriodMicros = 100_000;
 
     private const long MinMemoryBytes = 6 << 20;
@@ -42,8 +42,8 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     public static long QuotaOf(double? cpus) => cpus is null ? -1 : (long)(cpus * CpuPeriodMicros);
 
     /// <summary>
-    /// Throws <see cref="ClusterStartException"/> if the run needs a limit that the engine does not support. The engine
-    /// itself would only warn and ignore the limit.
+    /// Throws <see cref="ClusterStartException"/> if the run needs a CPU or memory limit that the Docker engine does
+    /// not support. Docker itself would only print a warning and ignore the limit.
     /// </summary>
     public static void RequireLimits(SystemInfoResponse engine, ClusterOptions options)
     {

@@ -12,8 +12,9 @@ using static Testbed.Harness.Clusters.Containers.ContainerLayout;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// Runs nodes in containers on a dedicated network with fixed addresses. A node keeps its container, and so its data,
-/// until it is wiped. An external node that needs more than a single program gets a <see cref="Sandbox"/>.
+/// Runs nodes in containers on a dedicated network with fixed addresses. A node's container and data are reused across
+/// restarts until the node is wiped. If an external store needs more than one program per node, each node gets a
+/// <see cref="Sandbox"/>.
 /// </summary>
 internal sealed class DockerHost(ClusterOptions options) : INodeHost
 {
@@ -21,7 +22,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     private const int FirstLinkPort = 7100;
     private static readonly TimeSpan ProxyTimeout = TimeSpan.FromSeconds(20);
 
-    // The latest incarnation of each node. Null before the first start and after a wipe.
+    // The most recently started container of each node. Null before the first start and after a wipe.
     private readonly RunningContainer?[] _lives = new RunningContainer?[options.Nodes];
     private readonly string?[] _ids = new string?[options.Nodes];
     private readonly Sandbox?[] _sandboxes = new Sandbox?[options.Nodes];
@@ -56,7 +57,10 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
 
     public bool PortWasTaken { get; private set; }
 
-    /// <summary>False for built-in nodes, which inject sync faults in-process and so need no local engine.</summary>
+    /// <summary>
+    /// Whether the harness intercepts the nodes' fsync calls. False for built-in nodes, which inject sync faults
+    /// in-process and therefore also work with a remote Docker engine.
+    /// </summary>
     public bool WatchesSyncs => !options.System.HasInProcessFaults;
 
     public Engine Engine => _containers!.Engine;
@@ -68,8 +72,8 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         ProgramFiles.Of(options.System.Program ?? options.NodeProgram).With(options.System.Tools);
 
     /// <summary>
-    /// True if nodes get sandboxes. With the link proxy, every external node needs one, because its open sockets are
-    /// listed there.
+    /// True if each node gets a sandbox container. When the link proxy is used, every node of an external store needs a
+    /// sandbox, because the harness lists the node's open sockets from inside it.
     /// </summary>
     private bool HasSandboxes =>
         !options.System.UsesBundledNode && (!options.System.IsOneProgram || _cluster!.Launch.LinkProxy);
@@ -77,14 +81,16 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     public IEnumerable<FaultProvider> Faults(Cluster cluster) => new ContainerFaults(this, cluster).Providers;
 
     /// <summary>
-    /// Creates a CPU meter. The engine forwards the nodes' traffic and restarts them, so its processes and their
-    /// descendants are charged to the store.
+    /// Creates a CPU meter. The CPU time of the Docker daemons and their descendants is attributed to the store,
+    /// because Docker forwards the nodes' traffic and restarts the nodes.
     /// </summary>
     public Func<CpuReading> MeterCpu() => new CpuMeter(stat => !Engine.IsOnThisMachine ? null
         : _proxy?.Tree?.Known.Any(known => known.Pid == stat.Pid) == true ? ProcessRole.LinkProxy
         : stat.Name is "dockerd" or "containerd" or "containerd-shim" ? ProcessRole.Store : null).Read;
 
-    /// <summary>The id of a node's container; throws <see cref="NodeControlException"/>.</summary>
+    /// <summary>
+    /// Returns the id of a node's container. Throws <see cref="NodeControlException"/> if the node has no container.
+    /// </summary>
     public string ContainerOf(int node) =>
         _ids[node] ?? throw new NodeControlException($"{LinkPlan.NodeName(node)} has no container");
 
@@ -117,8 +123,8 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
                 .ConfigureAwait(false);
             if (HasSandboxes || (!options.System.UsesBundledNode && options.NodeDiskBytes is not null))
             {
-                // Prefer this machine's cat, since the store's image may lack it. Fall back to the store's image if no
-                // image can be built.
+                // Idle containers run cat. Build an image with the local cat binary, because the store's image may not
+                // include it. Fall back to the store's image if that is not possible.
                 _idleImage = NodeImage.CanBeMadeFor(Engine) && ProgramSearch.Find("cat", "/") is { } cat
                     ? await NodeImage.EnsureAsync(Engine, ProgramFiles.Of(cat), "testbed-cat", cancel)
                         .ConfigureAwait(false)
@@ -207,7 +213,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         }
         catch (EngineException e)
         {
-            // The run's result does not depend on it.
+            // Only warn, because a failed cleanup does not affect the run's result.
             options.Warn($"containers may be left behind: {e.Message}");
         }
         finally

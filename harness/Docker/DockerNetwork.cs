@@ -12,7 +12,7 @@ namespace Testbed.Harness.Clusters.Docker;
 /// <param name="Prefix">The first three octets of all addresses, such as <c>172.28.5</c>.</param>
 internal sealed record DockerNetwork(string Id, string Prefix)
 {
-    // 172.28 to 172.31 are private (RFC 1918) and come after the ranges that engines allocate first.
+    // 172.28.0.0/14 is a private range (RFC 1918), and Docker allocates lower ranges first.
     private const int FirstBlock = 28;
     private const int LastBlock = 31;
     private const int FirstNodeAddress = 10;

@@ -5,8 +5,8 @@ using Testbed.Harness.Clusters.Containers;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// Logs the engine's events for a cluster's containers (start, die, kill, oom, pause, ...) to a file, as evidence of
-/// the faults that is independent of the harness.
+/// Logs Docker's events for a cluster's containers (start, die, kill, oom, pause, ...) to a file. The log provides
+/// independent evidence that the injected faults happened.
 /// </summary>
 internal sealed class EngineEvents : IAsyncDisposable
 {
@@ -42,7 +42,7 @@ internal sealed class EngineEvents : IAsyncDisposable
         }
         catch (Exception)
         {
-            // The stream ends on disposal or when the engine stops. The run does not depend on it.
+            // The event stream ends on disposal or when Docker stops. Ignore this, because the event log is optional.
         }
     }
 

@@ -9,7 +9,9 @@ public sealed class EngineException(string message, HttpStatusCode? status = nul
     /// <summary>The HTTP status of the engine's response. Null if there was no response.</summary>
     internal HttpStatusCode? Status => status;
 
-    /// <summary>True if a host port was already in use. The error text changed in Docker 28.</summary>
+    /// <summary>
+    /// True if a host port was already in use. Several messages are matched because Docker 28 changed the wording.
+    /// </summary>
     internal bool IsPortTaken =>
         FailedWith("port is already allocated", "failed to bind host port", "address already in use");
 

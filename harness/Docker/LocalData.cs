@@ -18,7 +18,8 @@ internal sealed class LocalData : IDisposable
     private const string LauncherDirectory = "/.testbed";
     private const string DefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-    // World-writable, because the image's user is unknown. The parent directories keep other users out.
+    // Mode 0777, because the user that the image runs as is unknown. The permissions of the parent directories prevent
+    // access by other local users.
     private const int Everybody = 0x1FF;
     private const int OwnerOnly = 0x1C0;
     private static readonly TimeSpan LauncherTimeout = TimeSpan.FromSeconds(10);
@@ -27,7 +28,7 @@ internal sealed class LocalData : IDisposable
     private readonly IReadOnlyList<SyncWatch> _watches;
     private readonly string _data;
 
-    // In the temp directory, because the path of a Unix socket must be short.
+    // The launchers and their sockets are stored in the temp directory, because Unix socket paths must be short.
     private readonly string _launchers = Directory.CreateTempSubdirectory("testbed-").FullName;
     private readonly Reaper? _reaper;
 
@@ -68,7 +69,8 @@ internal sealed class LocalData : IDisposable
     }
 
     /// <summary>
-    /// Mounts the node's data and, if syncs are intercepted, makes the launcher the container's entry point.
+    /// Mounts the node's data directory. If fsync calls are intercepted, also replaces the container's entry point with
+    /// a <c>SyncLauncher</c>.
     /// </summary>
     public async Task FitAsync(CreateContainerParameters plan, int node)
     {

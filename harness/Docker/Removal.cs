@@ -6,13 +6,16 @@ using Testbed.Harness.Clusters.Containers;
 
 namespace Testbed.Harness.Clusters.Docker;
 
-/// <summary>Removes the Docker objects of this harness's cluster, or those left behind by dead harnesses.</summary>
+/// <summary>
+/// Removes the Docker objects of the current cluster, or objects left behind by harness processes that have exited.
+/// </summary>
 internal static class Removal
 {
     private const int MaxRounds = 5;
 
     /// <summary>
-    /// No new round starts after this time. Otherwise a hung engine would block the user for minutes.
+    /// The time limit for retrying a removal. Without it, an unresponsive Docker engine would block the user for
+    /// minutes.
     /// </summary>
     private static readonly TimeSpan RoundsTimeout = TimeSpan.FromSeconds(30);
 
@@ -22,8 +25,8 @@ internal static class Removal
     /// <summary>Kills and removes a container. Also succeeds if the container no longer exists.</summary>
     public static async Task<bool> ContainerAsync(IContainerOperations api, string id)
     {
-        // A frozen process dies only when it is thawed. Kill it first so that it does not run again. Errors for a
-        // container that is not paused or not running are ignored.
+        // A paused container handles SIGKILL only after it is unpaused. Send the signal first so that the container
+        // does not resume work. Ignore errors, because the container may not be paused or running.
         await TryAsync(c => api.KillContainerAsync(id, new() { Signal = "SIGKILL" }, c)).ConfigureAwait(false);
         await TryAsync(c => api.UnpauseContainerAsync(id, c)).ConfigureAwait(false);
         return await TryAsync(c => api.RemoveContainerAsync(id, new() { Force = true, RemoveVolumes = true }, c))
@@ -57,8 +60,8 @@ internal static class Removal
     ];
 
     /// <summary>
-    /// Removes the objects left behind by dead harnesses. With <paramref name="all"/>, also removes those of running
-    /// harnesses.
+    /// Removes the objects left behind by harness processes that have exited. If <paramref name="all"/> is true, also
+    /// removes objects that are still in use.
     /// </summary>
     public static Task<Removed> LeftoversAsync(Engine engine, bool all) =>
         MatchingAsync(engine, null, part => all || IsOrphan(part));

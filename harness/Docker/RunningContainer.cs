@@ -23,7 +23,7 @@ internal sealed class RunningContainer : IRunningNode
     private readonly string _stopSignal;
     private readonly INodeResources _resources;
 
-    // Never disposed: without a timer there is nothing to free.
+    // This source is never disposed. It has no timer, so it holds no resources.
     private readonly CancellationTokenSource _ended = new();
     private volatile bool _isSignalled;
 
@@ -49,7 +49,10 @@ internal sealed class RunningContainer : IRunningNode
     /// <summary>True once the container has exited, shortly before <see cref="Exit"/> completes.</summary>
     public bool HasEnded => _ended.IsCancellationRequested;
 
-    /// <summary>Called when the container exits, to set <see cref="NodeEnd.Interference"/>.</summary>
+    /// <summary>
+    /// A callback that runs when the container exits and returns an explanation if fault injection may have caused the
+    /// exit. The result is stored in <see cref="NodeEnd.Interference"/>.
+    /// </summary>
     public Func<string?> Interference { get; set; } = () => null;
 
     public string MetricSource => _resources.Source;

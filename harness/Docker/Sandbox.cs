@@ -17,8 +17,8 @@ internal sealed class Sandbox(
     ClusterContainers containers, ClusterOptions options, NodeLaunch node, RunningContainer holder,
     Func<string, IReadOnlyList<string>, CreateContainerParameters> plan)
 {
-    // World-writable, since the image's user is unknown. Without capabilities, even root cannot write to another user's
-    // files.
+    // The files are world-writable because the user that the image runs as is unknown. The containers drop all
+    // capabilities, so even root could not otherwise write to another user's files.
     private const UnixFileMode Anybody = (UnixFileMode)0b111_111_111;
 
     private readonly Dictionary<string, RunningContainer> _sidecars = [];
@@ -66,7 +66,7 @@ internal sealed class Sandbox(
         {
             var sidecar = Join(plan($"{node.Name}-{name}", command));
 
-            // Use a number, because a sidecar's name may not be a valid container name.
+            // Name the container by the sidecar's index, because the sidecar's name may not be a valid container name.
             sidecar.Name = FormattableString.Invariant($"{containers.Name}-{node.Name}-sidecar{_sidecars.Count}");
             _sidecars[name] = await RunningContainer.StartAsync(
                 containers.Engine, await containers.CreateAsync(sidecar).ConfigureAwait(false)).ConfigureAwait(false);

@@ -11,7 +11,8 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 internal sealed class KubeOwners(string directory)
 {
     /// <summary>
-    /// Marker files are deleted at this age, since their Kubernetes cluster may no longer be reachable.
+    /// The age at which marker files are deleted. Normal cleanup never removes a marker if its Kubernetes cluster is no
+    /// longer reachable.
     /// </summary>
     private static readonly TimeSpan LongestLife = TimeSpan.FromDays(90);
 
@@ -59,7 +60,8 @@ internal sealed class KubeOwners(string directory)
     private static string MachineOf(V1ObjectMeta part) => OwnerOf(part).Split('/')[0];
 
     /// <summary>
-    /// Checks the host name as well as the marker file, because several machines may share the directory.
+    /// Returns true if this user created the object from this machine. Checks the host name as well as the marker file,
+    /// because several machines may share the marker directory.
     /// </summary>
     private bool IsMine(V1ObjectMeta part) =>
         MachineOf(part) == Environment.MachineName && File.Exists(FileOf(ClusterOf(part)));

@@ -20,7 +20,7 @@ internal static class KubeRefusal
         "; choose a --namespace that allows Pods at the 'restricted' security level to set their own user ID; see "
         + "docs/guides/kubernetes.md";
 
-    /// <summary>Converts the exception of a failed API call.</summary>
+    /// <summary>Converts the exception from a failed API call to a <c>KubeException</c>.</summary>
     public static KubeException Of(Exception e)
     {
         HttpStatusCode? status = e switch

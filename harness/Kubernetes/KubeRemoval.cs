@@ -5,8 +5,8 @@ using k8s.Models;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// Deletes the Kubernetes objects of this harness's cluster, or those left behind by dead harnesses. Only objects with
-/// a Testbed label are touched.
+/// Deletes the Kubernetes objects of the current cluster, or objects left behind by harness processes that have exited.
+/// Only objects with a Testbed label are deleted.
 /// </summary>
 internal static class KubeRemoval
 {
@@ -25,8 +25,8 @@ internal static class KubeRemoval
         MatchingAsync(api, KubeLabels.Selector(cluster), _ => true);
 
     /// <summary>
-    /// Deletes the objects left behind by dead harnesses. With <paramref name="all"/>, also deletes those of running
-    /// harnesses.
+    /// Deletes the objects left behind by harness processes that have exited. If <paramref name="all"/> is true, also
+    /// deletes objects that may still be in use.
     /// </summary>
     public static Task<Removed> LeftoversAsync(KubeApi api, bool all) =>
         MatchingAsync(api, KubeLabels.Selector(null), part => all || KubeOwners.OfUser.IsLeftOver(part));

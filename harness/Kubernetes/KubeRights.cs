@@ -50,7 +50,7 @@ internal static class KubeRights
     internal static IEnumerable<(string Resource, string Verb)> NeededBy(ClusterOptions options) =>
         All.Where(right => right switch
         {
-            // Cleanup lists every resource type.
+            // The list permission is always required, because cleanup lists every resource type.
             (_, "list") => true,
             ("pods/log", _) => false,
             ("pods/portforward", _) => !options.Kube.IsDirect(options.NodeAccess),

@@ -10,8 +10,8 @@ using static Testbed.Harness.Clusters.Containers.ContainerLayout;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// Runs each incarnation of a node in a new Pod, behind a Service with a stable address. All objects carry the
-/// cluster's label.
+/// Runs nodes on Kubernetes. Each start of a node creates a new Pod, behind a Service with a stable address. All
+/// objects carry the cluster's label.
 /// </summary>
 internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
 {
@@ -158,7 +158,7 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
         }
         catch (KubeException e)
         {
-            // The run's result does not depend on it.
+            // Only warn, because a failed cleanup does not affect the run's result.
             options.Warn($"Pods may be left behind: {e.Message}; "
                 + "remove them with: harness cluster prune --cluster kubernetes");
         }

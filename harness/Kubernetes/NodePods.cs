@@ -4,7 +4,7 @@ using Testbed.Harness.Clusters.Links;
 
 namespace Testbed.Harness.Clusters.Kubernetes;
 
-/// <summary>Derives the plans of the nodes' Pods from the cluster options.</summary>
+/// <summary>Builds the <c>PodPlan</c> for each node from the cluster options.</summary>
 internal static class NodePods
 {
     public static string ImageOf(ClusterOptions options) =>

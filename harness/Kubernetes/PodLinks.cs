@@ -137,7 +137,8 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
     }
 
     /// <summary>
-    /// Keeps only the byte totals of a counter line. Used for a proxy that has exited and so has nothing queued.
+    /// Removes everything except the byte totals from a line of proxy counters. The other counters no longer apply once
+    /// the proxy has exited.
     /// </summary>
     internal static string BytesIn(string line)
     {
@@ -147,8 +148,8 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
     }
 
     /// <summary>
-    /// Registers a proxy and returns null if it has the current rules. Otherwise returns the rules to send first. This
-    /// ensures that a proxy never receives older rules after newer ones.
+    /// Registers a proxy and returns null if the rules last sent to it are still current. Otherwise returns the current
+    /// rules, which the caller must send before trying again. This prevents a proxy from receiving rules out of order.
     /// </summary>
     private string? Take(int node, LinkControl proxy, string? told)
     {

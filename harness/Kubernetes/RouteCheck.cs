@@ -18,7 +18,8 @@ internal sealed class RouteCheck(Func<Task<string>> socketTables, int port)
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
     /// <summary>
-    /// The number of probe connections. It exceeds what other nodes could open and close at the same time by chance.
+    /// The number of probe connections. It is large enough that unrelated connections from other nodes cannot be
+    /// mistaken for the probe.
     /// </summary>
     private const int Connections = 8;
 
@@ -42,7 +43,7 @@ internal sealed class RouteCheck(Func<Task<string>> socketTables, int port)
         return true;
     }
 
-    /// <summary>Throws <see cref="KubeException"/> unless the address leads to the Pod in time.</summary>
+    /// <summary>Waits until the address routes to the Pod. Throws <see cref="KubeException"/> on timeout.</summary>
     public async Task RequireAsync(string address, TimeSpan timeout, CancellationToken cancel)
     {
         var waited = Stopwatch.StartNew();

@@ -5,7 +5,8 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// A node in its Pod. Signals reach all processes of its container, through the sidecar's shell.
+/// A node that is running in a Pod. Signals are sent through the sidecar's shell to all processes in the node's
+/// container.
 /// </summary>
 internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access, Func<Task<bool>> answers)
     : IRunningNode, IAsyncDisposable
@@ -14,7 +15,8 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
     private static readonly TimeSpan StateTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The delay before an exit is classified, because a failing machine may stop one container before the other.
+    /// How long to wait before determining why a node exited. If the machine is failing, the node's container may stop
+    /// before the sidecar does, which would look like a crash.
     /// </summary>
     private static readonly TimeSpan Doubt = TimeSpan.FromSeconds(2);
 
@@ -23,7 +25,7 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
     private readonly Lock _lock = new();
     private Task _judging = Task.CompletedTask;
 
-    // The exit description for the last signal sent. Null if no signal was sent.
+    // The exit cause to report, based on the last signal sent to the node. Null if no signal was sent.
     private volatile string? _signalled;
 
     public string Where { get; } = $"Pod {pod.ShortId} on {pod.Machine}";

@@ -11,7 +11,7 @@ using static Testbed.Reports.Units;
 namespace Testbed.Harness.Cli.Commands;
 
 /// <summary>
-/// <c>check</c>: checks a history of single-key operations or transactions against consistency promises.
+/// <c>check</c>: checks a history of single-key operations or transactions against consistency guarantees.
 /// </summary>
 internal static class CheckCommand
 {
@@ -92,7 +92,7 @@ internal static class CheckCommand
                     Write(context, check, verdict, judged);
                 }
 
-                // Write the page last, so that the verdict is printed even if writing fails.
+                // Write the HTML timeline last, so that the verdict is printed even if the file cannot be written.
                 if (parse.GetValue(timeline) is { } page)
                 {
                     Draw(judged, verdict, parse.GetRequiredValue(path), Path.GetFullPath(page, context.DirectoryPath));
@@ -137,8 +137,8 @@ internal static class CheckCommand
             "--promises: cannot check 'cache' on a history that contains appends; choose another guarantee");
         var check = HistoryCheck.Run(history, summary?.Check.CorruptReads ?? 0, reading.Cancel);
 
-        // In a history, the writes of the load phase look like successful updates. The summary counts only measured
-        // operations.
+        // Use the summary to check that operations succeeded during the measurement phase. The history alone is not
+        // enough, because the writes of the initial load also appear in it as successful updates.
         var noProof = history.WhyNoProof();
         if ((summary ?? SummaryBeside(path)) is { Complete: true } measured
             && SuccessRule.WhyNoProof(measured.Operations) is { } why)
@@ -233,12 +233,12 @@ internal static class CheckCommand
                 + "whose loss would go undetected");
         }
 
-        // Omit staleness if the history has no timestamps, since the ages would be event counts.
+        // Omit staleness if the history has no timestamps, because it would be measured in events rather than time.
         context.Out.Write(PromiseBlocks.Text(
             judged.Findings, check.Texts?.CountsEvents == true ? [] : check.Staleness, context.Width));
 
-        // For a weaker promise, print its example. For linearizability, print the smallest counterexample of each
-        // invalid key. --json lists them all.
+        // If a guarantee weaker than linearizability was violated, print an example of the violation. Otherwise print
+        // the smallest counterexample for each invalid key. The full list is available with --json.
         var isWeaker = judged.Broken is not [{ Promise: Promise.Linearizable }, ..];
         var examples = isWeaker ? judged.Broken.Select(broken => broken.Example).Append(judged.Example)
             : check.WrongData.Take(check.CorruptReads > 0 ? 1 : 0)

@@ -7,7 +7,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>compare</c>: compares existing runs, or performs the runs first.</summary>
+/// <summary><c>compare</c>: compares existing runs, or benchmarks several stores and compares the results.</summary>
 internal static class CompareCommand
 {
     public static CliCommand Create(CliContext context)

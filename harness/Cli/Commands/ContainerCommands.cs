@@ -69,8 +69,8 @@ internal static class ContainerCommands
             + "one next to the harness]");
 
     /// <summary>
-    /// Builds an image and prints the result. Failures are rethrown as engine errors, because "the cluster did not
-    /// start" would be misleading here.
+    /// Builds an image and prints the result. Failures are rethrown as <c>EngineException</c>, because a
+    /// <c>ClusterStartException</c> would be reported as "the cluster did not start".
     /// </summary>
     internal static async Task<int> MakeAsync(
         CliContext context, string? program, Func<string?, ProgramFiles> filesWith, string? tag,

@@ -26,8 +26,8 @@ internal static class RerunCommand
     }
 
     /// <summary>
-    /// Adds a run argument to a command and sets its action. The action receives the earlier run's directory, the
-    /// options for repeating it, and a description of any differences.
+    /// Adds the RUN argument to a command and sets the command's action. The action receives the original run's
+    /// directory, the options for repeating that run, and a message that says how the rerun differs, if it does.
     /// </summary>
     public static CliCommand Does(
         CliCommand command, CliContext context,

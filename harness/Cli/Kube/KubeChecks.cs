@@ -7,7 +7,9 @@ namespace Testbed.Harness.Cli.Kube;
 /// <summary>Implements the diagnostic and cleanup commands for Kubernetes.</summary>
 internal static class KubeChecks
 {
-    /// <summary>The result of one check. A failure that is not fatal does not prevent runs.</summary>
+    /// <summary>
+    /// The result of one diagnostic check. A failed check prevents runs only if <c>IsFatal</c> is true.
+    /// </summary>
     public sealed record Found(bool IsOk, string Text, bool IsFatal = true);
 
     /// <summary>Implements <c>cluster prune --cluster kubernetes</c>.</summary>

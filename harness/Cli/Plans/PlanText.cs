@@ -12,7 +12,10 @@ namespace Testbed.Harness.Cli.Plans;
 /// <summary>Describes a run's plan as text. Times are in seconds from the start of the measurement.</summary>
 internal static class PlanText
 {
-    /// <summary>The approximate fixed overhead of a run: startup, read-back, checking and charts.</summary>
+    /// <summary>
+    /// The approximate fixed overhead of a run, in seconds: cluster startup, the final read of all keys, the history
+    /// check and chart rendering.
+    /// </summary>
     private const double DefaultSeconds = 8;
 
     /// <summary>The approximate rate at which records are loaded and read back.</summary>

@@ -55,7 +55,7 @@ internal static partial class OptionFile
 
     private static string Shorten(string line) => line.Length <= 60 ? line : line[..57] + "...";
 
-    // Comments may precede the object.
+    // Matches the start of a JSON object, allowing for leading whitespace and comments.
     [GeneratedRegex(@"^(?>\s+|//.*|/\*[\s\S]*?\*/)*\{")]
     private static partial Regex JsonStart();
 

@@ -42,9 +42,9 @@ internal static class OptionSources
         select (name, flag);
 
     /// <summary>
-    /// Recovers the options of a run recorded by version 2abd54a or b8afb92, which stored a command line instead of a
-    /// spec. For a run within a comparison, 2abd54a stored the comparison's command line, so the run's own values come
-    /// from the rest of the manifest.
+    /// Recovers the options of a run recorded by harness version 2abd54a or b8afb92. Those versions stored the command
+    /// line instead of a run spec. If the run was part of a comparison, 2abd54a stored the <c>compare</c> command line,
+    /// so the options specific to the run are taken from other fields of the manifest.
     /// </summary>
     public static IEnumerable<(string Name, string Text)> OfArguments(Manifest manifest, ParseResult now)
     {

@@ -7,8 +7,8 @@ using Testbed.Reports;
 namespace Testbed.Harness.Cli.Views;
 
 /// <summary>
-/// A live terminal display of a run: goodput and faults over time, current metrics, node states and recent events. Each
-/// row is labelled, and times match the summary.
+/// A live terminal display of a run: goodput and faults over time, current metrics, node states and recent events.
+/// Times are relative to the start of the measurement phase, as in the run summary.
 /// </summary>
 internal sealed class LiveView : IRunView
 {

@@ -27,7 +27,7 @@ internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvide
 
     public bool FollowsEachRun => IsVerbose;
 
-    /// <summary>Prints the label immediately and leaves the line open for the outcome.</summary>
+    /// <summary>Prints the step's label without a newline, so that the outcome can be appended later.</summary>
     public void StepBegins(string label)
     {
         lock (_lock)

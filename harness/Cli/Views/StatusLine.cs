@@ -25,7 +25,7 @@ internal static class StatusLine
         return string.Join("  ", parts);
     }
 
-    /// <summary>Formats the elapsed and total measurement time, on the same scale as the summary.</summary>
+    /// <summary>Formats the elapsed time and the total duration of the measurement phase.</summary>
     public static string Time(LiveStatus status) => status.Seconds is { } seconds
         ? string.Create(CultureInfo.InvariantCulture,
             $"{Math.Round(Math.Min(seconds, status.TotalSeconds)) + 0.0,3:F0} s of {status.TotalSeconds:F0} s")

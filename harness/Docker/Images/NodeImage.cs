@@ -6,7 +6,7 @@ using Testbed.Harness.Clusters.Containers;
 
 namespace Testbed.Harness.Clusters.Docker.Images;
 
-/// <summary>An image that is in the engine and ready to run.</summary>
+/// <summary>An image that is loaded into Docker and ready to run.</summary>
 /// <param name="Build">How the program was compiled. Empty if the harness did not build the image.</param>
 /// <param name="LoadedIn">The time taken to build and load the image. Null if it already existed.</param>
 internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan? LoadedIn)

@@ -5,10 +5,15 @@ namespace Testbed.Harness.Series;
 /// <summary>The purpose of a series, which determines which runs are retried and which are kept on disk.</summary>
 internal enum SeriesPurpose
 {
-    /// <summary>Timings matter, and a retry must not hide a failure of the store. Every run is kept.</summary>
+    /// <summary>
+    /// The series measures performance. A retry must not hide a failure of the store, and every run is kept on disk.
+    /// </summary>
     Measuring,
 
-    /// <summary>Timings do not matter. There may be thousands of runs, so only a few are kept.</summary>
+    /// <summary>
+    /// The series searches for failures, so timing noise is ignored. There may be thousands of runs, so only a few are
+    /// kept on disk.
+    /// </summary>
     FindingFailures,
 }
 
@@ -22,8 +27,9 @@ internal enum RetryReason
 internal sealed class RetryPolicy(SeriesPurpose purpose)
 {
     /// <summary>
-    /// The number of undisturbed attempts that earn one more retry of a disturbed attempt. A series starts with one
-    /// retry, so a constantly busy machine costs only one extra attempt.
+    /// Limits the retries caused by CPU interference from other processes. A series starts with one such retry, and
+    /// gains another after this many attempts without interference. A constantly busy machine therefore causes only one
+    /// extra attempt.
     /// </summary>
     private const int QuietAttemptsPerRepeat = 4;
 
@@ -33,7 +39,8 @@ internal sealed class RetryPolicy(SeriesPurpose purpose)
     /// <summary>Records an attempt and returns the reason to retry it, or null to accept it.</summary>
     public RetryReason? Decide(IReadOnlyList<Summary> runs, SeriesStep step, bool isLastAttempt)
     {
-        // A disturbance affects time-sliced runs equally, so their ratio remains valid.
+        // Ignore interference from other processes in time-sliced runs. It affects all compared runs equally, so the
+        // ratios between them remain valid.
         var isDisturbed = runs.Any(run => run is { IsDisturbed: true, Slices: null })
             && !step.ToleratesDisturbance(runs);
         if (!isDisturbed)
@@ -69,7 +76,8 @@ internal sealed class RetryPolicy(SeriesPurpose purpose)
     private static bool IsReplaceable(Summary run) => run.Verdict.Counts() || run.HasFailedByChance();
 
     /// <summary>
-    /// Returns true if the run shows data loss or damage. Even if permitted, that is a valid result on a busy machine.
+    /// Returns true if the run lost or damaged data. Such a run is not retried because of a busy machine, even if the
+    /// store's guarantees allow the loss.
     /// </summary>
     private static bool ShowsDamage(Summary run) => run.LostWrites > 0 || run.Reactions is not null;
 }

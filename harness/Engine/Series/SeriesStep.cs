@@ -22,31 +22,33 @@ internal sealed record SeriesStep(string Label, Func<int, IReadOnlyList<RunOptio
         init;
     }
 
-    /// <summary>Decides whether a run gave a usable result. Other runs may be retried.</summary>
+    /// <summary>Returns true if a run produced a usable result. If it returns false, the step may be retried.</summary>
     public Func<Summary, bool> IsConclusive { get; init; } = IsJudged;
 
     public int MaxAttempts { get; init; } = DefaultAttempts;
 
-    /// <summary>Decides whether to accept an attempt even though other programs disturbed one of its runs.</summary>
+    /// <summary>
+    /// Returns true to accept an attempt even though other processes competed for the CPU during one of its runs.
+    /// </summary>
     public Func<IReadOnlyList<Summary>, bool> ToleratesDisturbance { get; init; } = _ => false;
 
-    /// <summary>Whether retries stop once the budget is spent.</summary>
+    /// <summary>Whether to stop retrying this step when the time budget of the series runs out.</summary>
     public bool EndsWithBudget { get; init; }
 
     /// <summary>
-    /// Whether the command can do without this step. If so, an attempt that needs a retry after the budget is spent is
-    /// excluded instead, and the result has no runs.
+    /// Whether the step can be skipped. If an optional step needs a retry after the time budget has run out, the
+    /// attempt is discarded and the step's result contains no runs.
     /// </summary>
     public bool IsOptional { get; init; }
 
     /// <summary>Called with the runs of an attempt before it is retried.</summary>
     public Action<IReadOnlyList<FinishedRun>>? BeforeRetry { get; init; }
 
-    /// <summary>Returns true if the run reached a verdict on the store, whether good or bad.</summary>
+    /// <summary>Returns true if the run conclusively passed or failed.</summary>
     public static bool IsJudged(Summary run) => run.Verdict.Counts() || run.Verdict == VerdictKind.Invalid;
 }
 
-/// <summary>The last attempt of a step.</summary>
+/// <summary>The result of a step's final attempt.</summary>
 /// <param name="IsConclusive">True if every run gave a usable result.</param>
 internal sealed record StepResult(IReadOnlyList<FinishedRun> Runs, bool IsConclusive, int Attempts)
 {

@@ -5,8 +5,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Series;
 
 /// <summary>
-/// The view for the runs of a series. Forwards their progress only if the underlying view follows each run, and
-/// suppresses duplicate notes.
+/// Wraps the view that displays a series of runs. Suppresses duplicate messages, and forwards the progress of
+/// individual runs only if the wrapped view displays it.
 /// </summary>
 internal sealed class SeriesView(IRunView screen) : IRunView
 {
@@ -40,7 +40,7 @@ internal sealed class SeriesView(IRunView screen) : IRunView
 
     public void Note(string text)
     {
-        // The runs of a round may be concurrent.
+        // Lock, because the runs of a round may execute concurrently.
         lock (_notes)
         {
             if (_notes.Add(text))

@@ -32,7 +32,8 @@ internal sealed partial class CompareProgress : IDisposable
     public int Count => _runs.Count;
 
     /// <summary>
-    /// Returns true if the comparison can be resumed. It cannot if it uses a named image, whose content may change.
+    /// Returns true if the comparison can be resumed. Returns false if it refers to a container image by name, because
+    /// the image may have changed in the meantime.
     /// </summary>
     public static bool CanGoOn(CompareOptions options) => !options.Cells.SelectMany(cell => cell).Any(run =>
         run.Kind == ClusterKind.Kubernetes
@@ -151,7 +152,9 @@ internal sealed partial class CompareProgress : IDisposable
         ];
     }
 
-    /// <summary>Returns a store's description with its variables expanded, since their values may name files.</summary>
+    /// <summary>
+    /// Returns the text of the store description with its variables expanded, because their values may be file paths.
+    /// </summary>
     private static string DescriptionOf(RunOptions run)
     {
         if (run.System is not ExternalSystem store)
@@ -162,7 +165,7 @@ internal sealed partial class CompareProgress : IDisposable
         var text = new StringBuilder(store.SourceText);
         foreach (var (name, value) in store.File.Variables)
         {
-            // Also append the value, because the variable may be used only in an inherited description.
+            // Also append the value, because the variable may appear only in a store description that this one extends.
             text.Replace($"{{{name}}}", value).Append('\n').Append(value);
         }
 
@@ -172,7 +175,7 @@ internal sealed partial class CompareProgress : IDisposable
     private void Write(string text) => _disk.Try(() => _file.Write(Encoding.UTF8.GetBytes(text)));
 
     /// <summary>
-    /// Matches the words in a description that may be file paths, such as a script passed to a program.
+    /// Matches the words in a store description that may be file paths, such as a script passed to a program.
     /// </summary>
     [GeneratedRegex("""(\{here\}/)?(?<path>[^\s"'{}\\]+)""", RegexOptions.ExplicitCapture)]
     private static partial Regex Paths();

@@ -3,8 +3,8 @@ using Testbed.Harness.Runs.Specs;
 namespace Testbed.Harness.Series.Comparing;
 
 /// <summary>
-/// The defaults for a sweep over value sizes. Runs are short because there are many, load enough records to dominate a
-/// node's memory, and cap the byte rate at what a small machine can handle.
+/// The defaults for a sweep over value sizes. Each run is short, because a sweep has many runs. The data set is large
+/// enough to dominate a node's memory use, and the data rate is capped to suit a small machine.
 /// </summary>
 internal static class Sweep
 {

@@ -4,7 +4,7 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Series.Comparing;
 
-/// <summary>An option of a run, or one property of its workload.</summary>
+/// <summary>A run option or workload property that is varied in a comparison.</summary>
 internal sealed record VariedOption(Flag Flag, string? Property = null)
 {
     public string Name => Property ?? Flag.Name[2..];
@@ -31,8 +31,8 @@ internal sealed record VariedOption(Flag Flag, string? Property = null)
 }
 
 /// <summary>
-/// One <c>--side</c>, or one value of <c>--vary</c>: an option's value followed by any extra options, as in <c>ecc
-/// code=5,1</c>.
+/// A parsed <c>--side</c> argument, or one value of a <c>--vary</c> argument. It consists of a value for the main
+/// option, optionally followed by extra options, as in <c>ecc code=5,1</c>.
 /// </summary>
 /// <param name="Text">The original text.</param>
 /// <param name="Settings">The main option, followed by the extra options.</param>
@@ -83,7 +83,7 @@ internal sealed partial record Variant(
         return new Variant(text, [(new VariedOption(flag), text)], RunSpec.Empty.With(flag, value, null), null);
     }
 
-    /// <summary>Overrides a spec with this variant's options, except for the store.</summary>
+    /// <summary>Applies this variant's options, except <c>--strategy</c>, on top of a run spec.</summary>
     public RunSpec Over(RunSpec lower) => Spec.Without(Flags.Strategy).Over(lower.Without(
         [.. Settings.Select(setting => setting.Option.Flag).Where(flag => !flag.AddsUp)]));
 
@@ -106,7 +106,8 @@ internal sealed record Variation(VariedOption Option, IReadOnlyList<Variant> Val
     public bool IsOfSizes => Values.All(value => value.Spec.Has(Flags.ValueSize)) && Option.Flag == Flags.ValueSize;
 
     /// <summary>
-    /// The axis for reports. A label includes the extra options only if the value alone is ambiguous.
+    /// The chart axis for this option. Each point is labelled with its value, and also with its extra options if
+    /// several points have the same value.
     /// </summary>
     public SweepAxis Axis
     {

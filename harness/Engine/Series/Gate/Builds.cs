@@ -3,8 +3,8 @@ using Testbed.Reports;
 namespace Testbed.Harness.Series.Gate;
 
 /// <summary>
-/// Finds or builds the programs for both sides of a gate. A side is a path, <c>git:REF</c>, or null for the current
-/// work tree. The programs exist until this object is disposed.
+/// Finds or builds the baseline and candidate programs for a gate. Each is specified as a path, as <c>git:REF</c>, or
+/// as null for the current work tree. The programs remain available until this object is disposed.
 /// </summary>
 internal abstract class Builds : IAsyncDisposable
 {
@@ -13,8 +13,8 @@ internal abstract class Builds : IAsyncDisposable
     public static bool IsToBeBuilt(string? side) => side?.StartsWith(OfGit, StringComparison.OrdinalIgnoreCase) ?? true;
 
     /// <summary>
-    /// Returns the names of both sides if their node sources are identical, so that there is nothing to compare.
-    /// Returns null if they differ or a side is a prebuilt program.
+    /// Returns the names of the baseline and the candidate if their node source code is identical, in which case there
+    /// is nothing to compare. Returns null if the code differs or either one is a prebuilt program.
     /// </summary>
     public async Task<(string Baseline, string Candidate)?> FindSameAsync(
         string baseline, string? candidate, CancellationToken cancel)
@@ -41,7 +41,7 @@ internal abstract class Builds : IAsyncDisposable
             return (first, second);
         }
 
-        // Both names are resolved before the first build, which may take minutes.
+        // Resolve both git references before starting the first build, which may take minutes.
         var tree = await TreeAsync(cancel).ConfigureAwait(false);
         List<Source> sources = [];
         foreach (var side in sides.Where(IsToBeBuilt))
@@ -60,7 +60,8 @@ internal abstract class Builds : IAsyncDisposable
     protected abstract GateBuild Existing(string text);
 
     /// <summary>
-    /// Builds one or both sides. <paramref name="given"/> is the other side if that is a prebuilt program.
+    /// Builds the baseline, the candidate or both. If one of them is prebuilt, it is passed as
+    /// <paramref name="given"/>.
     /// </summary>
     protected abstract Task<IReadOnlyList<GateBuild>> BuildAsync(
         SourceTree tree, IReadOnlyList<Source> sources, GateBuild? given, CancellationToken cancel);

@@ -3,7 +3,9 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Series.Gate;
 
-/// <summary>The counters of a node program, or one line that says why there are none.</summary>
+/// <summary>
+/// The cost counters that a node program reported, or a one-line message that explains why they are unavailable.
+/// </summary>
 /// <param name="HasFailed">True if the program supports <c>--costs</c> but crashed, hung or printed invalid
 /// output.</param>
 internal sealed record CostAnswer(CostSheet? Sheet, string? Problem = null, bool HasFailed = false);
@@ -34,7 +36,7 @@ internal static class CostProbe
             return Failure("did not finish within a minute when run with --costs");
         }
 
-        // Older versions reject the option with a usage error.
+        // Older node programs reject --costs with a usage error.
         if (result.ExitCode == ExitCodes.Usage)
         {
             return new CostAnswer(null, $"{build.Name} is too old to report cost counters");

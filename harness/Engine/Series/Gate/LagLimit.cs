@@ -5,15 +5,22 @@ using Testbed.Results;
 namespace Testbed.Harness.Series.Gate;
 
 /// <summary>
-/// The schedule lag above which a run is retried. Repeated lag means that the machine is always busy, so the limit is
-/// raised; lagging runs are noisier, but the statistics account for that. A limit set by the user never changes.
+/// Tracks how far the load generator may fall behind schedule before a run is retried. If runs keep exceeding the
+/// limit, the machine is assumed to be permanently busy and the limit is raised. The resulting runs are noisier, but
+/// the statistics account for that. A limit set by the user is never changed.
 /// </summary>
 internal sealed class LagLimit(RunOptions run)
 {
-    /// <summary>The number of attempts needed to raise the default limit to its maximum and try that twice.</summary>
+    /// <summary>
+    /// The maximum number of attempts: enough to raise the default lag limit to its maximum, plus two attempts at that
+    /// limit.
+    /// </summary>
     public const int Attempts = 3 * LateAttemptsPerDoubling;
 
-    /// <summary>The highest limit. With more lag, latencies no longer reflect the nodes.</summary>
+    /// <summary>
+    /// The maximum lag limit. Beyond it, the measured latencies reflect delays in the load generator rather than in the
+    /// nodes.
+    /// </summary>
     private const long MaxNanos = 100_000_000;
 
     private const int LateAttemptsPerDoubling = 2;

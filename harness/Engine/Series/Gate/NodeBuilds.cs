@@ -5,15 +5,18 @@ using Testbed.Reports;
 namespace Testbed.Harness.Series.Gate;
 
 /// <summary>
-/// Builds the built-in stores and caches the builds by commit. Both sides are compiled the same way, with Native AOT if
-/// the machine supports it.
+/// Compiles the built-in stores and caches the builds by commit. The baseline and the candidate are compiled the same
+/// way, with Native AOT if the machine supports it.
 /// </summary>
 internal sealed class NodeBuilds(string directory, string cache, Action<string> note) : Builds
 {
     private const string ProgramName = "testbed-node";
     private const int KeptBuilds = 8;
 
-    /// <summary>An upper bound on a gate's duration. Builds used more recently are not evicted.</summary>
+    /// <summary>
+    /// The longest that a gate is expected to run. A cached build used within this period may still be in use, so it is
+    /// not evicted.
+    /// </summary>
     private static readonly TimeSpan LongestGate = TimeSpan.FromDays(1);
 
     /// <summary>
@@ -34,7 +37,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
     protected override async Task<IReadOnlyList<GateBuild>> BuildAsync(
         SourceTree tree, IReadOnlyList<Source> sources, GateBuild? given, CancellationToken cancel)
     {
-        // If the sources are identical, both sides share one build.
+        // If the node source code is identical, the baseline and the candidate share one build.
         var isSame = await tree.HasSameNodesAsync(sources[0].Commit, sources[^1].Commit, cancel).ConfigureAwait(false);
         var kind = given?.Kind ?? ProgramBuild.Aot;
         List<GateBuild> built = [];

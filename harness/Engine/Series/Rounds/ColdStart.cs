@@ -10,8 +10,8 @@ namespace Testbed.Harness.Series.Rounds;
 internal static class ColdStart
 {
     /// <summary>
-    /// The ratio of warm-up to steady CPU use above which nodes are cold. With a 2 s warm-up it is about 1 for native
-    /// stores and 1.7 for Garnet.
+    /// Nodes are considered to be still warming up if their CPU usage during the warm-up exceeds their steady-state
+    /// usage by this factor. With a 2 s warm-up, the ratio is about 1 for native stores and 1.7 for Garnet.
     /// </summary>
     private const double ColdRatio = 1.3;
 
@@ -31,7 +31,8 @@ internal static class ColdStart
     }
 
     /// <summary>
-    /// Sums the nodes' CPU time from the nearest samples, which are taken close to the phase boundaries.
+    /// Returns the nodes' total CPU time at the given instant, using each node's nearest sample. Samples are taken
+    /// close to the phase boundaries.
     /// </summary>
     private static double? CpuSecondsAt(RunData run, long nanos) => run.Nodes
         .GroupBy(row => row.Node)

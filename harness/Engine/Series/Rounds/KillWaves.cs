@@ -22,7 +22,9 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
     /// </summary>
     private const long QuickElectionNanos = 200 * Milli;
 
-    /// <summary>One wave that lasts long enough to show the degraded state.</summary>
+    /// <summary>
+    /// Plans a single wave of kills that keeps the nodes down long enough to measure degraded performance.
+    /// </summary>
     /// <param name="isQuick">True if an election and a restart take well under a second.</param>
     public static KillWaves Single(int kills, bool isQuick)
     {

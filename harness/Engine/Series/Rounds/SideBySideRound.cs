@@ -3,7 +3,9 @@ using Testbed.Harness.Runs.Planning;
 
 namespace Testbed.Harness.Series.Rounds;
 
-/// <summary>Executes the runs of a round concurrently, with all sides under load at the same time.</summary>
+/// <summary>
+/// Executes the runs of a round concurrently, with all compared clusters under load at the same time.
+/// </summary>
 internal static class SideBySideRound
 {
     public static async Task<IReadOnlyList<FinishedRun>> MakeAsync(

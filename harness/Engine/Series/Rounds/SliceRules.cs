@@ -5,25 +5,31 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Rounds;
 
-/// <summary>Decides whether the sides of a comparison can alternate in time slices.</summary>
+/// <summary>
+/// Decides whether a comparison can use time slicing, in which all clusters run at once and take turns receiving load.
+/// </summary>
 internal static class SliceRules
 {
     /// <summary>
-    /// The largest fraction of the machine's CPUs that idle nodes may use. More would slow down the active side.
+    /// The maximum fraction of the machine's CPUs that the idle clusters may use. Higher usage would slow down the
+    /// cluster that is being measured.
     /// </summary>
     private const double MaxIdleShare = 0.1;
 
     /// <summary>
-    /// A node's estimated memory per byte of data: a record is in both the store and the log, each with spare capacity.
+    /// The estimated bytes of node memory per byte of stored data. Each record is held in both the store and the log,
+    /// and both allocate spare capacity.
     /// </summary>
     private const double MemoryPerStoredByte = 4;
 
-    /// <summary>Returns the reason the options rule out slicing, or null if they allow it.</summary>
+    /// <summary>Returns the reason why time slicing cannot be used with these options, or null if it can.</summary>
     public static string? WhyNot(IReadOnlyList<RunOptions> sides, long memoryBytes) =>
         sides.Select(WhyNot).FirstOrDefault(reason => reason is not null)
         ?? (sides.Sum(MemoryOf) > memoryBytes ? "the clusters may not fit into memory together" : null);
 
-    /// <summary>Returns the reason the trial round rules out slicing, or null if it does not.</summary>
+    /// <summary>
+    /// Checks the results of a trial round. Returns the reason why time slicing cannot be used, or null if it can.
+    /// </summary>
     public static string? WhyNot(IReadOnlyList<Summary> trial, IReadOnlyList<string> names, int cpus)
     {
         foreach (var (run, name) in trial.Zip(names))
@@ -53,8 +59,8 @@ internal static class SliceRules
         or CauseKind.RecordsNotLoaded or CauseKind.NodeKilled or CauseKind.OutOfMemory or CauseKind.LoadShed;
 
     /// <summary>
-    /// Returns true if resource contention cannot explain a failure. It can make a cluster unresponsive, but not make
-    /// it crash or return wrong results.
+    /// Returns true if the failure cannot be explained by resource contention between the clusters. Contention can make
+    /// a cluster unresponsive, but should not cause crashes or incorrect results.
     /// </summary>
     private static bool IsFailureAloneToo(Cause cause) => cause.Blame == Blame.Store && !MayBeCrowding(cause)
         && cause.Kind is not (CauseKind.KeysUnanswered or CauseKind.NeverSucceeded);

@@ -8,26 +8,30 @@ using Testbed.Results;
 namespace Testbed.Harness.Series.Rounds;
 
 /// <summary>The plan for soak rounds: long runs without time slicing, optionally on a preconditioned store.</summary>
-/// <param name="Nanos">The measured time.</param>
+/// <param name="Nanos">The duration of the measurement phase.</param>
 internal sealed record SoakPlan(long Nanos)
 {
     public const long DefaultNanos = 30_000_000_000;
     public const long MaxPrecondition = 100_000;
 
     /// <summary>
-    /// The record count for an aged store. A thousand records would use less memory than an allocator's segments.
+    /// The maximum number of records to load when preconditioning a store. With only a thousand records, the data would
+    /// be smaller than the segments that a memory allocator reserves.
     /// </summary>
     private const long MaxRecords = 10_000;
 
-    /// <summary>The limits on records and operations are for values of this size, and shrink for larger ones.</summary>
+    /// <summary>
+    /// The value size that the maximum record and operation counts assume. Both counts are scaled down for larger
+    /// values.
+    /// </summary>
     private const double UsualValueBytes = 1024;
 
     private const long WarmupNanos = 1_000_000_000;
     private const long AfterKillNanos = 500_000_000;
 
     /// <summary>
-    /// A relaxed lag limit, because a soak is expensive to retry and its checks tolerate more noise than those of short
-    /// rounds.
+    /// The schedule lag limit for soak rounds. It is higher than for short rounds, because a soak round is expensive to
+    /// retry and its checks tolerate more noise.
     /// </summary>
     private const long MaxLagNanos = 100_000_000;
 
@@ -50,29 +54,37 @@ internal sealed record SoakPlan(long Nanos)
     public bool Recovers { get; init; }
 
     /// <summary>
-    /// Whether the sides run concurrently. This halves the time and exposes all sides to the same machine conditions.
+    /// Whether the compared configurations run concurrently. This halves the total time and exposes them to the same
+    /// machine conditions.
     /// </summary>
     public bool IsSideBySide { get; init; }
 
-    /// <summary>The number of operations that the slower side completes in a tenth of the measured time.</summary>
+    /// <summary>
+    /// The operation budget for preconditioning: the number of operations that the slowest configuration completes in a
+    /// tenth of the measurement phase.
+    /// </summary>
     private long Affordable { get; init; } = MaxPrecondition;
 
     /// <summary>
-    /// Returns true if the run stalled. A stalled baseline raises the limits, which can hide a stall in the candidate.
+    /// Returns true if the run stalled, meaning that its steady-state p99.9 latency exceeded 50 ms. A stall in the
+    /// baseline loosens the regression limits, which can hide a stall in the candidate.
     /// </summary>
     public static bool HasStalled(Summary run) =>
         run.Operations.Any(each => each is { Phase: PhaseNames.Steady, LatencyP999Us: > 50_000 });
 
     /// <summary>
-    /// Returns true if less than a tenth of the run was disturbed. Few machines stay quiet for a whole soak.
+    /// Returns true if other processes interfered with less than a tenth of the run. Some interference is tolerated,
+    /// because few machines stay idle for a whole soak round.
     /// </summary>
     public bool WasMostlyQuiet(Summary run) =>
         (run.Disturbance?.Spans ?? []).Sum(span => span.UntilNs - span.FromNs) < Nanos / 10;
 
-    /// <summary>Calibrates the plan from the rounds so far. Each round has one run per side.</summary>
+    /// <summary>
+    /// Calibrates the plan from the completed rounds. Each round has one run per compared configuration.
+    /// </summary>
     public SoakPlan After(IReadOnlyList<IReadOnlyList<Summary>> rounds, IReadOnlyList<RunOptions> sides, int cpus)
     {
-        // With fsync the sides share the disk queue, so a stall in one would stall them all.
+        // Do not run clusters concurrently with fsync: they share the disk queue, so one stall would affect them all.
         var canShare = rounds[^1].All(run => run.Slices is not null)
             && sides.All(side => side is { RatePerSecond: not null, Level: not Durability.Fsync });
         var operations = (long)(rounds.Max(round => round.Min(Goodput)) * Nanos / 1e10);
@@ -108,8 +120,9 @@ internal sealed record SoakPlan(long Nanos)
     }
 
     /// <summary>
-    /// Returns true if a round shows that the machine can run all sides at once. At light load most CPU time is wake-up
-    /// overhead, so only a saturation round shows the full headroom.
+    /// Returns true if a round shows that the machine has the capacity to run all configurations at once. CPU usage at
+    /// light load is mostly thread wake-up overhead, so only a round at maximum throughput reveals all the spare
+    /// capacity.
     /// </summary>
     private static bool ShowsRoomForAll(IReadOnlyList<Summary> round, IReadOnlyList<RunOptions> sides, int cpus)
     {
@@ -144,7 +157,8 @@ internal sealed record SoakPlan(long Nanos)
     }
 
     /// <summary>
-    /// Adds a kill at the end of the soak. The node restarts after the load ends and before the read-back.
+    /// Adds a node kill at the end of the soak round. The node restarts after the workload stops and before the keys
+    /// are read back for verification.
     /// </summary>
     private RunSpec WithKill(RunSpec spec, RunOptions run)
     {

@@ -10,7 +10,8 @@ namespace Testbed.Harness.Series.Searching;
 internal static class FindRateExecutor
 {
     /// <summary>
-    /// The run limit. A search that needs more is tracking drift in the machine's speed and may never converge.
+    /// The maximum number of runs. If a search needs more, the machine's speed is probably drifting and the search may
+    /// never converge.
     /// </summary>
     private const int MaxRuns = 40;
 
@@ -104,8 +105,8 @@ internal static class FindRateExecutor
     };
 
     /// <summary>
-    /// Returns true if overload explains a void run. Overload can disrupt the test itself, but does not excuse other
-    /// failures such as a crash.
+    /// Returns true if overload explains why a run's verdict is VOID. Overload may also cause failures in the test
+    /// itself, but is not accepted as the explanation for other failures, such as a node crash.
     /// </summary>
     private static bool WasOverloaded(Summary run, List<RateRun> earlier)
     {

@@ -14,19 +14,23 @@ internal sealed class RateSearch(double first)
     private const double Max = 10_000_000;
 
     /// <summary>
-    /// The confidence needed to stop: the probability that two steps (9 %) above the best rate is not sustainable.
+    /// The confidence needed to stop the search: the probability that a rate two steps (9 %) above the best passing
+    /// rate is not sustainable.
     /// </summary>
     private const double Sure = 0.97;
 
     /// <summary>
-    /// The posterior quantile to try next. It is below the median because a pass is more informative than a miss.
+    /// The posterior quantile to try next. It is below the median because a passing run is more informative than a
+    /// failing one.
     /// </summary>
     private const double Aim = 0.4;
 
-    /// <summary>The number of misses at the lowest rate after which the search gives up.</summary>
+    /// <summary>The number of failing runs at the lowest rate after which the search gives up.</summary>
     private const int MissesForNone = 3;
 
-    /// <summary>The number of misses at a rate after which confirmation moves to the next lower rate.</summary>
+    /// <summary>
+    /// The number of failing runs at a rate after which the search tries to confirm the next lower rate instead.
+    /// </summary>
     private const int MissesForLower = 2;
 
     private readonly List<RateTry> _tries = [];
@@ -46,7 +50,7 @@ internal sealed class RateSearch(double first)
     /// <summary>The rate to try next, or null if the search is done.</summary>
     public double? Next => RateOf(_next);
 
-    /// <summary>The step of each run that met the thresholds, highest first.</summary>
+    /// <summary>The rate steps of the runs that met the thresholds, in descending order.</summary>
     private IEnumerable<int> Kept => _tries.Where(run => run.IsMet).Select(run => run.Step).OrderDescending();
 
     /// <summary>Records the outcome of a run at the rate <see cref="Next"/>.</summary>
@@ -59,7 +63,9 @@ internal sealed class RateSearch(double first)
     private int? Below(int lowest) => RateOf(lowest - Doubling) >= _min ? lowest - Doubling
         : MissesAt(lowest) < MissesForNone ? lowest : null;
 
-    /// <summary>Returns the next higher step to try, or null if none is worth a run.</summary>
+    /// <summary>
+    /// Returns the next rate step to try above the best passing one, or null if no higher rate is worth trying.
+    /// </summary>
     private int? Above(int best)
     {
         if (Missed is null)
@@ -73,7 +79,8 @@ internal sealed class RateSearch(double first)
     }
 
     /// <summary>
-    /// Returns the step for a confirmation run, or null if no step closer to the best can be confirmed.
+    /// Returns the rate step for a confirmation run: the highest step above the second-best passing run, up to the best
+    /// one, that has not failed too often. Returns null if there is none.
     /// </summary>
     private int? Confirming()
     {

@@ -12,9 +12,9 @@ internal static class SearchedRun
     public const int TypicalCount = 20;
 
     /// <summary>
-    /// Creates the first run of a search. By default it is long enough for a p99 in each phase, and killed nodes stay
-    /// down, so that a third of the run is healthy and most of the rest is degraded. Throws
-    /// <see cref="UsageException"/>.
+    /// Creates the options for the first run of a rate search. By default, the run is long enough to estimate the p99
+    /// latency of each phase. Killed nodes are not restarted, so the cluster is healthy for a third of the run and
+    /// degraded for most of the rest. Throws <see cref="UsageException"/> if the options are invalid.
     /// </summary>
     public static RunOptions Of(RunSpec spec, RunContext context)
     {

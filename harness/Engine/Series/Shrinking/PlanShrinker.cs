@@ -11,7 +11,7 @@ internal enum TryOutcome
     /// <summary>The runs were inconclusive, so the plan may or may not reproduce the symptom.</summary>
     Inconclusive,
 
-    /// <summary>The budget is spent, or the user has interrupted the search.</summary>
+    /// <summary>The time budget ran out, or the user interrupted the search.</summary>
     Stopped,
 }
 
@@ -38,7 +38,8 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
     public bool HasUntestedPlans { get; private set; }
 
     /// <summary>
-    /// Returns the smallest plan that reproduced the symptom. Returns the whole plan if even that did not.
+    /// Returns the smallest fault plan that reproduced the symptom. Returns the original plan if the symptom could not
+    /// be reproduced at all.
     /// </summary>
     public async Task<TriedPlan> ShrinkAsync(IReadOnlyList<PlannedFault> whole)
     {
@@ -53,7 +54,8 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
     }
 
     /// <summary>Minimizes a plan that is known to reproduce the symptom.</summary>
-    /// <param name="suspected">A subset that is likely to reproduce it too, and is tried first.</param>
+    /// <param name="suspected">A subset of the faults that is likely to reproduce the symptom. It is tried
+    /// first.</param>
     public async Task<TriedPlan> FewerAsync(TriedPlan best, IReadOnlyList<PlannedFault>? suspected = null)
     {
         if (suspected?.Count < best.Faults.Count

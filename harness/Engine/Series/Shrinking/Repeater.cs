@@ -14,11 +14,13 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
 
     public IReadOnlyList<PlannedFault> Whole { get; } = run.CompilePlan().Faults;
 
-    /// <summary>The newest run that showed the symptom. Those before it had as many faults or more.</summary>
+    /// <summary>
+    /// The most recent run that reproduced the symptom. No earlier run reproduced it with fewer faults.
+    /// </summary>
     public FinishedRun? Shown => _repeat ?? shown;
 
     /// <summary>
-    /// The faults that took effect in <see cref="Shown"/>. Valid only while that is a run of the whole plan.
+    /// The faults that took effect in <see cref="Shown"/>. Valid only if that run used the complete fault plan.
     /// </summary>
     public IReadOnlyList<PlannedFault> Suspected =>
         Shown is null ? Whole : [.. Whole.IntersectBy(AppliedIn(Shown.Summary), fault => fault.Id)];
@@ -33,7 +35,7 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
             return TryOutcome.Stopped;
         }
 
-        // The whole plan runs unchanged, so that nothing but chance can keep the symptom from showing.
+        // Do not shorten a run that uses the complete fault plan, so that it matches the original run exactly.
         var options = faults.Count == Whole.Count ? run : ShortRun.Of(run, faults);
         _repeats++;
         var step = new SeriesStep(Invariant($"repeat {_repeats}: {faults.Count} of {Whole.Count} faults"), options)
@@ -43,7 +45,7 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
         };
         var result = await series.MakeAsync(step).ConfigureAwait(false);
 
-        // A run that was cut short can show the symptom, but cannot rule it out.
+        // An interrupted run counts if it reproduced the symptom, but is not evidence that the symptom is absent.
         if (series.Cancel.IsCancellationRequested && !shows(result.Run.Summary))
         {
             return TryOutcome.Stopped;
@@ -60,7 +62,7 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
         return TryOutcome.Shown;
     }
 
-    /// <summary>Marks the latest repeat that reproduced the symptom for deletion.</summary>
+    /// <summary>Allows the series to delete the files of the last run that reproduced the symptom.</summary>
     public void Release()
     {
         if (_repeat is not null)
@@ -70,8 +72,8 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
     }
 
     /// <summary>
-    /// Returns true if the run's only problem is a trigger that never fired. A removed fault may have caused the
-    /// trigger's event, in which case that fault is needed.
+    /// Returns true if the run's only problem is that a fault's trigger never fired. This counts as a conclusive
+    /// result: the triggering event may depend on one of the removed faults, which must then stay in the plan.
     /// </summary>
     private static bool HasWaitedInVain(Summary summary, FaultPlan plan) =>
         summary.Causes.All(cause => cause.Kind == CauseKind.FaultHadNoEffect)

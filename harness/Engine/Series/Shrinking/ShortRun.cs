@@ -4,7 +4,7 @@ using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Series.Shrinking;
 
-/// <summary>Builds a run with a subset of the faults, shortened to the time that they need.</summary>
+/// <summary>Creates a shortened run that injects only a subset of the original faults.</summary>
 internal static class ShortRun
 {
     private const long CalmNanos = 3_000_000_000;

@@ -23,7 +23,7 @@ internal sealed record ShrinkOptions
     /// <summary>The failure to reproduce.</summary>
     public required Symptom Symptom { get; init; }
 
-    /// <summary>Maximum runs of each plan.</summary>
+    /// <summary>The maximum number of runs for each candidate set of faults.</summary>
     public int Tries => Run.Spec.Get(TriesFlag);
 
     /// <summary>The time after which no new run starts.</summary>

@@ -4,7 +4,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Shrinking;
 
-/// <summary>A cause of a run's verdict that later runs try to reproduce.</summary>
+/// <summary>The failure in the original run that shrinking tries to reproduce.</summary>
 /// <param name="Text">The description shown to the user.</param>
 internal sealed record Symptom(Cause Cause, string Text)
 {
@@ -40,7 +40,8 @@ internal sealed record Symptom(Cause Cause, string Text)
         cause.Blame == Blame.Store && !VerdictTable.VerdictOf(cause).Counts();
 
     /// <summary>
-    /// Treats an exit without faults as a crash, so that the symptom still matches after all faults are removed.
+    /// Returns the cause type to use for comparison. A node exit in a run without faults is treated as a crash, so that
+    /// the symptom still matches after all faults have been removed.
     /// </summary>
     private static CauseKind KindOf(Cause cause) => cause.Kind == CauseKind.NodeEnded ? CauseKind.Crashed : cause.Kind;
 
