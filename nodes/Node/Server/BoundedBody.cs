@@ -7,8 +7,9 @@ using Testbed.Transport;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// Wraps a gRPC request body and charges its partially received message to a <see cref="FrameMemoryBudget"/>. The server
-/// buffers each message until it is complete, and would otherwise do so for unlimited calls.
+/// Wraps a gRPC request body and charges its partially received message to a <see cref="FrameMemoryBudget"/>. The
+/// server buffers each message until it is complete, so without the budget, concurrent calls could use unbounded
+/// memory.
 /// </summary>
 internal sealed class BoundedBody(HttpContext context, PipeReader body, IncomingFrame incoming, bool isStream)
     : PipeReader, IRequestBodyPipeFeature
