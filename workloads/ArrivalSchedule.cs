@@ -23,7 +23,7 @@ public sealed class ArrivalSchedule
     {
         _random = random;
         _gap = ratePerSecond is > 0 and <= 1e8 ? 1e9 / ratePerSecond : throw new ArgumentOutOfRangeException(
-            nameof(ratePerSecond), ratePerSecond, "a rate must be above 0 and at most 100,000,000 per second");
+            nameof(ratePerSecond), ratePerSecond, "the rate must be greater than 0 and at most 100,000,000 per second");
     }
 
     /// <summary>Creates a schedule with equal intervals. The first arrival is at time 0.</summary>

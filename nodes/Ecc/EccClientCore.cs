@@ -12,8 +12,8 @@ public sealed class EccClientCore : IClientCore
 {
     /// <summary>The error message for a compare-and-set request.</summary>
     internal const string NoCompareAndSet =
-        "ecc has no compare-and-set: an erasure-coded write cannot determine the key's previous value or whether it "
-        + "existed; use raft";
+        "ecc does not support compare-and-set: an erasure-coded write cannot determine the key's previous value or "
+        + "whether it existed; use raft";
 
     private readonly OperationEngine _engine;
     private readonly Port _port = new();
@@ -60,7 +60,7 @@ public sealed class EccClientCore : IClientCore
 
     private string? Refuse(int slot, in ClientOperation operation) =>
         operation.Kind >= KvKind.CompareAndSet ? NoCompareAndSet
-        : slot < 0 || slot >= _maxInFlight || _engine.IsBusy(slot) ? "no such free slot"
+        : slot < 0 || slot >= _maxInFlight || _engine.IsBusy(slot) ? "the operation slot is out of range or in use"
         : operation.Key.Length > Limits.KeyBytes ? "key too long"
         : operation.Key.IsEmpty && operation.Kind != KvKind.Scan ? "empty key"
         : operation.Kind == KvKind.Put && operation.Value.Length > Limits.ValueBytes ? "value too large"

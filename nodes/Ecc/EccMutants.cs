@@ -112,5 +112,5 @@ public static class EccPlants
     /// </summary>
     internal static EccMutants Parse(string? name) => name is null ? EccMutants.None
         : Names.Contains(name) ? Enum.Parse<EccMutants>(name)
-        : throw new ArgumentException($"'{name}' is not a planted bug of ecc; choose from {string.Join(", ", Names)}");
+        : throw new ArgumentException($"unknown planted bug '{name}' for ecc; expected one of {string.Join(", ", Names)}");
 }

@@ -105,5 +105,5 @@ internal static class Lengths
 
     [DoesNotReturn]
     public static void Throw(int given, long needed) =>
-        throw new ArgumentException($"the length is {given}, but must be {needed}");
+        throw new ArgumentException($"invalid length: expected {needed}, got {given}");
 }

@@ -37,8 +37,8 @@ internal sealed class Arguments
                 !takesValue.TryGetValue(name, out var isValued) || (!isValued && value is not null),
                 $"unknown option '{args[i]}': see --help");
             value ??= !isValued ? ""
-                : ++i < args.Count ? args[i] : throw new NodeOptionsException($"{name} needs a value");
-            NodeOptionsException.ThrowIf(Has(name), $"{name} is given twice");
+                : ++i < args.Count ? args[i] : throw new NodeOptionsException($"{name} requires a value");
+            NodeOptionsException.ThrowIf(Has(name), $"{name} was specified more than once");
             _values[name] = value;
         }
     }
@@ -48,7 +48,7 @@ internal sealed class Arguments
     public bool Has(string name) => _values[name] is not null;
 
     public string Required(string name) =>
-        this[name] is { Length: > 0 } value ? value : throw new NodeOptionsException($"{name} is missing: see --help");
+        this[name] is { Length: > 0 } value ? value : throw new NodeOptionsException($"{name} is required; see --help");
 
     /// <summary>
     /// Returns the option's value, which must be one of <c>words</c>. The option is required if <c>fallback</c> is
@@ -58,7 +58,7 @@ internal sealed class Arguments
     {
         var value = fallback is null ? Required(name) : this[name] ?? fallback;
         return words.Contains(value)
-            ? value : throw new NodeOptionsException($"{name} {value}: must be {string.Join(" or ", words)}");
+            ? value : throw new NodeOptionsException($"{name} must be '{string.Join("' or '", words)}'; got '{value}'");
     }
 
     public T Number<T>(string name, T? fallback, T min, T max)
@@ -66,5 +66,5 @@ internal sealed class Arguments
         fallback is { } absent && !Has(name) ? absent
         : T.TryParse(this[name] ?? Required(name), NumberStyles.None, CultureInfo.InvariantCulture, out var value)
             && value >= min && value <= max
-            ? value : throw new NodeOptionsException($"{name} {this[name]}: must be a number from {min} to {max}");
+            ? value : throw new NodeOptionsException($"{name} must be an integer from {min} to {max}; got '{this[name]}'");
 }

@@ -28,7 +28,7 @@ internal static class HealthQuery
         if (args.Count != (directory is null ? 2 : 4) || args[0] != Option || NodeOptions.PortOf(args[1]) is null)
         {
             throw new NodeOptionsException(
-                $"{Option} takes host:port, optionally followed by {NodeOptions.CertificatesOption} DIR, and no other options");
+                $"invalid arguments; expected '{Option} HOST:PORT [{NodeOptions.CertificatesOption} DIR]'");
         }
 
         var certificate = NodeRuntime.CertificateOf(directory);

@@ -159,7 +159,7 @@ internal sealed class NodeHost : IAsyncDisposable
                     _log.FoundAgain();
                 }
             },
-            NewReign = (term, leader) => _log.NewReign(term, leader?.ToString() ?? "nobody yet"),
+            NewReign = (term, leader) => _log.NewReign(term, leader?.ToString() ?? "unknown"),
         };
         using var calls = new OutstandingCalls(loop, _node);
         var unary = new UnaryCalls(_node, calls);

@@ -24,7 +24,7 @@ internal static partial class NodeLog
     public static partial void PutAside(this ILogger log, string damage, string directory);
 
     [LoggerMessage(EventId = 20, Level = LogLevel.Warning,
-        Message = "log file {File} was truncated at byte {Offset}: a torn write followed record {Record}")]
+        Message = "log file {File} was truncated at byte {Offset} to remove a torn write after record {Record}")]
     public static partial void CutTornTail(this ILogger log, string file, long offset, ulong record);
 
     [LoggerMessage(EventId = 7, Level = LogLevel.Warning, Message = "{Peer} rejected this node: {Reason}")]
@@ -43,11 +43,11 @@ internal static partial class NodeLog
     public static partial void FoundAgain(this ILogger log);
 
     [LoggerMessage(EventId = 11, Level = LogLevel.Warning,
-        Message = "for tests only (--allow-faults): anyone who can connect to this node can slow its disk, "
+        Message = "fault injection is enabled (--allow-faults, for tests only): anyone who can connect to this node can slow its disk, "
             + "change its clocks and simulate a power failure")]
     public static partial void AllowsFaults(this ILogger log);
 
-    [LoggerMessage(EventId = 12, Level = LogLevel.Information, Message = "term {Term}, led by {Leader}")]
+    [LoggerMessage(EventId = 12, Level = LogLevel.Information, Message = "term {Term}, leader is {Leader}")]
     public static partial void NewReign(this ILogger log, ulong term, string leader);
 
     [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "stopping: {Reason}")]

@@ -26,10 +26,10 @@ internal sealed partial record NodeOptions
         var given = Given = new Arguments(args, Help);
         Core = KnownCores.Find(given.OneOf("--strategy", null, [.. KnownCores.All.Select(core => core.Name)]))!;
         Nodes = given.Required("--nodes").Split(',', StringSplitOptions.TrimEntries);
-        NodeOptionsException.ThrowIf(Nodes.Count > Limits.Nodes, $"--nodes: at most {Limits.Nodes} nodes");
+        NodeOptionsException.ThrowIf(Nodes.Count > Limits.Nodes, $"--nodes must list at most {Limits.Nodes} addresses");
         int[] ports =
-            [.. Nodes.Select(at => PortOf(at) ?? throw new NodeOptionsException($"--nodes: '{at}' is not host:port"))];
-        NodeOptionsException.ThrowIf(Nodes.Distinct().Count() != Nodes.Count, "--nodes: an address is given twice");
+            [.. Nodes.Select(at => PortOf(at) ?? throw new NodeOptionsException($"--nodes: invalid address '{at}'; expected HOST:PORT"))];
+        NodeOptionsException.ThrowIf(Nodes.Distinct().Count() != Nodes.Count, "--nodes contains a duplicate address");
         Id = new NodeId((byte)given.Number<int>("--id", null, 0, Nodes.Count - 1));
         Founders = given.Number("--founders", Nodes.Count, 1, Nodes.Count);
         DataElements = Core.DataElementsOf(Nodes.Count, Founders, given.Number("--data-elements", 3, 1, Limits.Nodes));
@@ -139,7 +139,7 @@ internal sealed partial record NodeOptions
             : name is { Length: > 0 and <= MaxNameChars } && !name.Any(char.IsControl) ? name
             : throw new NodeOptionsException(
                 $"{(given is null ? ClusterVariable : "--cluster")}: the name must be 1 to {MaxNameChars} characters "
-                + "on one line");
+                + "long, with no control characters");
     }
 
     /// <summary>Returns the port of a host:port address, or null if the address is invalid.</summary>
@@ -159,7 +159,7 @@ internal sealed partial record NodeOptions
         "*" => IPAddress.Any,
         _ => IPAddress.TryParse(host, out var address)
             ? address
-            : throw new NodeOptionsException($"{option} {host}: must be an IP address"),
+            : throw new NodeOptionsException($"{option}: invalid IP address '{host}'"),
     };
 
     private static IPEndPoint? MetricsOf(string text)
@@ -173,6 +173,6 @@ internal sealed partial record NodeOptions
         return colon > 0 && ushort.TryParse(text[(colon + 1)..], NumberStyles.None,
             CultureInfo.InvariantCulture, out var port)
             ? new IPEndPoint(Address("--metrics", text[..colon].Trim('[', ']')), port)
-            : throw new NodeOptionsException($"--metrics {text}: must be HOST:PORT or off");
+            : throw new NodeOptionsException($"--metrics must be HOST:PORT or 'off'; got '{text}'");
     }
 }

@@ -58,7 +58,7 @@ try
     void WaitForParent()
     {
         Console.OpenStandardInput().CopyTo(Stream.Null);
-        host.Stop("standard input ended");
+        host.Stop("standard input was closed");
     }
 }
 catch (NodeOptionsException wrong)

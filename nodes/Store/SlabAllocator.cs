@@ -131,7 +131,7 @@ internal sealed class SlabAllocator(int maxSegments)
             }
         }
 
-        throw new InvalidOperationException("a slab without records was not released");
+        throw new InvalidOperationException("an empty slab was not released");
     }
 
     /// <summary>

@@ -22,7 +22,7 @@ internal static class HistogramFile
             || !TryNumber(head[1], 1, out var blockSize))
         {
             errors.Add(string.Create(CultureInfo.InvariantCulture, $"{file.Name}:{first + 1}")
-                + ": this is not a histogram; begin with \"BlockSize\", a tab and a positive number");
+                + ": invalid histogram header; expected 'BlockSize', a tab and a positive integer");
             return null;
         }
 
@@ -41,15 +41,15 @@ internal static class HistogramFile
                 || !TryNumber(words[1], 0, out var weight))
             {
                 errors.Add(
-                    $"{where}: \"{lines[i].Trim()}\" is not a bucket; write its "
-                        + "number, a tab and its weight");
+                    $"{where}: invalid histogram line '{lines[i].Trim()}'; expected a bucket "
+                    + "number, a tab and a weight");
                 return null;
             }
 
             if (bucket != weights.Count || bucket == MaxBuckets)
             {
                 var next = weights.Count.ToString(CultureInfo.InvariantCulture);
-                errors.Add($"{where}: bucket {words[0]} is out of order; the next one must be {next}");
+                errors.Add($"{where}: bucket {words[0]} is out of order; expected bucket {next}");
                 return null;
             }
 
@@ -71,8 +71,8 @@ internal static class HistogramFile
         if (weights[^1] > 0)
         {
             var size = ((weights.Count - 1) * blockSize).ToString(CultureInfo.InvariantCulture);
-            warnings.Add($"{file.Name}: the last bucket gives {size} bytes, as in YCSB; add an empty bucket "
-                + "after it to give it a size of its own");
+            warnings.Add($"{file.Name}: as in YCSB, the last bucket uses the previous bucket's size ({size} bytes); "
+                + "append a bucket with weight 0 to avoid this");
         }
 
         var drawn = AsDrawn(weights);

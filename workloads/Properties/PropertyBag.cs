@@ -60,7 +60,7 @@ internal sealed class PropertyBag(string fileName)
         if (_withoutEffect.Count > 0)
         {
             Warnings.Add($"{fileName}: "
-                + (_withoutEffect.Count == 1 ? "this has no effect here: " : "each of these has no effect here: ")
+                + (_withoutEffect.Count == 1 ? "this property has no effect: " : "these properties have no effect: ")
                 + string.Join(", ", _withoutEffect));
         }
     }
@@ -75,7 +75,7 @@ internal sealed class PropertyBag(string fileName)
                 || value < min || value > max))
         {
             Error(name,
-                $"{name}={line.Value} is invalid; use a whole number from {Text(min)} to {Text(max)}");
+                $"{name} must be an integer from {Text(min)} to {Text(max)}; got '{line.Value}'");
             value = fallback;
         }
 
@@ -94,7 +94,7 @@ internal sealed class PropertyBag(string fileName)
         if (_lines.TryGetValue(name, out var line)
             && (!TryReal(line.Value, ofHundred, out value) || !(value >= min && value <= max)))
         {
-            Error(name, $"{name}={line.Value} is invalid; use a number {range}");
+            Error(name, $"{name} must be a number {range}; got '{line.Value}'");
             value = fallback;
         }
 
@@ -117,7 +117,7 @@ internal sealed class PropertyBag(string fileName)
         var value = fallback;
         if (_lines.TryGetValue(name, out var line) && !bool.TryParse(line.Value, out value))
         {
-            Error(name, $"{name}={line.Value} is invalid; use true or false");
+            Error(name, $"{name} must be 'true' or 'false'; got '{line.Value}'");
             value = fallback;
         }
 
@@ -134,9 +134,9 @@ internal sealed class PropertyBag(string fileName)
             if (value < 0)
             {
                 var nearest = PropertyNames.Nearest(line.Value, allowed);
-                var hint = nearest is null ? "" : $" (did you mean {nearest}?)";
+                var hint = nearest is null ? "" : $" (did you mean '{nearest}'?)";
                 var words = string.Join(", ", allowed);
-                Error(name, $"{name}={line.Value} is invalid; use one of {words}{hint}");
+                Error(name, $"{name} must be one of {words}; got '{line.Value}'{hint}");
                 value = fallback;
             }
         }

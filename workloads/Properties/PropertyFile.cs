@@ -51,7 +51,7 @@ internal static partial class PropertyFile
             var equals = text.IndexOf('=', StringComparison.Ordinal);
             if (equals <= 0 || text[..equals].Trim().Length == 0)
             {
-                errors.Add($"-p {text}: this is not a property; write -p name=value");
+                errors.Add($"-p {text}: invalid property; expected '-p name=value'");
                 continue;
             }
 
@@ -79,8 +79,8 @@ internal static partial class PropertyFile
         if (Escape().Matches(line).Any(escape => escape.Value == @"\u"))
         {
             errors.Add(
-                $"{where}: \"{Shorten(line)}\" has a \\u without four hexadecimal "
-                    + "digits; correct the escape");
+                $"{where}: invalid Unicode escape in '{Shorten(line)}'; expected four hexadecimal "
+                + "digits after \\u");
             return;
         }
 
@@ -88,7 +88,7 @@ internal static partial class PropertyFile
         var name = Unescape(parts["name"].Value);
         if (name.Length == 0)
         {
-            errors.Add($"{where}: \"{Shorten(line)}\" has no name; write name=value");
+            errors.Add($"{where}: missing property name in '{Shorten(line)}'; expected 'name=value'");
             return;
         }
 

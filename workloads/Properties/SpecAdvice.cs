@@ -46,12 +46,12 @@ internal static class SpecAdvice
         var request = spec.RequestDistribution;
         if (request != RequestDistribution.Hotspot)
         {
-            bag.Unused("for requestdistribution=hotspot", "hotspotdatafraction", "hotspotopnfraction");
+            bag.Unused("requires requestdistribution=hotspot", "hotspotdatafraction", "hotspotopnfraction");
         }
 
         if (request != RequestDistribution.Exponential)
         {
-            bag.Unused("for requestdistribution=exponential", "exponential.percentile", "exponential.frac");
+            bag.Unused("requires requestdistribution=exponential", "exponential.percentile", "exponential.frac");
         }
         else if (spec.ExponentialPercentile < 1)
         {
@@ -61,12 +61,12 @@ internal static class SpecAdvice
 
         if (spec.ScanProportion <= 0)
         {
-            bag.Unused("there are no scans", "minscanlength", "maxscanlength", "scanlengthdistribution");
+            bag.Unused("the workload has no scans", "minscanlength", "maxscanlength", "scanlengthdistribution");
         }
 
         if (spec.HasTransactions)
         {
-            bag.Unused("lists hold numbers", "valuesize", "fieldcount", "fieldlength", "writeallfields");
+            bag.Unused("not used by list-append transactions", "valuesize", "fieldcount", "fieldlength", "writeallfields");
         }
 
         var law = spec.Length.Distribution;
@@ -81,12 +81,12 @@ internal static class SpecAdvice
         }
         else
         {
-            bag.Unused("for fieldlengthdistribution=histogram", "fieldlengthhistogram");
+            bag.Unused("requires fieldlengthdistribution=histogram", "fieldlengthhistogram");
         }
 
         if (law == LengthDistribution.Constant)
         {
-            bag.Unused("lengths are constant", spec.LengthIsOfRecord ? "minvaluesize" : "minfieldlength");
+            bag.Unused("the length distribution is 'constant'", spec.LengthIsOfRecord ? "minvaluesize" : "minfieldlength");
         }
     }
 
@@ -96,13 +96,13 @@ internal static class SpecAdvice
         if (sum <= 0)
         {
             bag.Error(
-                "readproportion", "all proportions are zero, so there is nothing to do; make one of them "
+                "readproportion", "all operation proportions are zero; at least one must be "
                 + "positive");
         }
         else if (Math.Abs(sum - 1) > 1e-6)
         {
             var total = sum.ToString("0.######", CultureInfo.InvariantCulture);
-            bag.Warn("readproportion", $"the proportions add up to {total}; they are used as weights");
+            bag.Warn("readproportion", $"the proportions add up to {total} instead of 1; treating them as relative weights");
         }
     }
 

@@ -13,7 +13,7 @@ internal sealed class SpecReader(
     private const long MaxSeconds = 30 * 24 * 3600;
     private const string RetryLimit = "core_workload_insertion_retry_limit";
     private const string RetryInterval = "core_workload_insertion_retry_interval";
-    private const string FromZero = "from 0 up";
+    private const string FromZero = "from 0 to 1e9";
     private const string Fraction = "from 0 to 1";
     private static readonly string[] Orders = ["hashed", "ordered"];
     private static readonly string[] Requests =
@@ -52,7 +52,7 @@ internal sealed class SpecReader(
             else if (PropertyNames.Meant(line.Name) is { } meant)
             {
                 _misspelt.Add(meant);
-                _bag.Errors.Add($"{line.Where}: unknown property {line.Name}; did you mean {meant}?");
+                _bag.Errors.Add($"{line.Where}: unknown property '{line.Name}'; did you mean '{meant}'?");
             }
             else
             {
@@ -83,7 +83,7 @@ internal sealed class SpecReader(
         var records = _bag.Number("recordcount", 1, 1, MaxRecords);
         if (!_bag.Has("recordcount") && !_misspelt.Contains("recordcount"))
         {
-            _bag.Error("recordcount", "recordcount is missing; add recordcount=N or give -p recordcount=N");
+            _bag.Error("recordcount", "recordcount is required; add 'recordcount=N' to the file or pass '-p recordcount=N'");
         }
 
         var start = _bag.Number("insertstart", 0, 0, MaxRecords);
@@ -97,8 +97,8 @@ internal sealed class SpecReader(
         else if (start + count > records && _bag.Errors.Count == 0)
         {
             _bag.Error("insertcount",
-                $"insertstart + insertcount = {Text(start + count)} is more than recordcount = "
-                + $"{Text(records)}; make recordcount larger");
+                $"insertstart + insertcount ({Text(start + count)}) exceeds recordcount "
+                + $"({Text(records)}); increase recordcount");
         }
 
         var (length, ofRecord, fields) = ReadLength();
@@ -131,7 +131,7 @@ internal sealed class SpecReader(
             ExponentialPercentile = _bag.Real(
                 "exponential.percentile", 95, 0.001, 99.999, "from 0.001 to 99.999", ofHundred: 100),
             ExponentialFraction = _bag.Real(
-                "exponential.frac", 0.8571428571, 1e-9, 1, "above 0, up to 1", ofHundred: 1),
+                "exponential.frac", 0.8571428571, 1e-9, 1, "greater than 0 and at most 1", ofHundred: 1),
             ScanLength = ReadScanLength(),
             MaxExecutionSeconds = ReadMaxExecutionTime(),
             InsertRetryLimit = _bag.Has(RetryLimit) ? retries : null,
@@ -146,7 +146,7 @@ internal sealed class SpecReader(
         {
             if (!hasLists && _bag.Has(name))
             {
-                _bag.Error(name, $"the workload {file.Name} has no transactions; leave {name} out");
+                _bag.Error(name, $"workload '{file.Name}' does not use transactions; remove {name}");
             }
 
             return hasLists ? (int)_bag.Number(name, fallback, 1, max) : 0;
@@ -169,7 +169,7 @@ internal sealed class SpecReader(
         var weight = isOfYcsb || _bag.Has(name) ? _bag.Real(name, fallback, 0, 1e9, FromZero, ofHundred: 1) : 0;
         if (weight > 0 && !(known?.Types.Contains(type) ?? isOfYcsb))
         {
-            _bag.Error(name, $"the workload {file.Name} has no {OperationNames.Of(type)}s; leave {name} out");
+            _bag.Error(name, $"workload '{file.Name}' does not support {OperationNames.Of(type)} operations; remove {name}");
         }
 
         return weight;
@@ -198,7 +198,7 @@ internal sealed class SpecReader(
         {
             if (_bag.Has(name))
             {
-                _bag.Error(name, $"{name} needs valuesize; add valuesize=BYTES");
+                _bag.Error(name, $"{name} requires valuesize; add 'valuesize=BYTES'");
             }
         }
 
@@ -211,21 +211,20 @@ internal sealed class SpecReader(
         if (length.Min > length.Max)
         {
             _bag.Error("minfieldlength",
-                $"minfieldlength={Text(least)} is more than fieldlength={Text(fieldLength)}; "
-                + "make it smaller");
+                $"minfieldlength ({Text(least)}) must not exceed fieldlength ({Text(fieldLength)})");
         }
 
         if (length.Max * fields > WorkloadSpec.MaxRecordBytes)
         {
             _bag.Error(
                 "fieldlength", $"fieldcount x fieldlength = {Text(length.Max * fields)} bytes exceeds the "
-                + $"maximum record size ({Text(WorkloadSpec.MaxRecordBytes)}); make one of them smaller");
+                + $"maximum record size ({Text(WorkloadSpec.MaxRecordBytes)} bytes); reduce fieldcount or fieldlength");
         }
         else if (length.Min * fields < RecordValue.HeaderBytes)
         {
             _bag.Warn("fieldlength",
                 $"records shorter than {Text(RecordValue.HeaderBytes)} bytes are padded to that size "
-                + "to hold the identity of the write");
+                + "to fit the header used for verification");
         }
 
         return (length, false, fields);
@@ -240,7 +239,7 @@ internal sealed class SpecReader(
         if (law != LengthDistribution.Constant && min > max)
         {
             _bag.Error("minvaluesize",
-                $"minvaluesize={Text(min)} is more than valuesize={Text(max)}; make it smaller");
+                $"minvaluesize ({Text(min)}) must not exceed valuesize ({Text(max)})");
         }
 
         return new LengthSpec(law, law == LengthDistribution.Constant ? max : min, max);
@@ -266,8 +265,7 @@ internal sealed class SpecReader(
         var max = _bag.Number("maxscanlength", 1000, 1, MaxScanKeys);
         if (min > max)
         {
-            _bag.Error("minscanlength", $"minscanlength={Text(min)} is more than maxscanlength={Text(max)}; "
-                + "make it smaller");
+            _bag.Error("minscanlength", $"minscanlength ({Text(min)}) must not exceed maxscanlength ({Text(max)})");
         }
 
         var law = _bag.Word("scanlengthdistribution", 0, ScanLengths);
@@ -284,8 +282,8 @@ internal sealed class SpecReader(
         if (_bag.Flag("dataintegrity", false) && length.Distribution != LengthDistribution.Constant)
         {
             _bag.Error("dataintegrity",
-                "dataintegrity=true needs records of constant length, as in YCSB; remove it: "
-                + "every value is checked anyway");
+                "dataintegrity=true requires constant-length records, as in YCSB; remove the property, "
+                + "since Testbed always verifies values");
         }
     }
 

@@ -76,8 +76,8 @@ internal sealed class IncarnationLog(
         if (!reader.Complete)
         {
             throw new InvariantViolation(
-                $"it was not written by a cluster of {code.Nodes} nodes; n and k of an ecc cluster are "
-                + "fixed");
+                $"it was not written by a cluster of {code.Nodes} nodes; the number of nodes in an ecc cluster "
+                + "cannot be changed");
         }
 
         if (!MustRegister)

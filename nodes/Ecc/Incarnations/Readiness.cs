@@ -70,7 +70,7 @@ internal sealed class Readiness
     /// <summary>Changes the tentative incarnation, because the previous one was already taken.</summary>
     internal void Retry(uint incarnation)
     {
-        Invariant.Holds(IsStarting, "E6 an incarnation is fixed once it acknowledges");
+        Invariant.Holds(IsStarting, "E6 a tentative incarnation may change only before registration completes");
         Incarnation = incarnation;
     }
 
@@ -79,7 +79,7 @@ internal sealed class Readiness
     {
         Incarnation = incarnation;
         Nonce = nonce;
-        Invariant.Holds(_known[_self] <= incarnation, "E7 nobody knows of a later incarnation of this node");
+        Invariant.Holds(_known[_self] <= incarnation, "E7 a node must not register below its highest known incarnation");
         _known.Learn(_self, new EccProcess(incarnation, nonce, incarnation));
         Standing = EccStanding.Recovering;
         Array.Clear(_ready);
@@ -90,7 +90,7 @@ internal sealed class Readiness
     /// <summary>Switches to a higher incarnation that enough peers have recorded. The node keeps its data.</summary>
     internal void Renewed(uint incarnation)
     {
-        Invariant.Holds(!IsStarting && incarnation > Incarnation, "E7 incarnations only grow");
+        Invariant.Holds(!IsStarting && incarnation > Incarnation, "E7 incarnation numbers must increase");
         Incarnation = incarnation;
         _known.Learn(_self, Process);
     }
@@ -98,7 +98,7 @@ internal sealed class Readiness
     /// <summary>Marks a slot as recovered. The node becomes READY once all slots are recovered.</summary>
     internal void SlotRecovered(int slot)
     {
-        Invariant.Holds(!IsStarting, "E6 a node recovers after it has registered");
+        Invariant.Holds(!IsStarting, "E6 a node must register before it recovers data");
         ReadySlots += IsSlotReady(slot) ? 0 : 1;
         _ready[slot >> 6] |= 1UL << (slot & 63);
         Standing = ReadySlots == Slots ? EccStanding.Ready : Standing;
@@ -141,7 +141,7 @@ internal sealed class Readiness
 
     private EccReplyHead Head(ulong operationId, bool votes, EccVersion fin)
     {
-        Invariant.Holds(!IsStarting, "E6 an incarnation acknowledges nothing before it is registered");
+        Invariant.Holds(!IsStarting, "E6 a node must register before it acknowledges requests");
         return new EccReplyHead(operationId, Incarnation, votes, Shown, fin);
     }
 

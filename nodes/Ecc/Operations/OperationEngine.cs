@@ -14,7 +14,7 @@ internal sealed class OperationEngine
     /// <summary>
     /// The error when too few nodes have capacity for a write. Nodes use the same text for their other limits.
     /// </summary>
-    internal const string NoRoom = "a resource limit was reached; nothing was done, try again";
+    internal const string NoRoom = "a resource limit was reached and the request was not executed; try again";
 
     /// <summary>The error returned while more than f nodes have lost their data.</summary>
     internal const string Lost = "LOST: more nodes are empty than the cluster tolerates";

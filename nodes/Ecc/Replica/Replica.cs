@@ -417,8 +417,8 @@ internal sealed class Replica
             if (element.Version.Width > _code.DataElements)
             {
                 throw new InvariantViolation(
-                    $"it holds values with {element.Version.Width} data elements, but this node has "
-                    + $"k = {_code.DataElements}; n and k of an ecc cluster are fixed");
+                    $"it contains values with {element.Version.Width} data elements, but this node has "
+                    + $"k = {_code.DataElements}; --data-elements cannot be changed for an existing cluster");
             }
 
             var hash = EccCode.HashOf(key.Span);

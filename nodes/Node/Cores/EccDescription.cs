@@ -12,10 +12,10 @@ internal sealed class EccDescription : CoreDescription
     public override string Name => "ecc";
 
     public override string Help => """
-          --width HOW           code width of unary puts: adaptive (default) narrows it when nodes are unavailable;
-                                fixed always uses k; ecc only
-          --hedge-after MILLIS  minimum delay before a unary call tries more nodes or a narrower code (default: based
-                                on response times); ecc only
+          --width HOW           number of data elements for unary puts: 'adaptive' (default) uses fewer than k
+                                while nodes are unavailable; 'fixed' always uses k; ecc only
+          --hedge-after MILLIS  minimum delay before a unary call is retried on more nodes or with fewer data
+                                elements (default: based on response times); ecc only
           --rebuild-rate BYTES  maximum bytes per second read from peers while rebuilding lost data
                                 (default 134217728); ecc only
           --orphan-age SECONDS  age at which an unfinished write counts as abandoned and is dropped once all nodes
@@ -30,7 +30,7 @@ internal sealed class EccDescription : CoreDescription
     };
 
     public override string KeepsMembers =>
-        "the nodes of an ecc cluster are fixed; a node that loses its data rebuilds it automatically";
+        "ecc does not support membership changes; a node that loses its data rebuilds it automatically";
 
     public static EccOptions OptionsOf(NodeOptions options) => new EccOptions
     {
@@ -53,18 +53,18 @@ internal sealed class EccDescription : CoreDescription
 
     public override void RefuseOwnOptions(Arguments given)
     {
-        NodeOptionsException.ThrowIf(IsFixedWidth(given), "--width fixed is for ecc: raft keeps full copies");
-        NodeOptionsException.ThrowIf(given.Has("--rebuild-rate"), "--rebuild-rate is for ecc: raft sends snapshots");
+        NodeOptionsException.ThrowIf(IsFixedWidth(given), "--width fixed requires --strategy ecc");
+        NodeOptionsException.ThrowIf(given.Has("--rebuild-rate"), "--rebuild-rate requires --strategy ecc");
         NodeOptionsException.ThrowIf(
-            given.Has("--orphan-age"), "--orphan-age is for ecc: raft has no orphaned writes");
+            given.Has("--orphan-age"), "--orphan-age requires --strategy ecc");
         _ = HedgeMillis(given);
     }
 
     public override int DataElementsOf(int nodes, int founders, int asked)
     {
         var most = Math.Max(1, nodes - 1);
-        NodeOptionsException.ThrowIf(founders != nodes, "--founders: the nodes of an ecc cluster are fixed");
-        NodeOptionsException.ThrowIf(asked > most, $"--data-elements {asked}: {nodes} nodes allow at most {most}");
+        NodeOptionsException.ThrowIf(founders != nodes, "--founders must equal the number of nodes: ecc does not support adding nodes");
+        NodeOptionsException.ThrowIf(asked > most, $"--data-elements must be at most {most} for {nodes} nodes; got {asked}");
         return asked;
     }
 

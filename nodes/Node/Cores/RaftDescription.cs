@@ -9,8 +9,8 @@ internal sealed class RaftDescription : CoreDescription
     public override string Name => "raft";
 
     public override string Help => """
-          --reads HOW           index: the leader confirms reads with a quorum (default); lease: it reads locally
-                                while it holds a lease; raft only, must be the same on every node
+          --reads HOW           'index' (default): the leader confirms reads with a quorum; 'lease': the leader reads
+                                locally while it holds a lease; raft only, must be the same on every node
         """;
 
     public override IReadOnlyList<string> Plants => [.. RaftPlants.Names];
@@ -24,7 +24,7 @@ internal sealed class RaftDescription : CoreDescription
         "a raft cluster cannot be reset online: stop all nodes, empty their directories and restart them";
 
     public override void RefuseOwnOptions(Arguments given) =>
-        NodeOptionsException.ThrowIf(HasLeases(given), "--reads lease: ecc has no leader that could hold a lease");
+        NodeOptionsException.ThrowIf(HasLeases(given), "--reads lease requires --strategy raft, because ecc has no leader");
 
     public override ReadOnlyMemory<byte> AskMembers(ulong id, byte change, uint node, ReadOnlyMemory<byte> address) =>
         FrameWriter.Of(RaftMessage.HeadBytes + address.Length, new RaftMessage
@@ -55,7 +55,7 @@ internal sealed class RaftDescription : CoreDescription
         Nodes = options.Nodes.Count, Seed = options.Seed, MaxInFlight = 1,
     });
 
-    public override string ShapeOf(int founders, int dataElements) => $"{Name} with {founders} founders";
+    public override string ShapeOf(int founders, int dataElements) => $"{Name} ({founders} initial members)";
 
     public override bool ReadsClockBeforeFlush(NodeOptions options) => HasLeases(options.Given);
 

@@ -21,7 +21,7 @@ internal sealed record DirectoryIdentity
     public const string IsOver = "its data was never persisted; use an empty --data directory";
 
     /// <summary>The error text for using <c>--durability memory</c> with a directory that contains a log.</summary>
-    public const string HidesLog = "level memory would ignore the stored data";
+    public const string HidesLog = "'--durability memory' would ignore the stored data";
 
     private const string CurrentSchema = "testbed.node/1";
 
@@ -105,10 +105,10 @@ internal sealed record DirectoryIdentity
         var advice = Strategy != asked.Strategy ? "use another --data directory"
             : Node != asked.Node ? "check that --id and --data match"
             : DataElements != asked.DataElements || (HasFixedMembers && Founders != asked.Founders)
-                ? $"n and k of an {Strategy} cluster are fixed"
-            : Founders > asked.Founders ? $"list all {Founders} founders in --nodes, including removed ones"
+                ? $"the node count and --data-elements of an existing {Strategy} cluster cannot be changed"
+            : Founders > asked.Founders ? $"list all {Founders} initial members in --nodes, including removed ones"
             : Founders < asked.Founders
-                ? $"pass --founders {Founders} so that the additional nodes join; see `harness cluster add`"
+                ? $"pass --founders {Founders} so that the additional nodes join the existing cluster; see 'harness cluster add'"
             : Cluster is not null && asked.Cluster is not null && Cluster != asked.Cluster
                 ? "use another --data directory"
             : IsVolatile != asked.IsVolatile ? IsVolatile ? IsOver : HidesLog
@@ -123,8 +123,8 @@ internal sealed record DirectoryIdentity
             if (asked.Formats.GetValueOrDefault(name) is var ours && ours != version)
             {
                 throw new DirectoryRefusedException(
-                    $"holds {name} in format {version}, but this program reads "
-                    + $"{(ours > 0 ? $"format {ours}" : "none")}: {DirectoryRefusedException.OtherVersion}");
+                    $"uses version {version} of the '{name}' format, but this build "
+                    + $"{(ours > 0 ? $"requires version {ours}" : "does not support that format")}: {DirectoryRefusedException.OtherVersion}");
             }
         }
     }
@@ -134,7 +134,7 @@ internal sealed record DirectoryIdentity
     public override string ToString()
     {
         var shape = KnownCores.Find(Strategy)?.ShapeOf(Founders, DataElements) ?? Strategy;
-        return $"n{Node} of {shape} at level {Durability}"
+        return $"n{Node} of {shape} with durability '{Durability}'"
             + (Cluster is null ? "" : $" in cluster '{Cluster}'");
     }
 }

@@ -93,14 +93,14 @@ internal sealed class NodeDirectory : IDisposable
         if (asked.IsVolatile && hasLog)
         {
             throw new DirectoryRefusedException(
-                $"holds the log of a node at level os or fsync, but the options specify {asked}: "
+                $"contains a log written with durability 'os' or 'fsync', but the options specify {asked}: "
                 + DirectoryIdentity.HidesLog);
         }
 
         if (!asked.IsVolatile && !hasLog && new MembershipMarker(directory).IsThere)
         {
             throw new DirectoryRefusedException(
-                $"belonged to a node at level memory, but the options specify {asked}: {DirectoryIdentity.IsOver}");
+                $"was used by a node with durability 'memory', but the options specify {asked}: {DirectoryIdentity.IsOver}");
         }
 
         return (asked, null);

@@ -45,7 +45,7 @@ internal sealed class NodeFaults(bool isSynced, ulong seed)
         if (_disk is null && IsAboutDisk(request))
         {
             throw new RpcException(new Status(StatusCode.FailedPrecondition,
-                "cannot inject a disk fault: the node is recovering its log, or its level is memory"));
+                "cannot inject a disk fault: the node is still recovering its log, or runs with '--durability memory'"));
         }
 
         Clock.Set(

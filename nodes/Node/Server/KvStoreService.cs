@@ -213,7 +213,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
         // stale stream must not replace it.
         if (caller.Gone.IsCancellationRequested)
         {
-            throw new StreamEndedException(StreamEnd.Cancelled, "the caller has given up");
+            throw new StreamEndedException(StreamEnd.Cancelled, "the caller cancelled the stream");
         }
 
         return hello.Sender == EndpointKind.Peer

@@ -28,5 +28,5 @@ internal sealed class NodeHealth : HealthServiceImpl
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
         request.Service.Length == 0 || Services.Any(service => service.FullName == request.Service)
             ? base.Check(request, context)
-            : throw new RpcException(new Status(StatusCode.NotFound, $"this node has no service '{request.Service}'"));
+            : throw new RpcException(new Status(StatusCode.NotFound, $"unknown service '{request.Service}'"));
 }

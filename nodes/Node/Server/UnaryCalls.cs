@@ -20,7 +20,7 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
     public async Task<KvReply> CallAsync(KvRequest call, ServerCallContext context)
     {
         Check(call);
-        var (timeout, effect) = (TimeoutOf(context), call.IsWrite ? ": the effect is unknown" : "");
+        var (timeout, effect) = (TimeoutOf(context), call.IsWrite ? ": the write may or may not have been applied" : "");
         var id = outstanding.NextId();
         var request = call with { CorrelationId = id, TimeoutMicros = (uint)timeout.TotalMicroseconds };
         var reply = await AskAsync(id, timeout, FrameWriter.Of(request.MaxBytes, request.Write), effect)
@@ -72,7 +72,7 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         try
         {
             return await (outstanding.TryAsk(id, timeout, frame)
-                ?? throw Refused(StatusCode.ResourceExhausted, "too many unary calls at once; nothing was done"))
+                ?? throw Refused(StatusCode.ResourceExhausted, "too many concurrent unary calls; the request was not executed"))
                 .ConfigureAwait(false);
         }
         catch (TimeoutException)
@@ -104,7 +104,7 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
             _ when valueBytes > Limits.ValueBytes =>
                 $"the value has {valueBytes} bytes, at most {Limits.ValueBytes} are allowed",
             _ when call.ScanLimit is < 0 or > Limits.ScanKeys =>
-                $"a scan returns at most {Limits.ScanKeys} keys",
+                $"the scan limit must not exceed {Limits.ScanKeys} keys",
             _ => null,
         };
         if (wrong is not null)
@@ -122,19 +122,19 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
                 KvReply.NoLeader => "this node is not the leader, and no leader is known",
                 var leader when leader < node.Options.Nodes.Count =>
                     $"this node is not the leader; the leader is n{leader} at {node.Options.Nodes[leader]}",
-                var added => $"this node is not the leader; the leader is n{added}, which was added later",
+                var added => $"this node is not the leader; the leader is n{added}, which is not listed in this node's --nodes",
             }),
         KvStatus.Busy when !reply.Value.IsEmpty =>
-            throw Refused(StatusCode.FailedPrecondition, TextOf(reply) + "; nothing was done"),
+            throw Refused(StatusCode.FailedPrecondition, TextOf(reply) + "; the request was not executed"),
         KvStatus.Busy =>
-            throw Refused(StatusCode.ResourceExhausted, "a resource limit was reached; nothing was done, try again"),
+            throw Refused(StatusCode.ResourceExhausted, "a resource limit was reached and the request was not executed; try again"),
         KvStatus.Rejected when reply.IsFull =>
-            throw Refused(StatusCode.ResourceExhausted, KvReply.StoreFull + "; nothing was done"),
+            throw Refused(StatusCode.ResourceExhausted, KvReply.StoreFull + "; the request was not executed"),
         KvStatus.Rejected when kind == KvKind.CompareAndSet =>
             throw Refused(StatusCode.Unimplemented, TextOf(reply)),
         KvStatus.Rejected =>
-            throw Refused(StatusCode.InvalidArgument, "the node rejected the request; nothing was done"),
-        _ => throw Refused(StatusCode.Unavailable, "the node gave up" + effect),
+            throw Refused(StatusCode.InvalidArgument, "the node rejected the request without executing it"),
+        _ => throw Refused(StatusCode.Unavailable, "the node could not complete the request" + effect),
     };
 
     private static string TextOf(in KvReply reply) => Encoding.UTF8.GetString(reply.Value.Span);
