@@ -91,7 +91,7 @@ internal sealed class SpecReader(
         if (count == 0 && _bag.Errors.Count == 0)
         {
             _bag.Error(
-                "insertcount", "there are no records to load; make insertcount at least 1 and insertstart "
+                "insertcount", "there are no records to load; insertcount must be at least 1, and insertstart must be "
                 + "smaller than recordcount");
         }
         else if (start + count > records && _bag.Errors.Count == 0)
