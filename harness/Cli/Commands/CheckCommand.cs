@@ -33,8 +33,8 @@ internal static class CheckCommand
         };
         var model = Values.Word(
             "--model", "cas-register",
-            "The data model: reads and writes; the same with compare-and-set; get, put and append on strings; or"
-            + " transactions on lists.", "register", "cas-register", "kv", "list-append");
+            "The data model: 'register' (read and write), 'cas-register' (adds compare-and-set), 'kv' (get, put and append"
+            + " on strings) or 'list-append' (transactions on lists).", "register", "cas-register", "kv", "list-append");
         var initial = Values.Text(
             "--initial", "VALUE",
             "Initial value of every key. [default: from the file's first line, else absent]");
