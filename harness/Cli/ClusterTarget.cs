@@ -123,7 +123,7 @@ internal static class ClusterTarget
 
         throw new AttachException(
             await ClusterCertificate.RefusalAsync(addresses[0], certificates, cancel).ConfigureAwait(false)
-            ?? $"cannot reach a testbed node at {string.Join(',', addresses)}; is the cluster up?");
+            ?? $"no testbed node answers at {string.Join(',', addresses)}; is the cluster up?");
     }
 
     private static string[] Addresses(string list)

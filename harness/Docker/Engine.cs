@@ -137,7 +137,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
         {
             throw new EngineException(
                 $"the Docker engine {version.Version} is too old: its API "
-                    + $"version is {version.APIVersion}, but {OldestApi} or later is required");
+                    + $"is {version.APIVersion}, {OldestApi} is needed");
         }
 
         return newest < NewestApi ? newest : NewestApi;
@@ -155,7 +155,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
                 $"the certificate of the Docker engine at {endpoint} does not match that host name or is not signed by "
                 + "ca.pem in DOCKER_CERT_PATH, or the engine rejects the client certificate",
             SocketException or OperationCanceledException or TimeoutException or HttpRequestException =>
-                $"cannot connect to the Docker engine at {endpoint}; start it or set DOCKER_HOST; {otherwise}",
+                $"no Docker engine answers at {endpoint}; start it or set DOCKER_HOST; {otherwise}",
             var cause => $"the Docker engine at {endpoint} cannot be used: {Reason(cause)}; {otherwise}",
         };
     }

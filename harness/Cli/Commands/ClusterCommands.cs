@@ -177,7 +177,7 @@ internal static class ClusterCommands
         if (statuses.Any(s => s?.Rebuild is { IsLost: true }))
         {
             context.Out.WriteLine(
-                "LOST: more nodes have lost their data than the cluster tolerates, so it rejects requests. "
+                "LOST: more nodes are empty than the cluster tolerates, so it rejects requests. "
                 + "It recovers if nodes that still have their data come back;");
             context.Out.WriteLine("to discard the data and start over: " + (state.System.CanReset
                 ? "harness cluster reset --yes" : "harness cluster down, then harness cluster up"));
