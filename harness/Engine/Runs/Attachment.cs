@@ -60,7 +60,7 @@ internal static class Attachment
             $"--code applies only to ecc clusters, but this cluster runs {strategy}", Flags.Code);
         UsageException.ThrowIf(spec.Find(Flags.Code) is { } code && code.DataElements != elements,
             $"--code: k = {spec.Get(Flags.Code).DataElements} does not match the cluster, which reports {elements}; "
-                + "omit the option", Flags.Code);
+            + "omit the option", Flags.Code);
         var reported = options.Cluster with
         {
             System = strategy == options.Strategy ? options.System : system,
@@ -98,7 +98,7 @@ internal static class Attachment
             {
                 throw new AttachException(string.Create(CultureInfo.InvariantCulture,
                     $"no {options.Strategy} node became ready at {address} within {AnswerTimeout.TotalSeconds} s; is it up?")
-                        + (probe.FailureAt(address) is { } failure ? $" The probe failed: {failure.Why}" : ""));
+                    + (probe.FailureAt(address) is { } failure ? $" The probe failed: {failure.Why}" : ""));
             }
         }
 
@@ -128,7 +128,7 @@ internal static class Attachment
             throw new AttachException(
                 await ClusterCertificate.RefusalAsync(address, certificates, cancel).ConfigureAwait(false)
                 ?? string.Create(CultureInfo.InvariantCulture,
-                $"no testbed node responded at {address} within {timeout.TotalSeconds} s; is the cluster up?"));
+                $"no testbed node answers at {address} within {timeout.TotalSeconds} s; is the cluster up?"));
         }
     }
 
@@ -212,7 +212,7 @@ internal static class Attachment
     {
         if (typed is not null && typed != actual)
         {
-            throw new UsageException($"{option} {typed} does not match the cluster, which reports {actual}; omit the option",
+            throw new UsageException($"{option} {typed}: the cluster says {actual}; leave the option out",
                 Flags.Find(option) is { } flag ? [flag] : []);
         }
     }

@@ -224,7 +224,7 @@ internal static class RunSummary
         if (options.Level == Durability.Fsync && found.Syncs is { } syncs && syncs.AreMissing(metrics.MeasuredNs))
         {
             notes.Add(string.Create(CultureInfo.InvariantCulture,
-                $"WARNING: {options.System.Name} does not honor durability level fsync: it acknowledged "
+                $"WARNING: {options.System.Name} does not honor level fsync: it acknowledged "
                 + $"{syncs.AcknowledgedWrites:N0} writes with {syncs.Count:N0} syncs"));
         }
 

@@ -116,7 +116,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         {
             yield return new Cause(CauseKind.CheckersDisagree,
                 "--fail-fast stopped the run, but the full history check found no violation, "
-                    + "so one of the two checkers has a bug; " + FailFast.Describe(violation, found.MeasuredFromNanos));
+                + "so one of the two checkers has a bug; " + FailFast.Describe(violation, found.MeasuredFromNanos));
         }
     }
 

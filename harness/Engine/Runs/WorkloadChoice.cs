@@ -66,7 +66,7 @@ internal static class WorkloadChoice
         var otherName = isLetter ? shipped.Name : shipped.Name[^1..];
         UsageException.ThrowIf(isAmbiguous,
             $"--workload: '{name}' matches both a local file and a bundled workload; use ./{name} for the file, "
-                + $"or {otherName} for the bundled one", Flags.Workload);
+            + $"or {otherName} for the bundled one", Flags.Workload);
     }
 
     private static bool IsWorkload(string path, string directory)

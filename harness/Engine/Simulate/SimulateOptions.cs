@@ -189,5 +189,5 @@ internal sealed class SimulateOptions
 
     private static IReadOnlyList<int> ReadKept(string text) => text == "none" ? [] : [.. text.Split(',').Select(word =>
         int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? number : throw Forms.Wrong(text, "is invalid; expected a list such as 1,4,9, or 'none'"))];
+            ? number : throw Forms.Wrong(text, "is not valid; expected a list such as 1,4,9, or 'none'"))];
 }

@@ -92,7 +92,7 @@ internal static class FaultSupport
                 $"{system.Name} has fixed membership and no leader; use the 'replace' fault",
             _ when NeedsRedirect(kind, system) && cluster != ClusterKind.Process =>
                 $"network faults in containers require {{reach}} or {{peers}} in the store description of {system.Name}; "
-                    + "add one of these placeholders, or omit --cluster",
+                + "add one of these placeholders, or omit --cluster",
             { NeedsLinkProxy: true } when !system.UsesBundledNode && cluster == ClusterKind.Kubernetes =>
                 $"network faults are not supported for {system.Name} on Kubernetes; use --cluster docker",
             _ when cluster != ClusterKind.Simulated && Platforms.TryGetValue(kind, out var platforms)
@@ -140,7 +140,7 @@ internal static class FaultSupport
 
     private static string? WhyNoCommand(FaultKind kind, SystemDescription system) =>
         system.FaultCommands.ContainsKey(kind.Name) ? null
-        : system.UsesBundledNode ? "faults cannot be injected into an attached cluster; remove the fault options"
+        : system.UsesBundledNode ? "faults cannot be injected into an attached cluster; leave faults out"
         : system.FaultCommands.Count > 0
             ? $"the store description of {system.Name} has no commands for {kind}, only for {string.Join(", ", system.FaultCommands.Keys)}"
         : $"faults in an attached cluster require custom commands; define them under \"faults\" in the store description of {system.Name}";

@@ -31,7 +31,7 @@ internal static class RunRules
             ThrowIf(n != run.Nodes,
                 $"--nodes {run.Nodes} and --code {n},{k} contradict each other", Flags.Nodes, Flags.Code);
             ThrowIf(system.Facts.Redundancy != Redundancy.ErasureCoding && spec.IsExplicit(Flags.Strategy),
-                "--code applies only to --strategy ecc; " + (system.UsesBundledNode
+                "--code is for --strategy ecc; " + (system.UsesBundledNode
                     ? $"{name} keeps a full copy on every node" : $"{name} has no such option"), Flags.Code);
         }
 
@@ -141,7 +141,7 @@ internal static class RunRules
                 + "--node-program PATH", Flags.NodeProgram);
             ThrowIf(run.Generators > 0 && system.SourceFile is not null,
                 $"load generator Pods cannot access {system.SourceFile} or the files that it references; "
-                    + "omit --generators", Flags.Generators);
+                + "omit --generators", Flags.Generators);
         }
     }
 
@@ -182,7 +182,7 @@ internal static class RunRules
             "--arrival requires a fixed rate and cannot be combined with --rate max", Flags.Arrival, Flags.Rate);
         ThrowIf(run.Generators > 0 && run.FailFast,
             "--fail-fast cannot be combined with --generators, because separate generators "
-                + "report operations out of order", Flags.FailFast, Flags.Generators);
+            + "report operations out of order", Flags.FailFast, Flags.Generators);
         ThrowIf(run is { Generators: > 0, Precondition: > 0 },
             "--precondition cannot be combined with --generators; use a longer --warmup instead",
             Flags.Precondition, Flags.Generators);

@@ -30,7 +30,7 @@ internal static class Flags
     public static readonly Flag<SystemDescription> Strategy = Add(OfCluster, new Flag<SystemDescription>(
         "--strategy", Forms.Store,
         $"Store to run: {string.Join(", ", KnownSystems.All.Select(s => $"{s.Name} ({s.Kind})"))}, any other "
-            + "store listed by 'harness systems', or the path of a store description file.")
+        + "store listed by 'harness systems', or the path of a store description file.")
     { Alias = "--system", Default = KnownSystems.Default });
 
     public static readonly Flag<NodeChoice?> Nodes = Maybe(OfCluster, "--nodes", Forms.Nodes(MaxNodes),
@@ -48,8 +48,8 @@ internal static class Flags
     public static readonly Flag<Promises> Promises = Add(OfCluster, new Flag<Promises>(
         "--promises", Forms.Promises,
         $"Guarantees to check, comma-separated: {string.Join(", ", PromiseText.Words)}. A violation "
-            + "makes the verdict INVALID; other anomalies make it FOUND.")
-            { DefaultText = "the store's declared guarantees" });
+        + "makes the verdict INVALID; other anomalies make it FOUND.")
+    { DefaultText = "the store's declared guarantees" });
 
     public static readonly IReadOnlyList<(SystemOption Option, Flag<string> Flag)> OfStores =
         [.. KnownSystems.Options.Select(option => (option, Add(OfCluster, option.Name,
@@ -103,7 +103,7 @@ internal static class Flags
     public static readonly Flag<string?> Certificates = Maybe(OfContainers, "--certificates",
         Forms.AbsolutePath("DIR"),
         "Certificate directory for connecting to a running cluster over TLS (built-in stores only). "
-            + "'cluster up --tls' prints the path.");
+        + "'cluster up --tls' prints the path.");
 
     public static readonly Flag<string?> Context = Maybe(OfKubernetes, "--context", Forms.Text("NAME"),
         "The kubeconfig context to use.", text: "the current one");
@@ -113,7 +113,7 @@ internal static class Flags
 
     public static readonly Flag<string> HarnessImage = Add(OfKubernetes, "--harness-image", Forms.Text("IMAGE"),
         "The image that Kubernetes uses for built-in nodes, sidecars and load generators. "
-            + "Build it with 'harness image'.", new KubePlace().Image);
+        + "Build it with 'harness image'.", new KubePlace().Image);
 
     public static readonly Flag<long> MachineWait = Add(OfKubernetes, "--machine-wait", Forms.Duration(),
         "How long to wait for a Pod to be scheduled; increase it for autoscaling clusters.",
@@ -122,8 +122,8 @@ internal static class Flags
     public static readonly Flag<string> Workload = Add(OfWorkload, new Flag<string>(
         "--workload", Forms.Text("a..f|cas|set|append|cache|FILE") with { Words = WorkloadChoice.Names },
         "Workload to run: YCSB a to f, cas (reads, writes, compare-and-sets and deletes on a few keys), set "
-            + "(writes each key once to detect every lost write), append (list-append transactions), cache (writes a "
-            + "key after each miss), or a property file.")
+        + "(writes each key once to detect every lost write), append (list-append transactions), cache (writes a "
+        + "key after each miss), or a property file.")
     { Alias = "-P", Default = "b" });
 
     public static readonly Flag<IReadOnlyDictionary<string, string>> Properties = Add(
@@ -157,7 +157,7 @@ internal static class Flags
 
     public static readonly Flag<bool> PinClients = Add(OfLoad, "--pin-clients", Forms.Switch,
         "Pins each client session to one node, even during faults. Sessions are distributed across "
-            + "all nodes.");
+        + "all nodes.");
 
     public static readonly Flag<int> Generators = Add(OfLoad, "--generators",
         Forms.Number(1, RunOptions.MaxGenerators),
@@ -188,7 +188,7 @@ internal static class Flags
     public static readonly Flag<string> Chaos = Add(OfFaults, "--chaos",
         Forms.Word(["none", .. ChaosLevel.All.Select(level => level.Name)]),
         "Injects random faults of every supported type, up to the cluster's fault tolerance ('mild': one at a time). "
-            + "The seed determines the schedule.", "none");
+        + "The seed determines the schedule.", "none");
 
     public static readonly Flag<int> Kill = Add(OfFaults, "--kill", Forms.Number(0, MaxNodes),
         "Kills N nodes, at most one second apart, and restarts them.");
@@ -217,8 +217,8 @@ internal static class Flags
     public static readonly Flag<IReadOnlyList<string>> Fault = Add(OfFaults, "--fault",
         Forms.Text("KIND:TARGET@AT [on EVENT] [for TIME] [every TIME] [in PHASE]").Many(),
         $"Injects a fault, such as \"pause:leader@10s for 5s\". KIND is {FaultKinds.AllNames} (some for the built-in "
-            + "stores only) or an action from the store description. TARGET is a node number, any, all, leader, follower, or same "
-            + "(the node that triggered the event). EVENT is " + EventKinds.Forms + "; repeatable.", []);
+        + "stores only) or an action from the store description. TARGET is a node number, any, all, leader, follower, or same "
+        + "(the node that triggered the event). EVENT is " + EventKinds.Forms + "; repeatable.", []);
 
     public static readonly Flag<bool> AllowOutage = Add(OfFaults, "--allow-outage", Forms.Switch,
         "Permits more unavailable nodes than the cluster tolerates.");
@@ -249,7 +249,7 @@ internal static class Flags
         OfThresholds, new Flag<IReadOnlyList<Threshold>>(
         "--limit", Forms.Threshold.Many(),
         "Exits with code 1 if this threshold is not met. LIMIT is a metric, one of < <= > >=, a value, and optionally a "
-            + "phase, such as \"read.p99 < 20ms\", \"write.p99 < 50ms in degraded\" or, relative to the steady phase, "
+        + "phase, such as \"read.p99 < 20ms\", \"write.p99 < 50ms in degraded\" or, relative to the steady phase, "
         + "\"write.p99 < 3x in degraded\"; repeatable. Metrics: "
         + string.Join(", ", ThresholdMetrics.Alike.Select(alike => alike.Names)) + ".")
     { AddsUp = true, Default = [] });

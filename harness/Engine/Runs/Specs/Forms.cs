@@ -19,7 +19,7 @@ internal static class Forms
     {
         "" or "true" or "yes" or "on" or "1" => true,
         "false" or "no" or "off" or "0" => false,
-        _ => throw Wrong(text, "is invalid; expected 'true' or 'false'"),
+        _ => throw Wrong(text, "is not valid; expected 'true' or 'false'"),
     }, value => value ? "true" : "false");
 
     public static ValueForm<ulong> Seed { get; } = Of("N", text =>
@@ -54,7 +54,7 @@ internal static class Forms
         && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var n)
         && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var k)
         && k >= 1 && k <= n && n <= 32
-            ? (n, k) : throw Wrong(text, "is invalid; expected n,k with 1 <= k <= n <= 32, such as 5,3"),
+            ? (n, k) : throw Wrong(text, "is not valid; expected n,k with 1 <= k <= n <= 32, such as 5,3"),
         code => $"{code.n},{code.k}");
 
     /// <summary>A set of name=value pairs. If a name repeats, the last value wins.</summary>
@@ -62,7 +62,7 @@ internal static class Forms
         "name=value",
         (text, _) => text.Split('=', 2, StringSplitOptions.TrimEntries) is [{ Length: > 0 } name, var value]
             ? new Dictionary<string, string> { [name] = value }
-            : throw Wrong(text, "is invalid; expected name=value, such as recordcount=5000"),
+            : throw Wrong(text, "is not valid; expected name=value, such as recordcount=5000"),
         pairs => pairs.Select(pair => $"{pair.Key}={pair.Value}"))
     {
         Join = (first, second) => first.Where(p => !second.ContainsKey(p.Key)).Concat(second).ToDictionary(),
@@ -114,7 +114,7 @@ internal static class Forms
         var any = words.Length > 1 ? $"{string.Join(", ", words[..^1])} or {words[^1]}" : words[0];
         return Of(string.Join('|', words), text =>
             Array.IndexOf(words, text.ToLowerInvariant()) is >= 0 and var at ? values[at]
-                : throw Wrong(text, $"is invalid; expected {any}" + Suggestions.Hint(text, words)), wordOf) with
+                : throw Wrong(text, $"is not valid; expected {any}" + Suggestions.Hint(text, words)), wordOf) with
         {
             Words = words,
         };
@@ -139,7 +139,7 @@ internal static class Forms
         text => text.Split(',').Select(word => Quantity.TrySize(word, out var bytes) ? bytes : 0).Order()
             .ToList() is var sizes && sizes[0] >= 1 && sizes[^1] <= max && sizes.Count <= count
             && sizes.Distinct().Count() == sizes.Count ? sizes : throw Wrong(text,
-                $"is invalid; expected a comma-separated list of up to {count} distinct sizes from 1 to {max} bytes, "
+                $"is not valid; expected a comma-separated list of up to {count} distinct sizes from 1 to {max} bytes, "
                 + "such as 1KiB,16K"),
         sizes => string.Join(',', sizes));
 
@@ -182,7 +182,7 @@ internal static class Forms
         var path = Whole(text, directory);
         return File.Exists(path) ? ExternalSystems.Load(path) : throw Wrong(
             text, $"is not a known store; expected {string.Join(", ", StoreNames)}, or a store description file"
-                + " (see docs/guides/test-your-store.md)"
+                    + " (see docs/guides/test-your-store.md)"
                 + Suggestions.Hint(text.ToLowerInvariant(), StoreNames));
     }
 
