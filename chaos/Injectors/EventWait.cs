@@ -35,15 +35,15 @@ internal sealed class EventWait : IDisposable
         get
         {
             // With a time limit or a delay, the wait ends before the phase does, so the event may have occurred later.
-            var inTime = _trigger is { WithinNanos: null, AfterNanos: 0 } ? "" : " in time";
+            var inTime = _trigger is { WithinNanos: null, AfterNanos: 0 } ? "" : " before the deadline";
             if (_matches == 0)
             {
                 return $"its event did not occur{inTime} ({_trigger.Event})";
             }
 
             return _matches < _trigger.Nth
-                ? FormattableString.Invariant($"its event occurred only {_matches} of {_trigger.Nth} times{inTime} ({_trigger.Event})")
-                : $"its event occurred only while the fault could not be applied to the node ({_trigger.Event})";
+                ? FormattableString.Invariant($"the trigger event occurred only {_matches} of the required {_trigger.Nth} times{inTime} ({_trigger.Event})")
+                : $"the trigger event occurred, but the fault could not be applied to the node at that time ({_trigger.Event})";
         }
     }
 

@@ -347,8 +347,8 @@ public sealed class FaultExecutor(
             if (nowNanos() >= limit || gone is not null)
             {
                 throw new NodeControlException(
-                    (gone is null ? "previously restarted nodes have not caught up within 30 s" : $"n{gone} did not come back")
-                    + $", and the cluster would not survive the loss of n{string.Join(" and n", nodes)} too");
+                    (gone is null ? "previously restarted nodes have not caught up within 30 s" : $"n{gone} did not recover")
+                    + $", so the cluster cannot tolerate also losing n{string.Join(" and n", nodes)}");
             }
 
             await Task.Delay(Poll, _time, cancel).ConfigureAwait(false);

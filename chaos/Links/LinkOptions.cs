@@ -25,7 +25,7 @@ internal sealed record LinkOptions
                                 each link. If links share LISTEN, FROM is identified by TESTBED_NODE=FROM in the
                                 environment of the connecting process; client>TO matches unidentified processes,
                                 and others>TO matches the rest
-          --party NAME=IP       identify a party on a shared LISTEN by its address instead; repeat for each party
+          --party NAME=IP       identify NAME on a shared LISTEN by its source IP address instead; may be repeated
           --control IP:PORT     listen for commands on this address
           --certificates DIR    accept commands only over TLS, from clients that present DIR/cert.pem
           --mirror-ports        refuse connections at LISTEN while TARGET refuses them (Linux; not for port 0)
@@ -91,7 +91,7 @@ internal sealed record LinkOptions
                     mirrorsPorts = true;
                     break;
                 case "--control" when control is not null:
-                    throw new LinkOptionsException("--control is given twice");
+                    throw new LinkOptionsException("--control is specified more than once");
                 case "--control":
                     control = Address("--control", ValueOf(args, ref i));
                     break;
@@ -113,7 +113,7 @@ internal sealed record LinkOptions
         return new LinkOptions
         {
             Links = Checked(links),
-            Control = control ?? throw new LinkOptionsException("--control is missing: see --help"),
+            Control = control ?? throw new LinkOptionsException("--control is required: see --help"),
             Parties = parties,
             Certificates = certificates,
             ExitWithParent = exitWithParent,
@@ -126,13 +126,13 @@ internal sealed record LinkOptions
         if (links.Count is 0 or > MaxLinks)
         {
             throw new LinkOptionsException(string.Create(
-                CultureInfo.InvariantCulture, $"--link: between 1 and {MaxLinks} links are needed"));
+                CultureInfo.InvariantCulture, $"--link must be specified between 1 and {MaxLinks} times"));
         }
 
         var twice = links.GroupBy(l => (l.Name, l.Listen, l.Listen.Port == 0 ? l.Target : null))
             .FirstOrDefault(g => g.Count() > 1);
         return twice is null ? links
-            : throw new LinkOptionsException($"--link: {twice.Key.Name} is given twice");
+            : throw new LinkOptionsException($"--link: {twice.Key.Name} is specified more than once");
     }
 
     private static LinkSpec Link(string text)
@@ -141,12 +141,12 @@ internal sealed record LinkOptions
         var ends = parts[0].Split('>');
         return parts.Length == 3 && ends.Length == 2 && ends.All(IsName) && ends[0] != ends[1]
             ? new LinkSpec(ends[0], ends[1], Address("--link", parts[1]), Address("--link", parts[2]))
-            : throw new LinkOptionsException($"--link {text}: must be FROM>TO=LISTEN=TARGET");
+            : throw new LinkOptionsException($"invalid --link '{text}': expected FROM>TO=LISTEN=TARGET");
     }
 
     private static (string Name, IPAddress Address) Party(string text) =>
         text.Split('=') is [var name, var at] && IsName(name) && IPAddress.TryParse(at, out var address)
-            ? (name, address) : throw new LinkOptionsException($"--party {text}: must be NAME=IP");
+            ? (name, address) : throw new LinkOptionsException($"invalid --party '{text}': expected NAME=IP");
 
     private static bool IsName(string text) => text.Length is > 0 and <= 32
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
@@ -154,7 +154,7 @@ internal sealed record LinkOptions
     private static IPEndPoint Address(string option, string text) =>
         IPEndPoint.TryParse(text, out var address) && text.EndsWith($":{address.Port}", StringComparison.Ordinal)
             ? address
-            : throw new LinkOptionsException($"{option} {text}: must be IP:PORT");
+            : throw new LinkOptionsException($"invalid {option} address '{text}': expected IP:PORT");
 
     private static string ValueOf(IReadOnlyList<string> args, ref int i) =>
         ++i < args.Count ? args[i] : throw new LinkOptionsException($"{args[i - 1]} needs a value");

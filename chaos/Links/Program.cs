@@ -48,7 +48,7 @@ try
     {
         using var input = Console.OpenStandardInput();
         input.CopyTo(Stream.Null);
-        end.TrySetResult("standard input ended");
+        end.TrySetResult("standard input was closed");
     }
 }
 catch (Exception e) when (e is LinkOptionsException or AddressTakenException)

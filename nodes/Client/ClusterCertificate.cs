@@ -82,7 +82,7 @@ public static class ClusterCertificate
         var shown = await ShownAsync(address, cancel).ConfigureAwait(false);
         return shown is null || (ours is null && !shown.Value.IsSecure) ? null
             : !shown.Value.IsSecure ? $"{address} does not use TLS: omit --certificates"
-            : ours is null ? $"{address} refuses clients without its cluster's certificate: add --certificates DIR"
+            : ours is null ? $"{address} requires the cluster's TLS certificate: add --certificates DIR"
             : ours.IsShownBy(shown.Value.Certificate) ? null
             : $"{address} belongs to a different cluster than the certificate in {certificates}";
     }

@@ -191,7 +191,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     void IClientOutput.Complete(int slot, in ClientResult result)
     {
         var operation = _slots[slot]
-            ?? throw new InvariantViolation("a client core completes an operation once");
+            ?? throw new InvariantViolation("the client completed the same operation twice");
         _slots[slot] = null;
         _freeSlots.Push(slot);
         End(operation, result);
@@ -233,7 +233,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     protected override bool Survives(Exception fault)
     {
         var where = fault.StackTrace?.Split('\n')[0].Trim();
-        _fault ??= $"the client has a bug: {fault.Message.ReplaceLineEndings(" ")} ({where})";
+        _fault ??= $"internal client error: {fault.Message.ReplaceLineEndings(" ")} ({where})";
         _closed = true;
         _dirty.Clear();
         _inbox.Enqueue(new Input(InputKind.Close, null, default, null, null));
@@ -333,7 +333,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     {
         _ when _closed => "client closed",
         _ when _freeSlots.Count == 0 => "client full",
-        { Kind: RequestKind.Transaction } => "no transactions",
+        { Kind: RequestKind.Transaction } => "transactions are not supported",
         { Key.Length: > Limits.KeyBytes } => "key too long",
         { Key.Length: 0, Kind: not RequestKind.Scan } => "key empty",
         { Value.Length: > Limits.ValueBytes } => "value too large",

@@ -16,7 +16,7 @@ public static class KvClients
         ArgumentNullException.ThrowIfNull(options);
         if (options.Nodes.Count is < 1 or > Limits.Nodes)
         {
-            throw new ArgumentException($"a cluster has 1 to {Limits.Nodes} nodes", nameof(options));
+            throw new ArgumentException($"the number of nodes must be between 1 and {Limits.Nodes}", nameof(options));
         }
 
         ArgumentOutOfRangeException.ThrowIfLessThan(options.MaxInFlight, 1);

@@ -245,7 +245,7 @@ public sealed class NodeProbe : IDisposable
     // gRPC provides no detail message for an exceeded deadline.
     private static string Why(RpcException refused) =>
         refused.Status.Detail is { Length: > 0 } detail ? detail
-        : refused.StatusCode == StatusCode.DeadlineExceeded ? "no answer in time"
+        : refused.StatusCode == StatusCode.DeadlineExceeded ? "the request timed out"
         : $"the call failed with status {refused.StatusCode}";
 
     private static HarmRequest Request(FaultCommand fault)

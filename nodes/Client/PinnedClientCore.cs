@@ -97,14 +97,14 @@ internal sealed class PinnedClientCore(int pinned) : IClientCore
                 break;
             case KvStatus.NotLeader:
             case KvStatus.Busy when reply.Value.IsEmpty:
-                (it.SentTo, it.Refusal) = (null, "no node accepted it before the deadline");
+                (it.SentTo, it.Refusal) = (null, "no node accepted the request before the deadline");
                 break;
             case KvStatus.Busy or KvStatus.Rejected:
                 it.SentTo = null;
-                GiveUp(it, reply.Value.IsEmpty ? "the node rejected it" : Encoding.UTF8.GetString(reply.Value.Span), output);
+                GiveUp(it, reply.Value.IsEmpty ? "the node rejected the request" : Encoding.UTF8.GetString(reply.Value.Span), output);
                 break;
             default:
-                GiveUp(it, "the node gave up", output);
+                GiveUp(it, "the node could not complete the request", output);
                 break;
         }
     }
@@ -113,7 +113,7 @@ internal sealed class PinnedClientCore(int pinned) : IClientCore
     {
         if (!_connected.Contains(node))
         {
-            (it.SentTo, it.Refusal) = (null, node == pinned ? "no connection to its node" : "its node knows no leader");
+            (it.SentTo, it.Refusal) = (null, node == pinned ? "no connection to the pinned node" : "the leader is unknown or unreachable");
             return;
         }
 

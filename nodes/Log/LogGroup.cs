@@ -30,7 +30,7 @@ public sealed class LogGroup
         var end = Bytes + GroupFormat.RecordHeaderBytes + payloadBytes + GroupFormat.Alignment - 1;
         if (end > MaxBytes)
         {
-            throw new InvalidOperationException($"a log group holds at most {MaxBytes} bytes");
+            throw new InvalidOperationException($"a group of log records cannot exceed {MaxBytes} bytes");
         }
 
         if (end > _buffer.Length)

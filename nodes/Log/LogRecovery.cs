@@ -126,7 +126,7 @@ internal sealed class LogRecovery(
         if (extent is null && last >= FirstSequence && !_ignoredExtent && !options.TestAcceptShortLog
             && directory.List().Contains(LogExtent.FileName))
         {
-            throw new LogCorruptException(LogExtent.FileName, 0, "it is empty");
+            throw new LogCorruptException(LogExtent.FileName, 0, "the file is empty");
         }
 
         // An older release may have changed the log without updating the extent file, which is then stale.
@@ -140,7 +140,7 @@ internal sealed class LogRecovery(
         if (last < known.Last)
         {
             throw new LogCorruptException(SegmentFormat.Name(LastSegment), Position,
-                $"the log ends with record {last}, but had reached record {known.Last}");
+                $"the log ends with record {last}, but records up to {known.Last} were written");
         }
 
         if (FirstSequence > known.First)
@@ -202,7 +202,7 @@ internal sealed class LogRecovery(
         else if (firstSequence != NextSequence || chain != Chain)
         {
             throw new LogCorruptException(SegmentFormat.Name(LastSegment), Position,
-                $"it ends before sequence {NextSequence}, but the next segment starts at {firstSequence}");
+                $"expected the next segment to start at record {NextSequence}, but it starts at {firstSequence}");
         }
 
         _salt = SegmentFormat.Salt(header);
@@ -218,12 +218,12 @@ internal sealed class LogRecovery(
         var name = SegmentFormat.Name(numbers[place]);
         if (place < numbers.Count - 1 || (place == 0 && numbers[0] != 1))
         {
-            throw new LogCorruptException(name, 0, "its header is damaged");
+            throw new LogCorruptException(name, 0, "the segment header is damaged");
         }
 
         if (!SegmentFormat.MayBeTorn(reader.Read(0, SegmentFormat.HeaderBytes).Span))
         {
-            throw new LogCorruptException(name, 0, "it does not start with a log segment header");
+            throw new LogCorruptException(name, 0, "the file does not start with a log segment header");
         }
 
         Span<byte> header = stackalloc byte[SegmentFormat.HeaderBytes];
@@ -333,8 +333,8 @@ internal sealed class LogRecovery(
         {
             var segment = headerHolds ? LastSegment : LastSegment + 1;
             throw new LogCorruptException(SegmentFormat.Name(segment), position,
-                $"sequence {NextSequence} is damaged, but was durable before " +
-                $"sequence {header.FirstSequence} was written");
+                $"record {NextSequence} is damaged; this is not a torn write, because it was durable before " +
+                $"record {header.FirstSequence} was written");
         }
     }
 

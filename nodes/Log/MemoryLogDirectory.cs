@@ -71,7 +71,7 @@ public sealed class MemoryLogDirectory : ILogDirectory
         ThrowIfFailing(FailWrites);
         if (!_cached.Remove(name, out var file) || !_cached.TryAdd(newName, file))
         {
-            throw new IOException($"{name} cannot be renamed to {newName}");
+            throw new IOException($"cannot rename '{name}' to '{newName}'");
         }
 
         _changes.Add(new Change(newName, file, name));

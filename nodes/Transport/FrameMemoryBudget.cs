@@ -49,7 +49,7 @@ internal sealed class FrameMemoryBudget(TimeProvider time)
             if (Interlocked.Increment(ref _waiting) > MaxWaiting)
             {
                 throw new StreamEndedException(StreamEnd.NoRoom,
-                    $"too many requests are still arriving (limit of the node: {LimitBytes >> 20} MiB)");
+                    $"too many partially received requests (the node's buffer limit is {LimitBytes >> 20} MiB)");
             }
 
             await _queue.WaitAsync(cancel).ConfigureAwait(false);

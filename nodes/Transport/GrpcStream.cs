@@ -67,7 +67,7 @@ internal sealed class GrpcStream(IAsyncStreamReader<Frame> input, IAsyncStreamWr
         }
         catch (InvalidProtocolBufferException)
         {
-            throw new StreamEndedException(StreamEnd.Malformed, "a message is not the protobuf message Frame");
+            throw new StreamEndedException(StreamEnd.Malformed, "cannot parse the message as a protobuf 'Frame'");
         }
     }
 

@@ -121,7 +121,7 @@ internal sealed class RawFrames
         }
 
         _length = LengthAt(_start) is >= -MaxReasonBytes and <= Limits.FrameBytes and var length
-            ? length : throw new StreamEndedException(StreamEnd.Malformed, "frame larger than the limit");
+            ? length : throw new StreamEndedException(StreamEnd.Malformed, "frame exceeds the maximum size");
         _begunBytes = Math.Min(Math.Abs(_length), waiting.Length - LengthBytes);
     }
 

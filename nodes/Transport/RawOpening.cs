@@ -74,6 +74,6 @@ internal static class RawOpening
             }
         }
 
-        throw new IOException("the first line is too long");
+        throw new IOException("the connection preface is too long");
     }
 }

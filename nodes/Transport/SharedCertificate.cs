@@ -50,7 +50,7 @@ internal sealed class SharedCertificate
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
             throw new IOException(
-                $"{directory} needs {CertificateFile} and {KeyFile}, which cannot be read: "
+                $"cannot load {CertificateFile} and {KeyFile} from {directory}: "
                 + e.Message.ReplaceLineEndings(" "), e);
         }
     }

@@ -184,7 +184,7 @@ internal sealed class StreamLink
 
     private string? Unwelcome(ReadOnlyMemory<byte> frame) =>
         !FrameHello.TryReadFrame(frame, out var welcome)
-            ? "handshake not understood"
+            ? "invalid handshake response"
             : welcome.Version != _hello.Version
             ? FrameHello.VersionRefusal(_hello.Version, welcome.Version)
             : welcome.Target != Target ? $"{welcome.Target} responded instead of {Target}"

@@ -107,14 +107,14 @@ public readonly record struct FrameHello(
 
         if (other.Target != Target)
         {
-            return $"this is node {Target}, the caller expects {other.Target}: "
+            return $"this is node {Target}, but the caller expected {other.Target}; "
                 + "check the order of the addresses";
         }
 
         return other.Sender == EndpointKind.Peer
             && (other.SenderNode.Index >= (DataElements == 0 ? Limits.Nodes : Nodes)
                 || other.SenderNode == Target)
-            ? $"there is no peer {other.SenderNode}"
+            ? $"invalid peer id {other.SenderNode}"
             : null;
     }
 

@@ -27,7 +27,7 @@ public ref struct FrameReader(ReadOnlyMemory<byte> frame)
 
         if (frame.Length > Limits.FrameBytes)
         {
-            return "frame larger than the limit";
+            return "frame exceeds the maximum size";
         }
 
         while (!frame.IsEmpty)
@@ -46,7 +46,7 @@ public ref struct FrameReader(ReadOnlyMemory<byte> frame)
 
             if (length > Limits.MessageBytes)
             {
-                return "message larger than the limit";
+                return "message exceeds the maximum size";
             }
 
             if (length > (uint)frame.Length)

@@ -17,7 +17,7 @@ internal static class Commands
             ("delays", 1) => Ok(proxy.Board.SlowPairs().Select(slow => Line(slow.Pair, slow.Metrics))),
             ("reset", > 1) => Reset(proxy, words[1..], log),
             ("refresh", 1) => Refresh(proxy),
-            _ => "error unknown command: use rules, counters, links, delays, refresh or reset\n",
+            _ => "error unknown command: expected 'rules', 'counters', 'links', 'delays', 'refresh' or 'reset'\n",
         };
     }
 
@@ -29,7 +29,7 @@ internal static class Commands
             var colon = word.IndexOf(':', StringComparison.Ordinal);
             if (colon < 0 || !LinkRule.TryParse(word[(colon + 1)..], out var rule))
             {
-                return $"error {word}: must be SOURCE>SINK:RULE, and a RULE is {LinkRule.Words}\n";
+                return $"error {word}: expected SOURCE>SINK:RULE, where RULE is {LinkRule.Words}\n";
             }
 
             if (!proxy.Board.Knows(word[..colon]))
@@ -39,7 +39,7 @@ internal static class Commands
 
             if (!rules.TryAdd(word[..colon], rule))
             {
-                return $"error {word[..colon]} is given twice\n";
+                return $"error {word[..colon]} is specified more than once\n";
             }
         }
 
@@ -66,7 +66,7 @@ internal static class Commands
         return Ok([]);
     }
 
-    private static string Unknown(string word) => $"error {word}: no link connects this pair\n";
+    private static string Unknown(string word) => $"error {word}: no such link\n";
 
     private static string Ok(IEnumerable<string> lines) => string.Join('\n', lines.Append("ok\n"));
 

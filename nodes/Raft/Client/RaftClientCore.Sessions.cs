@@ -131,7 +131,7 @@ public sealed partial class RaftClientCore
 
         if (it.IsDoubtful)
         {
-            Complete(slot, Outcome.Unknown, "its session expired after it had been sent", output);
+            Complete(slot, Outcome.Unknown, "the session expired after the write was sent", output);
             return false;
         }
 
@@ -165,7 +165,7 @@ public sealed partial class RaftClientCore
 
         if (it.IsDoubtful)
         {
-            Complete(slot, Outcome.Unknown, "its session expired after it had been sent", output);
+            Complete(slot, Outcome.Unknown, "the session expired after the write was sent", output);
             return;
         }
 

@@ -143,7 +143,7 @@ public sealed partial class RaftClientCore
         {
             Complete(slot, Outcome.Failed, it.State == SlotState.Sent
                 ? "no answer before the deadline; a read has no effect"
-                : "no leader accepted it before the deadline", output);
+                : "no leader accepted the request before the deadline", output);
         }
     }
 

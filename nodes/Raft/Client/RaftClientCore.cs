@@ -243,7 +243,7 @@ public sealed partial class RaftClientCore : IClientCore
             case KvStatus.Rejected:
                 Complete(
                     slot, it.IsDoubtful ? Outcome.Unknown : Outcome.Failed,
-                    reply.IsFull ? KvReply.StoreFull : "the node rejected it", output);
+                    reply.IsFull ? KvReply.StoreFull : "the node rejected the request", output);
                 break;
             case KvStatus.SessionExpired:
                 OnSessionExpired(slot, output);

@@ -17,7 +17,7 @@ internal sealed class Operators(RaftProtocol raft, ClientReads reads, Replies re
         }
 
         var (status, text) = request.Node >= Limits.Nodes
-            ? (KvStatus.Rejected, $"the node must be between n0 and n{Limits.Nodes - 1}")
+            ? (KvStatus.Rejected, $"the node id must be between n0 and n{Limits.Nodes - 1}")
             : Carry(request, new NodeId((byte)request.Node));
         var reply = KvReply.Plain(request.Question, status, replies.LeaderHint)
             with { Value = Encoding.UTF8.GetBytes(text) };
