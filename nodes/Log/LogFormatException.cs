@@ -5,7 +5,7 @@ namespace Testbed.Log;
 /// unchanged.
 /// </summary>
 public sealed class LogFormatException(string file, uint format, uint known)
-    : Exception($"log file {file} has format {format}, but this release supports only format {known}")
+    : Exception($"log file {file} has format {format}, this program reads format {known}")
 {
     public long Format { get; } = format;
 }
