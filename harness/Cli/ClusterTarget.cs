@@ -106,7 +106,7 @@ internal static class ClusterTarget
             // Nodes reject requests addressed to a different node index. If the user omits the address of a removed
             // node, the indexes of all later nodes are wrong.
             UsageException.ThrowIf(status.Name != $"n{place}",
-                $"--nodes: {address} is node {status.Name}, expected n{place}; list all nodes in order, including removed ones");
+                $"--nodes: {address} is {status.Name}, not n{place}; list all nodes in order, including removed ones");
             var system = KnownSystems.Of(status.Strategy);
             var isCoded = system.Facts.Redundancy == Redundancy.ErasureCoding;
             Attachment.Match("--data-elements", isCoded && spec.Find(Elements) is { } said ? $"{said}" : null, $"{k}");
