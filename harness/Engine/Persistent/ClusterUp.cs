@@ -151,7 +151,7 @@ internal static class ClusterUp
             : level == Durability.Memory ? "--durability memory"
             : null;
         UsageException.ThrowIf(wrong is not null,
-            $"{wrong} conflicts with {state.Shape} (durability {state.Durability}), whose data is in {state.DirectoryPath}: "
+            $"{wrong} contradicts {state.Shape} (durability {state.Durability}), whose data is in {state.DirectoryPath}: "
             + "omit the option to resume, choose another --data, or delete the data with: harness cluster down");
         return state with
         {
