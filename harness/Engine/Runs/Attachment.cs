@@ -202,7 +202,7 @@ internal static class Attachment
             || addresses.Count > (grows ? MemberChanges.MaxNodes : min))
         {
             throw new UsageException(string.Create(CultureInfo.InvariantCulture,
-                $"--nodes: the cluster has {(grows ? "at least " : "")}{founders} nodes, but ")
+                $"--nodes: the cluster has {(grows ? "at least " : "")}{founders} nodes, ")
                 + string.Create(CultureInfo.InvariantCulture, $"{addresses.Count} addresses were given"));
         }
     }
