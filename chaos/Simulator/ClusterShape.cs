@@ -212,7 +212,7 @@ internal sealed record ClusterShape
         var level = Volatile ? "memory" : Fsync ? "fsync" : "os";
         return $"{Cores.Describe(this)}, level {level}, {Clients} x {Slots} clients on {Keys} key{(Keys == 1 ? "" : "s")}, "
             + $"faults for {FaultyMicros / 1_000_000} s{(WithinTolerance ? " within the tolerance" : "")}"
-            + $"{(MayLose ? ", may be LOST" : "")}, links "
-            + $"of {LinkMicros} us{(LeaseReads ? ", reads by lease" : "")}";
+            + $"{(MayLose ? ", may be LOST" : "")}, link "
+            + $"latency {LinkMicros} us{(LeaseReads ? ", lease reads" : "")}";
     }
 }

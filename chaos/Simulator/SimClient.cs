@@ -194,7 +194,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
             LateFailure ??= definite
                 ? null
                 : $"client {_number}: {ended.Kind} of "
-                + $"key {ended.Key} ended {result.Outcome} ({result.Reason})";
+                + $"key {ended.Key} ended with outcome {result.Outcome} ({result.Reason})";
         }
 
         PlanSubmit(slot);
@@ -232,7 +232,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
         _core.Tick(now, this);
         if (now.MonotonicMicros < due && _deeds != deeds)
         {
-            throw new SimulationViolation($"client {_number} acts on a tick before any timer is due");
+            throw new SimulationViolation($"client {_number} sent a message or completed an operation on a tick before any timer was due");
         }
     }
 

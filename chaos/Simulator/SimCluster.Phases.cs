@@ -114,8 +114,8 @@ internal sealed partial class SimCluster
         foreach (var client in Clients)
         {
             var failure = client.LateFailure
-                ?? (client.Busy > 0 ? "an operation never ended"
-                    : client.ServedLate == 0 ? "no operation was answered" : null);
+                ?? (client.Busy > 0 ? "an operation never completed"
+                    : client.ServedLate == 0 ? "no operation received a response" : null);
             if (failure is not null)
             {
                 throw new SimulationViolation(

@@ -160,7 +160,7 @@ internal sealed partial class SimCluster
         catch (Exception crash) when (crash is ArgumentException or InvalidOperationException
             or IndexOutOfRangeException or NullReferenceException or KeyNotFoundException)
         {
-            violation = $"a core or the simulator threw: {crash}";
+            violation = $"unhandled exception in the protocol code or the simulator: {crash}";
         }
 
         violation ??= CheckHistory();

@@ -14,12 +14,12 @@ public static class Simulation
     {
         if (options.Clients is < 0 or > 4)
         {
-            throw new ArgumentException("a simulation has 0 to 4 client processes");
+            throw new ArgumentException("the number of client processes must be from 0 to 4");
         }
 
         if (options.Plant is { } plant && !PlantNames(options.Strategy).Contains(plant))
         {
-            throw new ArgumentException($"'{plant}' is not a planted bug of {options.Strategy}");
+            throw new ArgumentException($"unknown planted bug '{plant}' for {options.Strategy}");
         }
 
         return new SimCluster(options, memory ?? new SimulationMemory()).Run();

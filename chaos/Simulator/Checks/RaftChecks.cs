@@ -59,7 +59,7 @@ internal sealed partial class RaftChecks : IClusterChecks
         if (upTo >= _views[node].SnapshotRecord)
         {
             throw new SimulationViolation(
-                $"R3: n{node} releases records up to {upTo}, but no complete snapshot follows them");
+                $"R3: n{node} discarded log records up to {upTo} without a complete snapshot that covers them");
         }
     }
 
@@ -87,7 +87,7 @@ internal sealed partial class RaftChecks : IClusterChecks
                 SeeEntries(node, payload.Span[16..]);
                 break;
             default:
-                throw new SimulationViolation($"the disk of n{node} holds a record of type {type}");
+                throw new SimulationViolation($"unexpected record type {type} on the disk of n{node}");
         }
     }
 
@@ -236,7 +236,7 @@ internal sealed partial class RaftChecks : IClusterChecks
         if (vote != MemberId.None && !_views[node].TryVote(term, vote))
         {
             throw new SimulationViolation(
-                $"R8: n{node} holds votes for {_views[node].Votes[term]} and {vote} in term {term}");
+                $"R8: n{node} voted for both {_views[node].Votes[term]} and {vote} in term {term}");
         }
     }
 
@@ -254,7 +254,7 @@ internal sealed partial class RaftChecks : IClusterChecks
         if (!IsQuorum(raft.Roster, view => view.Votes.GetValueOrDefault(raft.Term) == me, out var votes))
         {
             throw new SimulationViolation(
-                $"R6: n{node} leads term {raft.Term}, but only {votes} members hold a vote for it");
+                $"R6: n{node} is the leader of term {raft.Term}, but only {votes} members have recorded a vote for it");
         }
 
         // A delayed vote can elect a leader for a past term. It need not have entries committed in later terms.
@@ -264,7 +264,7 @@ internal sealed partial class RaftChecks : IClusterChecks
             if (index > raft.Log.LastIndex || !raft.Log.Entry(index).SequenceEqual(_truth.Entry(index)))
             {
                 throw new SimulationViolation(
-                    $"R4: n{node} leads term {raft.Term} without committed entry {index}");
+                    $"R4: n{node} is the leader of term {raft.Term}, but its log lacks committed entry {index}");
             }
         }
     }
@@ -326,7 +326,7 @@ internal sealed partial class RaftChecks : IClusterChecks
         if (applied > _truth.Count)
         {
             throw new SimulationViolation(
-                $"R5: n{node.Index} has applied {applied} of {_truth.Count} committed entries");
+                $"R5: n{node.Index} has applied {applied} entries, but only {_truth.Count} are committed");
         }
 
         var (is_, should) = (_truth.StateOf(node.Raft!), _truth.State(applied));

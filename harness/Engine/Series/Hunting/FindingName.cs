@@ -59,7 +59,7 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
         var symptoms = Symptoms.Values.Concat(Enum.GetValues<Promise>().Select(SymptomOf));
         if (!symptoms.Contains(parts[0].Split(':')[0]) || (parts.Length > 1 && harm is null))
         {
-            throw Forms.Wrong(text, "is not the name of a finding; use a name that a hunt printed, such as lost-writes/power-off");
+            throw Forms.Wrong(text, "is not the name of a finding; use a name printed by 'harness hunt', such as 'lost-writes/power-off'");
         }
 
         return new FindingName(parts[0], harm);

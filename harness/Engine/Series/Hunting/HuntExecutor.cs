@@ -111,7 +111,7 @@ internal sealed class HuntExecutor : IDisposable
         await UnlessHungAsync(trial.RunAsync()).ConfigureAwait(false);
         problems.RemoveAll(found => found.Severity < Severity.Warn);
         var steps = string.Join(", ", problems.Select(found => found.StepName));
-        _host.View.StepEnds(Label, problems.Count == 0 ? "all passed" : "these do not work: " + steps);
+        _host.View.StepEnds(Label, problems.Count == 0 ? "all passed" : "failed checks: " + steps);
         if (problems.Find(found => found.Severity == Severity.Fail) is { } failure)
         {
             _trialFailure = $"the trial failed at {failure.StepName} ({failure.Text})";

@@ -20,37 +20,37 @@ internal sealed class HuntOptions
     private const int Connections = 8;
 
     public static readonly Flag<long> Budget = new(
-        "--budget", Forms.Duration(), "Time after which the search starts no new runs.")
+        "--budget", Forms.Duration(), "Time limit for the search. No new runs start after it expires.")
     { Default = 600_000_000_000 };
 
     public static readonly Flag<long> ShrinkTime = new(
         "--shrink-time", Forms.Duration(),
-        "Extra time after the budget to finish the last run, and to repeat and shrink a finding. With --keep-going, "
-        + "also the time limit per finding.")
+        "Extra time after --budget to finish the last run, reproduce a failure and minimize its faults. With --keep-going, "
+        + "this is also the time limit per failure.")
     { Default = 180_000_000_000 };
 
     public static readonly Flag<bool> KeepGoing = new(
-        "--keep-going", Forms.Switch, "Continues after a finding, and lists each distinct one with its count.");
+        "--keep-going", Forms.Switch, "Continues after a failure is found, and reports how often each distinct failure occurred.");
 
     public static readonly Flag<IReadOnlyList<FindingName>> Known = new(
         "--known", Forms.Of("NAME", FindingName.Parse, name => name.ToString()).Many(),
-        "A finding that is reported, but neither ends nor fails the hunt, such as lost-writes/power-off.")
+        "Name of a known finding, such as 'lost-writes/power-off'. It is reported, but does not stop or fail the hunt.")
     { Default = [] };
 
     public static readonly Flag<int> Tries = new(
-        "--tries", Forms.Number(1, 100), "Repeats of a finding, to measure how often it reproduces.")
+        "--tries", Forms.Number(1, 100), "Number of times to repeat a failing run, to measure how often the failure reproduces.")
     { Default = 5 };
 
     public static readonly Flag<int> Jobs = new(
-        "--jobs", Forms.Number(1, 64), "Number of parallel runs, each with its own cluster. Use about one per two CPUs.")
+        "--jobs", Forms.Number(1, 64), "Number of parallel runs, each with its own cluster. Allow about two CPUs per job.")
     { Default = 1 };
 
     public static readonly Flag<IReadOnlyList<FaultKind>> Only = new(
-        "--only", Kinds, "The only kinds of faults to try, such as pause,partition.")
-    { Default = FaultKinds.All, DefaultText = "all that the store promises to survive" };
+        "--only", Kinds, "Injects only these fault kinds, such as 'pause,partition'.")
+    { Default = FaultKinds.All, DefaultText = "all faults that the store should survive" };
 
     public static readonly Flag<IReadOnlyList<FaultKind>> Skip = new(
-        "--skip", Kinds, "Kinds of faults to leave out.")
+        "--skip", Kinds, "Fault kinds to exclude.")
     { Default = [] };
 
     private readonly RunSpec _spec;
@@ -76,7 +76,7 @@ internal sealed class HuntOptions
         UsageException.ThrowIf(Run.Kind == ClusterKind.Attach,
             "a hunt starts a new cluster for each run; omit --cluster attach", Flags.Cluster);
         UsageException.ThrowIf(_spec.Get(Jobs) > 1 && Run.BasePort > 0,
-            "--base-port would give parallel clusters the same ports; omit it or --jobs", Flags.BasePort, Jobs);
+            "--base-port cannot be used with --jobs: parallel clusters would use the same ports", Flags.BasePort, Jobs);
         NoteLimits();
         var clusters = Clusters(any);
         TrialRun = RunResolver.Resolve(any.Over(SpecOf(clusters[0].Limits.Nodes, clusters[0].Level)), context);
@@ -249,7 +249,7 @@ internal sealed class HuntOptions
 
         var cannotTakeBack = kind.Empties && Run.System is ExternalSystem { File.Members: { Add: null, Join: null } };
         return ofRun[kind] ?? _limits.Faults.GetValueOrDefault(kind)
-            ?? (cannotTakeBack ? $"the description of {Run.Strategy} has no members.add or members.join to readmit an empty node" : null);
+            ?? (cannotTakeBack ? $"the store description of {Run.Strategy} needs 'members.add' or 'members.join' so that a wiped node can rejoin" : null);
     }
 
     private List<int> Sizes()

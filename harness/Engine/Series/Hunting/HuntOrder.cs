@@ -151,7 +151,7 @@ internal sealed class HuntOrder
             return null;
         }
 
-        var trial = Loaded(cluster, known, schedule, "leaders whose logs diverge");
+        var trial = Loaded(cluster, known, schedule, "diverging leader logs");
         return Variable(trial with { Mode = PreferredMode(trial.Load) });
     }
 
@@ -173,7 +173,7 @@ internal sealed class HuntOrder
         var earlier = _variableBySeed[known.LastSeeds[line]];
         var schedule = NewSchedule(earlier.Cluster, known, earlier.DurationNanos, earlier.AllowsOutage);
         DenseSchedules.FillWithVariation(schedule, Pace.Of(known, earlier.Cluster.Limits.Nodes), earlier.Faults, line);
-        var varied = earlier with { Faults = schedule.Faults, Seed = NextSeed(), Theme = $"a variation at {line.Event}" };
+        var varied = earlier with { Faults = schedule.Faults, Seed = NextSeed(), Theme = $"extra faults on {line.Event}" };
         return varied.Faults.Count == 0 ? null : Variable(varied);
     }
 

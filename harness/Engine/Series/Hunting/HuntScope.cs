@@ -92,7 +92,7 @@ internal sealed record HuntCluster(Durability Level, FaultLimits Limits, bool Ca
 
         if (Level < kind.SurvivedAt)
         {
-            return $"level {Level.Word()} does not promise to survive it";
+            return $"durability level '{Level.Word()}' does not guarantee that data survives this fault";
         }
 
         var losesData = kind.Harm == DataHarm.Damages || kind.Empties || kind.IsMembership
@@ -103,7 +103,7 @@ internal sealed record HuntCluster(Durability Level, FaultLimits Limits, bool Ca
         }
 
         var isOutage = kind.TakesAway && Limits is { Tolerance: 0, Nodes: > 1 };
-        return isOutage && !SurvivesOutage ? $"{Limits.ClusterName} tolerates no failure" : null;
+        return isOutage && !SurvivesOutage ? $"{Limits.ClusterName} cannot tolerate a node failure" : null;
     }
 }
 
