@@ -28,29 +28,31 @@ internal sealed record ClusterShape
     /// <summary>Raft snapshot limits small enough to be hit constantly, or null to use the defaults.</summary>
     public SnapshotLimits? Snapshots { get; init; }
 
-    /// <summary>Data elements k of ECC; 0 for Raft.</summary>
+    /// <summary>The number of data elements (k) in the erasure code. Zero for Raft.</summary>
     public required int DataElements { get; init; }
 
     /// <summary>
-    /// True if ECC puts never fall back to a narrower code. Their outcome is then unknown while fewer than f + k nodes
-    /// respond. All nodes are up again by the end of the run.
+    /// True if ECC writes always use k data elements, instead of using fewer when nodes are down. A write's outcome is
+    /// then unknown unless f + k nodes respond, where f is the number of tolerated failures. All nodes are up again by
+    /// the end of the run.
     /// </summary>
     public bool FixedWidth { get; init; }
 
     /// <summary>
-    /// True at durability level fsync. At level os, writes survive a process crash but not a power loss.
+    /// True if the durability level is <c>fsync</c>. At durability level <c>os</c>, writes survive a process crash but
+    /// not a power loss.
     /// </summary>
     public required bool Fsync { get; init; }
 
-    /// <summary>True at durability level memory, where a node restarts empty.</summary>
+    /// <summary>True if the durability level is <c>memory</c>, so a node loses all its data when it restarts.</summary>
     public bool Volatile { get; init; }
 
     /// <summary>True if more nodes may lose their state than the cluster tolerates, so it may become LOST.</summary>
     public bool MayLose { get; init; }
 
     /// <summary>
-    /// True if a node that loses its state keeps a marker showing that it was a member, along with the previous
-    /// process's note. This lets a lost cluster report the loss. Raft only.
+    /// True if a node that loses its data still keeps a membership marker and its last membership metadata. This lets
+    /// the cluster detect and report that it has lost its quorum. Raft only.
     /// </summary>
     public bool KeepsSigns { get; init; }
 
@@ -61,18 +63,18 @@ internal sealed record ClusterShape
     public bool KillsWhoKnowsAlone { get; init; }
 
     /// <summary>
-    /// True if empty nodes are repeatedly killed during registration, just after it has reached some peers. Applies
-    /// only to ECC at durability level memory.
+    /// True if restarted nodes are repeatedly killed while registering their new incarnation, when only some peers have
+    /// received the registration. Applies only to ECC at durability level <c>memory</c>.
     /// </summary>
     public bool KillsClaimants { get; init; }
 
-    /// <summary>The maximum downtime of a killed or replaced node. Zero means the same as for other faults.</summary>
+    /// <summary>The maximum downtime of a killed or replaced node. If zero, <c>FaultMicros</c> is used.</summary>
     public long KillMicros { get; init; }
 
     /// <summary>The rate limit for an empty node that rebuilds its data from peers.</summary>
     public long RebuildBytesPerSecond { get; init; } = long.MaxValue;
 
-    /// <summary>The number of element bytes that a rebuilding node fetches per request.</summary>
+    /// <summary>The number of bytes of coded data that a rebuilding node fetches per request.</summary>
     public int RebuildBytesPerPull { get; init; } = 256 * 1024;
 
     /// <summary>The number of hash ranges that a node rebuilds concurrently.</summary>
@@ -97,7 +99,7 @@ internal sealed record ClusterShape
     /// </summary>
     public required long ThinkMicros { get; init; }
 
-    /// <summary>The range from which most operation timeouts are drawn.</summary>
+    /// <summary>The approximate upper bound for the randomly chosen operation timeouts.</summary>
     public required long TimeoutMicros { get; init; }
 
     /// <summary>The percentage of reads. Most other operations are writes, and a few are deletes and scans.</summary>
@@ -125,16 +127,18 @@ internal sealed record ClusterShape
     /// <summary>The maximum wall clock offset.</summary>
     public required long WallErrorMicros { get; init; }
 
-    /// <summary>Raft's shortest election timeout.</summary>
+    /// <summary>The minimum Raft election timeout.</summary>
     public required long ElectionMicros { get; init; }
 
-    /// <summary>True if the cores' limits are set low enough to be reached.</summary>
+    /// <summary>
+    /// True if the protocol's buffer and batch size limits are set low, so that the simulation reaches them.
+    /// </summary>
     public required bool SmallLimits { get; init; }
 
     /// <summary>A bit mask of the fault kinds enabled for this seed.</summary>
     public required ulong FaultKinds { get; init; }
 
-    /// <summary>Longest time between two faults.</summary>
+    /// <summary>The maximum time between two faults.</summary>
     public required long FaultGapMicros { get; init; }
 
     public required long FaultMicros { get; init; }

@@ -15,25 +15,28 @@ internal enum SimEventKind : byte
     /// <summary>Frames held by a blocked link are retransmitted. A = stream, B = direction.</summary>
     Unpark,
 
-    /// <summary>A connection attempt starts. A = stream, C = the opener's process generation.</summary>
+    /// <summary>A connection attempt starts. A = stream, C = the generation of the connecting process.</summary>
     Attempt,
 
-    /// <summary>The handshake reaches the target. A = stream, C = epoch.</summary>
+    /// <summary>The handshake reaches the accepting node. A = stream, C = connection epoch.</summary>
     Accept,
 
-    /// <summary>The handshake response reaches the opener. A = stream, C = epoch.</summary>
+    /// <summary>The handshake response reaches the connecting process. A = stream, C = connection epoch.</summary>
     Welcome,
 
-    /// <summary>A connection attempt fails. A = stream, C = the opener's process generation.</summary>
+    /// <summary>A connection attempt fails. A = stream, C = the generation of the connecting process.</summary>
     AttemptFailed,
 
-    /// <summary>The opener detects that the stream is broken. A = stream, C = epoch.</summary>
+    /// <summary>The connecting process detects that the stream is broken. A = stream, C = connection epoch.</summary>
     LostAtOpener,
 
-    /// <summary>The target detects that the stream is broken. A = stream, C = epoch.</summary>
+    /// <summary>The accepting node detects that the stream is broken. A = stream, C = connection epoch.</summary>
     LostAtTarget,
 
-    /// <summary>The opener's keep-alive expires if the link is still blocked. A = stream, C = epoch.</summary>
+    /// <summary>
+    /// The keep-alive timer fires, and closes the stream if the link is still blocked. A = stream, C = connection
+    /// epoch.
+    /// </summary>
     KeepAlive,
 
     /// <summary>The disk completes the write of a record group. A = node, C = process generation.</summary>
@@ -62,7 +65,9 @@ internal enum SimEventKind : byte
     /// <summary>A no-op that advances time, so the run can start its next phase or check whether it is done.</summary>
     Phase,
 
-    /// <summary>A node is killed if it is still registering. A = node, C = process generation.</summary>
+    /// <summary>
+    /// Kills a node if it is still registering its incarnation with its peers. A = node, C = process generation.
+    /// </summary>
     Death,
 
     /// <summary>A registration from a killed process arrives late. A = the process's node.</summary>
@@ -74,8 +79,8 @@ internal readonly record struct SimEvent(long Time, SimEventKind Kind, int A, in
 /// <summary>The pending events, ordered by time and then by insertion order.</summary>
 internal sealed class EventQueue
 {
-    // The priority has the time in its high bits and an insertion counter in its low bits. This allows 9 hours of
-    // virtual time and more events than a run may have.
+    // The priority holds the time in its high bits and an insertion counter in its low bits. That is enough for 9 hours
+    // of virtual time, and for more events than the limit per simulation.
     private const int OrderBits = 28;
     private const long LatestMicros = (1L << (63 - OrderBits)) - 1;
     private const long MaxAdded = (1L << OrderBits) - 1;

@@ -50,7 +50,8 @@ internal sealed class SimClient : SimProcess, IClientOutput
     public int Busy => _busy;
 
     /// <summary>
-    /// Describes the first operation without a definite result after all faults were healed, or is null.
+    /// A description of the first operation that failed or timed out after all faults were healed, or null if there was
+    /// none.
     /// </summary>
     public string? LateFailure { get; private set; }
 
@@ -62,7 +63,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
     /// <summary>The largest number of operations that any logical client started during the fault phase.</summary>
     public int MaxOperations => _slots.Max(slot => slot.Begun);
 
-    /// <summary>Counters of the ECC client; null for Raft.</summary>
+    /// <summary>The ECC client's counters, or null for a Raft client.</summary>
     public EngineCounters? EccCounters => (_core as EccClientCore)?.Engine.Counters;
 
     // An ECC client with no operations or background work has no timers, so it can tick less often.

@@ -7,8 +7,8 @@ namespace Testbed.Simulator;
 internal sealed partial class SimCluster
 {
     /// <summary>
-    /// True if more nodes lost their state than the cluster tolerates. Data may be lost, and the cluster must not hide
-    /// that.
+    /// True if more nodes lost their state than the cluster tolerates. The cluster may then refuse requests, but must
+    /// not return incorrect data.
     /// </summary>
     public bool MayBeLost { get; private set; }
 
@@ -16,8 +16,8 @@ internal sealed partial class SimCluster
     public bool Forgets(SimFaultKind kind) => kind.Forgets(Shape);
 
     /// <summary>
-    /// Returns true if a fault may be applied. A fault that erases state is allowed only if the cluster can tolerate
-    /// the loss, or if the seed permits losing the cluster.
+    /// Returns true if a fault may be applied. A fault that erases a node's state is allowed only if the cluster can
+    /// tolerate that, or if this simulation allows unrecoverable data loss.
     /// </summary>
     public bool MayForget(SimFaultKind kind, int node)
     {

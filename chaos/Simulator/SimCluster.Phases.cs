@@ -2,7 +2,7 @@ namespace Testbed.Simulator;
 
 internal sealed partial class SimCluster
 {
-    /// <summary>Timeout of operations that must succeed.</summary>
+    /// <summary>The timeout for operations issued after all faults are healed, which must succeed.</summary>
     public const long HealedTimeoutMicros = 10_000_000;
 
     // The time allowed after healing to elect a leader, reconnect, and stop suspecting healthy nodes.
@@ -38,7 +38,8 @@ internal sealed partial class SimCluster
         BeginAgain();
         if (Checks.IsLost())
         {
-            // A lost cluster need not respond, but must not return wrong data. The history check verifies this.
+            // A cluster in the LOST state may refuse requests, but must not return wrong data. The linearizability
+            // check verifies this.
             RunUntil(Now + ServeMicros);
             if (!Shape.Cores.CanReset)
             {

@@ -23,12 +23,14 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
     public ulong DurableSequence { get; set; }
 
     /// <summary>
-    /// The last record that the core has released, with all its earlier writes durable. Records up to this one may be
-    /// missing from the log.
+    /// The sequence number up to which the node has allowed its log to be compacted, once all its earlier writes were
+    /// durable. Records up to this one may be missing from the log.
     /// </summary>
     public ulong Released { get; set; }
 
-    /// <summary>The last record that was durable when the node last marked its log.</summary>
+    /// <summary>
+    /// The sequence number in the node's latest durability marker, which records how much of the log is durable.
+    /// </summary>
     public ulong MarkedSequence { get; set; }
 
     public bool FailSyncs
@@ -84,8 +86,8 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
     }
 
     /// <summary>
-    /// Flips a durable bit before the log's last group, where a later group proves that the damage is not a torn write.
-    /// Returns false if the log is too short.
+    /// Flips a bit in a durable record group other than the last one. Recovery cannot mistake this for a torn write,
+    /// because a valid group follows. Returns false if the log is too short.
     /// </summary>
     public bool Corrupt()
     {

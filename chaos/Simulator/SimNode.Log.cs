@@ -4,14 +4,16 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// The node's log writer. It writes one group at a time, and records appended meanwhile form the next group.
+/// The node's log writer, which uses group commit. Records appended while one group is being written form the next
+/// group.
 /// </summary>
 internal sealed partial class SimNode
 {
     // Caps disk latency, so that I/O in flight completes soon after the faults are healed.
     private const long LongestDiskMicros = 1_500_000;
 
-    // Real nodes write a durability mark after every group. Marking less often models marks lost in a power failure.
+    // The minimum interval between updates of the marker that records the log's durable length. Real nodes update it
+    // after every group commit. Doing so less often simulates updates lost in a power failure.
     private const long MarkMicros = 10_000;
 
     private readonly SimRandom _diskRandom;

@@ -5,7 +5,7 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// Models a node's loss of state, and the marker that its host keeps to show that the node has voted.
+/// Simulates a node losing its state, and the persistent marker that records that the node has taken part in a cluster.
 /// </summary>
 internal sealed partial class SimNode
 {
@@ -22,20 +22,26 @@ internal sealed partial class SimNode
     private long _readyAt = long.MaxValue;
 
     /// <summary>
-    /// An ID that changes whenever the node loses its state: the process generation at durability level memory,
-    /// otherwise the disk number.
+    /// An ID that changes whenever the node loses its state. It is the number of disk replacements or, at durability
+    /// level <c>memory</c>, the process generation.
     /// </summary>
     public long Memory => Cluster.Shape.Volatile ? Life : _disks;
 
-    /// <summary>True if the node's disk has been replaced. The node is told that it had an earlier disk.</summary>
+    /// <summary>
+    /// True if the node's disk has been replaced. This is passed to the node at startup, so that it knows it has lost
+    /// data.
+    /// </summary>
     public bool HasLostDisk => _disks > 0;
 
     public bool HasVoted { get; private set; }
 
-    /// <summary>The note that the previous process saved for a successor that starts without state.</summary>
+    /// <summary>The membership metadata that the node last saved, for use if it restarts without its data.</summary>
     public ReadOnlyMemory<byte> Note { get; private set; }
 
-    /// <summary>True if the node's next process could determine whether an earlier process ever voted.</summary>
+    /// <summary>
+    /// True if, after a restart, the node could still determine whether it has ever voted. It needs this to bootstrap a
+    /// cluster safely.
+    /// </summary>
     public bool NextMayFound => !HasLostDisk || !Note.IsEmpty;
 
     /// <summary>True if the node is running and reports that it has caught up.</summary>
@@ -62,10 +68,12 @@ internal sealed partial class SimNode
         (_isForgetful, _readyAt) = (true, long.MaxValue);
         _disks++;
 
-        // An empty node without the marker learns of its past from its peers, unless they are all empty too.
+        // Without the marker, a wiped node relies on its peers to tell it that it was a member. Keep the marker if this
+        // simulation may wipe all those peers too.
         HasVoted &= Cluster.Shape.MayLose;
 
-        // Setting a damaged log aside keeps the note, whereas replacing the machine loses it.
+        // The membership metadata survives if only a damaged log is discarded, but not if the whole machine is
+        // replaced.
         Note = Cluster.Shape is { KeepsSigns: true, Volatile: false } ? Note : default;
         Cluster.Checks.Wiped(Index);
     }
@@ -120,10 +128,10 @@ internal sealed partial class SimNode
     }
 
     /// <summary>
-    /// Injects a late registration from a killed process. If two consecutive processes are killed while registering,
-    /// the second may have claimed a higher incarnation than the third, because the peer that told it about the first
-    /// has since died. Random seeds hit this too rarely, so it is staged once per run: a peer receives the second
-    /// process's claim after the third has registered.
+    /// Delivers a delayed registration from a killed process of this node to one peer. The registration has a higher
+    /// incarnation number than the node's current process. This can happen if the node is killed twice while
+    /// registering and the only peer that knew of the first attempt then fails. Random faults produce that sequence too
+    /// rarely, so it is injected directly, once per run.
     /// </summary>
     public void ClaimLate()
     {

@@ -228,8 +228,8 @@ internal sealed partial class SimNode : SimProcess, ICoreOutput
                 HearLateClaim(core, input.Connection, (uint)input.Epoch);
                 break;
             default:
-                // Link state follows the outgoing stream to a peer, so opening or closing its incoming stream is
-                // ignored.
+                // Ignore incoming peer connections that open or close. Only the outgoing connection determines whether
+                // the link to a peer is up.
                 break;
         }
     }

@@ -46,7 +46,7 @@ internal struct SimInput
 /// </summary>
 internal abstract class SimProcess(SimCluster cluster, int index)
 {
-    /// <summary>The typical interval between ticks in the real hosts.</summary>
+    /// <summary>The typical interval between timer ticks in real nodes and clients.</summary>
     protected const long TickMicros = 4_000;
 
     private const long TickJitterMicros = 1_000;
@@ -119,7 +119,10 @@ internal abstract class SimProcess(SimCluster cluster, int index)
         PlanWake(IsPaused ? PausedUntil + 1 : cluster.Now + Random.Below(delay));
     }
 
-    /// <summary>Lets a process handle the input and crash instead of pausing. Returns true if it did.</summary>
+    /// <summary>
+    /// Called before a random pause. An override may handle the input and then crash the process instead, in which case
+    /// it returns true.
+    /// </summary>
     protected virtual bool DiesInstead(in SimInput input) => false;
 
     public void Pause(long until)
@@ -170,7 +173,7 @@ internal abstract class SimProcess(SimCluster cluster, int index)
     protected abstract void RunBatch(Queue<SimInput> inbox);
 
     /// <summary>
-    /// The time until the next tick. It is longer than in the real hosts if the skipped ticks would do nothing.
+    /// The time until the next timer tick. Unlike a real process, a simulated one skips ticks that would do nothing.
     /// </summary>
     protected abstract long NextTickMicros { get; }
 

@@ -6,12 +6,12 @@ namespace Testbed.Simulator;
 /// </summary>
 internal enum Concern : ulong
 {
-    /// <summary>Sizes, timings, and which faults a seed enables.</summary>
+    /// <summary>Selects the cluster size, the timings and the enabled fault kinds.</summary>
     Shape = 1,
 
     Faults = 2,
 
-    /// <summary>The choices that a fault makes while it is active.</summary>
+    /// <summary>The random decisions made while a fault is active.</summary>
     Fault = 3,
 
     Link = 4,
@@ -24,7 +24,7 @@ internal enum Concern : ulong
 
     Core = 9,
 
-    /// <summary>The choices related to nodes that restart empty.</summary>
+    /// <summary>The random decisions about nodes that restart without their data.</summary>
     Memory = 10,
 
     /// <summary>The schedule of rolling restarts.</summary>

@@ -36,7 +36,9 @@ public static class Simulation
     public static bool Fits(FaultPlan plan) =>
         PhasesInLine.EndMicros(PhasesInLine.Of(plan)) <= SimulationLimits.LongestPlanMicros;
 
-    /// <summary>Names of the bugs that can be planted in a strategy's cores.</summary>
+    /// <summary>
+    /// Returns the names of the deliberate bugs that can be enabled in a strategy to test the simulator.
+    /// </summary>
     public static IReadOnlyList<string> PlantNames(SimulatedStrategy strategy) =>
         SimStrategy.Of(strategy).PlantNames;
 }

@@ -3,8 +3,8 @@ using Testbed.Store;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// A pool of stores reused across simulations. A new store allocates 1 MiB, which costs more than all its use in a
-/// small simulation. The pool is not thread-safe and does not affect results.
+/// A pool of key-value stores reused across simulations. Creating a store allocates 1 MiB, which takes longer than all
+/// the operations that a small simulation performs on it. The pool is not thread-safe and does not affect results.
 /// </summary>
 public sealed class SimulationMemory
 {

@@ -21,7 +21,7 @@ public sealed record SimulationOptions
     /// <summary>The numbers of the faults to keep. If null, all are kept.</summary>
     public IReadOnlyList<int>? KeepFaults { get; init; }
 
-    /// <summary>The number of client processes. If null, the seed decides.</summary>
+    /// <summary>The number of client processes. If null, it is derived from the seed.</summary>
     public int? Clients { get; init; }
 
     /// <summary>

@@ -38,6 +38,6 @@ public sealed record SimulationResult
 public readonly record struct SimulatedOperations(long Ok, long Unknown, long Failed, int MaxPerClient);
 
 /// <summary>One fault of a simulation.</summary>
-/// <param name="Number">Its number within the seed's plan.</param>
+/// <param name="Number">The fault's one-based number in the simulation's fault plan.</param>
 /// <param name="Text">The fault's kind, target, start time and duration.</param>
 public sealed record SimulatedFault(int Number, string Text);

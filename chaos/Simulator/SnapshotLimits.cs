@@ -2,11 +2,11 @@ using Testbed.Raft;
 
 namespace Testbed.Simulator;
 
-/// <summary>Limits of Raft's checkpoints and snapshots.</summary>
-/// <param name="CheckpointBatchBytes">Checkpoint bytes written at once.</param>
+/// <summary>The size and rate limits for Raft checkpoints and snapshots.</summary>
+/// <param name="CheckpointBatchBytes">The number of checkpoint bytes written per batch.</param>
 /// <param name="ChunkBytes">The size of a snapshot chunk.</param>
 /// <param name="WindowChunks">The maximum number of chunks in flight.</param>
-/// <param name="RetainedBytes">Entry bytes kept for members that are behind.</param>
+/// <param name="RetainedBytes">The number of log bytes retained for lagging followers.</param>
 /// <param name="CaughtUpBytes">The maximum lag at which a learner can be promoted.</param>
 internal sealed record SnapshotLimits(
     long CheckpointBytes, int CheckpointBatchBytes, int ChunkBytes, int WindowChunks, long RetainedBytes,

@@ -3,8 +3,8 @@ using Testbed.Raft.Membership;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// The log entries and votes that one incarnation of a Raft node holds durably on disk or, at durability level memory,
-/// in memory. A snapshot counts as holding the entries that it covers.
+/// The checker's copy of the log entries and votes that one incarnation of a Raft node has persisted (or holds in
+/// memory, at durability level <c>memory</c>). Entries covered by a snapshot count as present.
 /// </summary>
 internal sealed class LogView
 {

@@ -134,9 +134,9 @@ internal sealed partial class RaftChecks
     }
 
     /// <summary>
-    /// Returns true if the cluster may be lost. Some node must report the loss if a majority of voters lost their
-    /// state, nodes keep participation markers, and no membership change was in progress. In other cases a lost cluster
-    /// may simply stop responding.
+    /// Returns true if the cluster may have permanently lost its quorum. If nodes persist membership markers and no
+    /// membership change was in progress, at least one node must report that loss. In other cases the cluster may
+    /// simply stop responding.
     /// </summary>
     public bool IsLost()
     {
@@ -161,8 +161,8 @@ internal sealed partial class RaftChecks
     }
 
     /// <summary>
-    /// Returns true if too few founders know that the cluster was bootstrapped, because the others have restarted
-    /// since. Nothing has been or can be committed, so an operator must start over.
+    /// Returns true if so many initial members restarted during the bootstrap that the rest cannot form a quorum.
+    /// Nothing has been or can be committed, so an operator must restart all nodes.
     /// </summary>
     public bool IsUnborn()
     {
@@ -327,7 +327,8 @@ internal sealed partial class RaftChecks
         SeeMemory(_views[node.Index], raft);
     }
 
-    // If the bootstrap cannot complete, a founder may abandon its incarnation, provided it has no votes or entries.
+    // If the bootstrap cannot complete, an initial member may abandon its incarnation, provided that it has not voted
+    // or logged any entries.
     private void SeeGivenUp(int node)
     {
         if (_cluster.Shape.Volatile && _views[node] is { Incarnation: > 0 } view)
@@ -341,8 +342,8 @@ internal sealed partial class RaftChecks
         }
     }
 
-    // If founders restart before the first election, the cluster is bootstrapped again. This reuses the incarnations,
-    // so nothing must have been committed yet.
+    // If the initial members restart before the first election, they bootstrap the cluster again. This reuses their
+    // incarnation numbers, which is safe only if nothing has been committed yet.
     private void SeeFounding(int node, RaftProtocol raft)
     {
         if (!_cluster.Shape.Volatile || raft.Incarnation != 1 || node >= _cluster.Shape.Founders
@@ -363,7 +364,8 @@ internal sealed partial class RaftChecks
         _leaders.Clear();
     }
 
-    // At durability level memory, acknowledgements are backed by the in-memory log, so copy it before any are sent.
+    // At durability level "memory", a node acknowledges entries as soon as they are in its in-memory log. Copy that log
+    // into the checker's view before the acknowledgements are sent.
     private static void SeeMemory(LogView view, RaftProtocol raft)
     {
         if (raft.Log.BaseIndex > view.Base

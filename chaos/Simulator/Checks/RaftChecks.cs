@@ -22,7 +22,7 @@ internal sealed partial class RaftChecks : IClusterChecks
     private readonly SimCluster _cluster;
     private readonly RaftReferenceModel _truth;
 
-    /// <summary>The current log and votes on each node's disk or in its process.</summary>
+    /// <summary>Each node's current log and votes, as stored on disk or, for diskless nodes, in memory.</summary>
     private readonly LogView[] _views;
 
     /// <summary>The log and votes of each incarnation, including past incarnations.</summary>
@@ -53,7 +53,8 @@ internal sealed partial class RaftChecks : IClusterChecks
         _views[node].Record = firstSequence - 1;
     }
 
-    // Check immediately. Otherwise only a crash before the snapshot completes would expose the gap, which is rare.
+    // Check immediately that a complete snapshot covers the discarded records. Otherwise the bug would show only if the
+    // node crashed before finishing the snapshot, which is rare.
     public void Released(int node, ulong upTo)
     {
         if (upTo >= _views[node].SnapshotRecord)
@@ -313,8 +314,8 @@ internal sealed partial class RaftChecks : IClusterChecks
         _truth.Add(entry, hash, raft.Term);
     }
 
-    // Raft paper, section 5.4.3: records, sessions and members equal the result of applying the committed entries in
-    // order.
+    // State machine safety (Raft paper, section 5.4.3): a node's data, sessions and membership must equal the result of
+    // applying the committed entries in order.
     private void Compare(SimNode node)
     {
         var applied = node.Raft!.Protocol.Applied;

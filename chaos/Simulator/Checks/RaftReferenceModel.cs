@@ -24,8 +24,9 @@ internal sealed class RaftReferenceModel
     private readonly SimCluster _cluster;
 
     /// <summary>
-    /// The same state machine as the nodes use. Planted bugs are disabled, except the one that affects all nodes
-    /// identically, which the history check is meant to find.
+    /// An instance of the state machine that the nodes use. Planted bugs are disabled in it, except
+    /// <c>RetryAppliedTwice</c>. That bug affects all nodes identically, and should be caught by the linearizability
+    /// check instead.
     /// </summary>
     private readonly StateMachine _machine;
     private readonly List<byte[]> _entries = [];
@@ -144,7 +145,8 @@ internal sealed class RaftReferenceModel
         _membersDigest = DigestOf(Members, Book);
     }
 
-    // Compares member IDs, independently of the slot numbers that the core uses to count votes.
+    // Checks that a membership change is safe. It compares member IDs, so that it does not rely on the slot numbers
+    // that the implementation uses to count votes.
     private static void CheckChange(Roster before, Roster after, ulong index)
     {
         var (was, now) = (before.ToRecord(), after.ToRecord());

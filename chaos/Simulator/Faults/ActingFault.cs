@@ -5,7 +5,8 @@ namespace Testbed.Simulator;
 /// <summary>The runtime state of a simulated fault, with helper methods shared by the fault kinds.</summary>
 internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault fault, int place)
 {
-    // Half of all partitions reject traffic, so streams break immediately instead of hanging.
+    // If this bit of the fault's random Detail is set, the partition resets connections immediately instead of letting
+    // them hang.
     private const ulong Rejects = 1UL << 40;
 
     // Packet faults affect all of a node's incoming and outgoing traffic.
@@ -36,7 +37,10 @@ internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault
 
     public bool Active { get; set; }
 
-    /// <summary>True once the fault's one-time step has run. The meaning depends on the fault kind.</summary>
+    /// <summary>
+    /// True once the fault has performed an action that must happen only once, such as damaging a disk. The action
+    /// depends on the fault kind.
+    /// </summary>
     public bool Done { get; set; }
 
     /// <summary>The state of the rolling restart, if this fault is one.</summary>
@@ -141,8 +145,9 @@ internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault
         _blocked.Clear();
     }
 
-    // A planned fault cuts off one node. For a random fault that targets a role, that node is put on the minority side
-    // with some random others. For a random fault that targets a node number, the sides are arbitrary.
+    // Returns a bit mask of the processes on one side of the partition. A fault from a user's plan isolates one node. A
+    // random fault that targets a role puts that node in a minority with some random others. Any other random fault
+    // splits the processes arbitrarily.
     private ulong SideOfAll()
     {
         if (fault.IsPlanned)

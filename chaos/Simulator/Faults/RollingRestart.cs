@@ -3,10 +3,10 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// Simulates an operator who restarts or replaces all members one at a time. A patient operator proceeds only when
-/// every member reports that it has caught up, as <c>harness node restart</c> does, which tests that these reports are
-/// sufficient for safety. An impatient operator proceeds after a timeout, if the seed permits the resulting loss of
-/// state.
+/// Simulates an operator who restarts or replaces all members one at a time. Usually the operator waits until every
+/// member reports that it has caught up, as <c>harness node restart</c> does. This tests that it is safe to rely on
+/// those reports. Otherwise the operator proceeds after a random delay, provided that the simulation's settings allow
+/// the resulting loss of state.
 /// </summary>
 internal sealed class RollingRestart(SimCluster cluster, SimFault fault, SimRandom random)
 {
@@ -91,7 +91,8 @@ internal sealed class RollingRestart(SimCluster cluster, SimFault fault, SimRand
 
     private bool IsMember(SimNode node) => cluster.Checks.IsMember(node.Index);
 
-    // In a two-member cluster, neither member may lose its state.
+    // Returns true if it is safe to restart the next node. A restart that erases a node's state is never safe in a
+    // two-member cluster.
     private bool AllCaughtUp() =>
         cluster.Nodes.All(node => !IsMember(node) || node.SaysCaughtUp)
         && (cluster.Nodes.Count(IsMember) > 2 || !cluster.Forgets(_step));

@@ -48,7 +48,10 @@ internal sealed class SimFaultKind([CallerMemberName] string name = "")
     /// </summary>
     public Func<ActingFault, int, int, bool> Blocks { get; init; } = (_, _, _) => false;
 
-    /// <summary>True if blocking never resets streams. Otherwise half of the faults reset them immediately.</summary>
+    /// <summary>
+    /// True if the fault keeps connections open while it blocks their links. If false, it resets them with a
+    /// probability of 50%.
+    /// </summary>
     public bool KeepsStreams { get; init; }
 
     public override string ToString() => name;

@@ -3,7 +3,7 @@ using Testbed.Wire;
 
 namespace Testbed.Simulator;
 
-/// <summary>Packs messages into frames in the same way as the real hosts' outboxes.</summary>
+/// <summary>Packs messages into frames in the same way as the production transport.</summary>
 internal sealed class FrameBuilder
 {
     private readonly List<byte[]> _sealed = [];
@@ -38,7 +38,7 @@ internal sealed class FrameBuilder
 
     /// <summary>
     /// Returns the frames built since the last call. The caller must clear the list. Each frame is a separate array,
-    /// because cores keep slices of the frames they receive.
+    /// because the receiving protocol code keeps references into it.
     /// </summary>
     public List<byte[]> Take()
     {

@@ -133,7 +133,8 @@ internal sealed class SimNetwork
                 stream.AcceptEpoch = 0;
             }
 
-            // This drops the held frames of every stream, which is harsher than TCP. The protocols tolerate it.
+            // This drops the frames queued on every blocked stream, including the streams of other processes. Real TCP
+            // would not lose them, but the protocols tolerate the loss.
             stream.Of(SimStream.Forward).Parked.Clear();
             stream.Of(SimStream.Backward).Parked.Clear();
         }
@@ -444,7 +445,7 @@ internal sealed class SimNetwork
 
         if (stream.OfClient && opener.Life == life)
         {
-            // A client's host reports every failed attempt.
+            // Like the real client library, report every failed connection attempt to the protocol code.
             opener.Deliver(new SimInput { Kind = SimInputKind.LinkDown, Stream = stream });
         }
 
@@ -486,7 +487,8 @@ internal sealed class SimNetwork
         }
     }
 
-    // Only the opener times out. The target is not notified, and drops the stream when a new one replaces it.
+    // Only the connecting process times out. The accepting node is not notified, and drops the stream when a new one
+    // replaces it.
     private void CheckKeepAlive(SimStream stream, long epoch)
     {
         if (stream.OpenEpoch == epoch && (IsBlocked(stream) || _cluster.Process(stream.Target).IsPaused))

@@ -11,10 +11,13 @@ internal sealed class SimOutbox(SimStream stream, int direction, long epoch)
     /// <summary>The messages that must wait until the log is durable, or null if there are none.</summary>
     public FrameBuilder? Held { get; set; }
 
-    /// <summary>Previously held frames that are now ready. They are sent before the current batch's messages.</summary>
+    /// <summary>
+    /// The frames that were waiting for the log to become durable and can now be sent. They are sent before the current
+    /// batch's messages.
+    /// </summary>
     public List<byte[]> Released { get; } = [];
 
-    /// <summary>Sends the frames that are ready, and passes the held frames to <c>hold</c>.</summary>
+    /// <summary>Sends the frames that are ready, and passes those that must wait for the log to <c>hold</c>.</summary>
     public void Publish(SimNetwork network, Action<SimOutbox, byte[]>? hold)
     {
         foreach (var frame in Held?.Take() ?? [])

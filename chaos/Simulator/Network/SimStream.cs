@@ -6,10 +6,10 @@ namespace Testbed.Simulator;
 /// </summary>
 internal sealed class SimStream(int index, int opener, int target, bool ofClient, SimRandom random)
 {
-    /// <summary>The direction from the opener to the target.</summary>
+    /// <summary>The direction from the connecting process to the accepting node.</summary>
     public const int Forward = 0;
 
-    /// <summary>The direction from the target to the opener. Only client streams use it.</summary>
+    /// <summary>The direction from the accepting node to the connecting process. Only client streams use it.</summary>
     public const int Backward = 1;
 
     private readonly Direction[] _directions = [new(), new()];
@@ -25,16 +25,25 @@ internal sealed class SimStream(int index, int opener, int target, bool ofClient
     /// <summary>The random source for the timing of connection attempts and breaks.</summary>
     public SimRandom Random => random;
 
-    /// <summary>The epoch that the opener considers open, or 0 if it considers the stream closed.</summary>
+    /// <summary>
+    /// The epoch of the current connection as seen by the connecting process, or 0 if that process considers the stream
+    /// closed.
+    /// </summary>
     public long OpenEpoch { get; set; }
 
-    /// <summary>The epoch that the target considers open, or 0 if it considers the stream closed.</summary>
+    /// <summary>
+    /// The epoch of the current connection as seen by the accepting node, or 0 if that node considers the stream
+    /// closed.
+    /// </summary>
     public long AcceptEpoch { get; set; }
 
     /// <summary>The target's ID for the accepted connection.</summary>
     public int Connection { get; set; }
 
-    /// <summary>An epoch whose bytes no longer arrive after <see cref="CutMicros"/>.</summary>
+    /// <summary>
+    /// The epoch of the most recently broken connection. Its frames are dropped if they arrive after
+    /// <see cref="CutMicros"/>.
+    /// </summary>
     public long CutEpoch { get; set; }
 
     /// <summary>The latest time at which a frame of <c>CutEpoch</c> can arrive.</summary>
@@ -43,7 +52,7 @@ internal sealed class SimStream(int index, int opener, int target, bool ofClient
     /// <summary>True if a connection attempt is in progress or scheduled.</summary>
     public bool Attempting { get; set; }
 
-    /// <summary>The opener's process generation when the current attempt started.</summary>
+    /// <summary>The generation of the connecting process when the current connection attempt started.</summary>
     public long AttemptLife { get; set; }
 
     /// <summary>The backoff before the next connection attempt. It doubles after each failure.</summary>
@@ -71,7 +80,7 @@ internal sealed class SimStream(int index, int opener, int target, bool ofClient
 /// <summary>A one-way network path between two processes, shared by all streams between them.</summary>
 internal sealed class SimLink(SimRandom random, SimBottleneck egress, SimBottleneck ingress)
 {
-    // With more delay than this, no stream could stay open.
+    // The cap on added latency. With a higher latency, every connection would time out.
     public const long MaxAddedMicros = 1_000_000;
 
     public SimRandom Random => random;

@@ -106,8 +106,8 @@ internal sealed class SimulatedEcc : SimStrategy
     }
 
     /// <summary>
-    /// Configures a hot key. All clients write one key without pausing, and each message takes longer than finalising
-    /// the next version, so reads are overtaken until they pin their version.
+    /// Configures a hot-key scenario. All clients write one key continuously, and versions are replaced faster than a
+    /// reader can fetch them. Reads therefore keep restarting until they pin a version.
     /// </summary>
     private static ClusterShape WithHotKey(ClusterShape shape) => shape with
     {
@@ -124,8 +124,8 @@ internal sealed class SimulatedEcc : SimStrategy
     };
 
     /// <summary>
-    /// Configures clients that resume long after the nodes presumed them dead. Clients pause and stall in
-    /// mid-operation, nodes lose their state meanwhile, and pre-writes become orphans almost immediately.
+    /// Configures a scenario in which clients resume long after the nodes presumed them dead. Clients stall in the
+    /// middle of an operation, nodes lose their state meanwhile, and unfinished pre-writes expire almost immediately.
     /// </summary>
     private static ClusterShape WithLateWriters(ClusterShape shape, SimRandom random)
     {
@@ -191,7 +191,8 @@ internal sealed class SimulatedEcc : SimStrategy
             ReadPercent = random.Of(20, 40),
             LinkMicros = random.Of(200L, 800, 3_000),
 
-            // Many values are too small to be erasure-coded, so a narrower code cannot compensate for lost copies.
+            // Keep many values below the erasure coding threshold. They are already fully replicated, so a write cannot
+            // compensate for lost copies by adding redundancy.
             ValueBytes = random.Of(40, 60, 200),
             FaultKinds = kinds | (random.Next() & random.Next() & others),
             FaultGapMicros = random.Of(60_000L, 200_000),
@@ -202,6 +203,7 @@ internal sealed class SimulatedEcc : SimStrategy
         };
     }
 
-    // Vary the threshold, so that half of the seeds erasure-code values that the others consider too small.
+    // Vary the minimum size of erasure-coded values between seeds, so that small values are tested both coded and
+    // replicated.
     private static int TinyValueBytes(ClusterShape shape) => (shape.Seed & 1) == 0 ? 16 : 64;
 }

@@ -54,7 +54,8 @@ internal static partial class SimFaultKinds
             var (node, cluster) = (acting.Met, acting.Cluster);
             if (!node.Alive)
             {
-                // Skip a node that is down, because a power loss may have erased its latest durability marks.
+                // Skip a node that is down. A power loss may have erased the marker that records its log's durable
+                // length, and then it could not detect the truncation.
                 return;
             }
 

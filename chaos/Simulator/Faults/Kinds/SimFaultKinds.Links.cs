@@ -69,7 +69,7 @@ internal static partial class SimFaultKinds
         },
     };
 
-    /// <summary>A partition that comes and goes.</summary>
+    /// <summary>A partition that is repeatedly applied and healed.</summary>
     public static SimFaultKind Flapping { get; } = new()
     {
         Takes = SmallerSide,
@@ -109,7 +109,7 @@ internal static partial class SimFaultKinds
         Undo = acting => acting.SetLinks(1, 0),
     };
 
-    /// <summary>Breaks all streams that a node opened to its peers. Streams that they opened stay up.</summary>
+    /// <summary>Breaks a node's outgoing connections to its peers. Its incoming connections stay open.</summary>
     public static SimFaultKind ResetOut { get; } = new()
     {
         Act = acting =>

@@ -19,7 +19,8 @@ internal static partial class SimFaultKinds
         Act = MemberOperator.Ask,
         Again = MemberOperator.Ask,
 
-        // As in real clusters, a planned removal is healed by adding the node again, so the fault must stay active.
+        // As in real clusters, a removal from a fault plan is healed by adding the node back. The fault stays active so
+        // that the operator keeps sending those requests.
         CanEnd = acting =>
         {
             acting.Returns = acting.Fault.IsPlanned;

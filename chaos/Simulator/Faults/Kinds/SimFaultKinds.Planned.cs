@@ -9,8 +9,8 @@ internal static partial class SimFaultKinds
     private const double PpmPerPercent = 10_000;
 
     /// <summary>
-    /// Cuts the machine's power. Below durability level fsync it only kills the process, because those levels do not
-    /// promise to survive a power loss.
+    /// Cuts the machine's power. At durability levels below <c>fsync</c> it only kills the process, because those
+    /// levels do not guarantee that data survives a power loss.
     /// </summary>
     public static SimFaultKind PowerOff { get; } = new()
     {

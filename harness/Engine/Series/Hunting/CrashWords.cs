@@ -14,7 +14,8 @@ internal static partial class CrashWords
         var message = MessageOf(string.Join('\n', lines));
         var words = Word().Matches(VariablePart().Replace(message, " "));
 
-        // Existing --known lists use the alarm's phrase, so keep it as the name if it is specific enough.
+        // Prefer the phrase from the panic line if it is specific enough, because users' existing --known lists
+        // identify findings by that phrase.
         var phrase = AlarmPhrase(lines);
         var isSpecific = phrase is not null
             && message.Contains(phrase, StringComparison.Ordinal) && !GenericPhrase().IsMatch(phrase);
@@ -32,7 +33,8 @@ internal static partial class CrashWords
 
     private static string MessageOf(string log)
     {
-        // If no exception has a header, use the last one, because the store may have handled the earlier ones.
+        // Prefer a crash report with a prefix such as "panic:". Otherwise use the last exception in the log, because
+        // the store may have handled the earlier ones.
         var report = ReportWithHeader().Matches(log).FirstOrDefault() ?? BareException().Matches(log).LastOrDefault();
         return report is null ? "" : string.Join(' ', report.Groups["text"].Captures.Select(part => part.Value));
     }

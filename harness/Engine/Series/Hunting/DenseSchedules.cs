@@ -3,8 +3,9 @@ using Testbed.Faults;
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>
-/// Fills the schedules of a hunt with episodes, actions, event-triggered faults and glitches. It tracks the choices of
-/// earlier runs, so that every choice is eventually covered. Performs no I/O.
+/// Generates dense fault schedules from episodes (multi-fault scenarios), maintenance actions, event-triggered faults
+/// and brief disruptions. It remembers the choices made for earlier runs, so that every option is eventually covered.
+/// Performs no I/O.
 /// </summary>
 internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
 {
@@ -28,7 +29,9 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
     public static bool KeepsData(FaultKind kind) =>
         kind is { Harm: not DataHarm.Damages, Empties: false, RunsOut: false };
 
-    /// <summary>Fills a schedule with a mix of faults. Returns false if no episode could be added.</summary>
+    /// <summary>
+    /// Fills a schedule with a mix of faults. Returns false if none of the fault scenarios could be added.
+    /// </summary>
     public bool Fill(Schedule schedule, Pace pace, StoreKnowledge known, bool hasFiles)
     {
         var episodes = new Episodes(schedule, pace.FailoverNanos, pace.RestartNanos, () => NextKind(schedule));
@@ -36,7 +39,7 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
         var hasEpisodes = schedule.Faults.Count > 0;
         AddActions(schedule, pace);
 
-        // Add nothing else to a third of the runs, because extra faults disturb timing-sensitive patterns.
+        // In one third of the runs, add no further faults, because they would disturb timing-sensitive scenarios.
         if (schedule.OneIn(3))
         {
             return hasEpisodes;
@@ -55,7 +58,8 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
     }
 
     /// <summary>
-    /// Repeats only the <c>LateAnswers</c> episode, because any other fault would disturb its timing.
+    /// Fills a schedule by repeating the <c>LateAnswers</c> scenario. No other faults are added, because they would
+    /// disturb its timing.
     /// </summary>
     public static void FillWithLateAnswers(Schedule schedule, Pace pace)
     {
@@ -67,7 +71,8 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
     }
 
     /// <summary>
-    /// Repeats the <c>DivergingLogs</c> episode. Occasional blackouts reveal which entries were persisted.
+    /// Fills a schedule by repeating the <c>DivergingLogs</c> scenario. Occasionally all nodes are crashed at once, to
+    /// reveal which log entries were persisted.
     /// </summary>
     public static void FillWithDivergingLogs(Schedule schedule, Pace pace)
     {
@@ -129,8 +134,8 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
     }
 
     /// <summary>
-    /// Adds episodes from a small random subset of the patterns, so that they interact often (swarm testing, Groce et
-    /// al.).
+    /// Adds fault scenarios chosen from a small random subset, so that the same few interact many times in one run
+    /// (swarm testing, Groce et al.).
     /// </summary>
     private void AddEpisodes(Schedule schedule, Pace pace, Episodes episodes)
     {
@@ -154,7 +159,8 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
     }
 
     /// <summary>
-    /// Chooses the file events and log lines to use as triggers. Prefers the least used, and then the rarest.
+    /// Chooses the file events and log lines that will trigger faults. Events that have been used least often as
+    /// triggers come first, and ties go to the event that occurs most rarely.
     /// </summary>
     private List<FaultTrigger> NextAims(StoreKnowledge known, bool hasFiles)
     {

@@ -48,7 +48,7 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         return atNanos + lasts;
     }
 
-    /// <summary>Each new leader fails before it has finished taking over, as in figure 8 of the Raft paper.</summary>
+    /// <summary>Fails each new leader before it has finished taking over, as in figure 8 of the Raft paper.</summary>
     public long FailingLeaders(long atNanos)
     {
         var lasts = Failovers(1.2, 2.5);
@@ -98,7 +98,8 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
     /// </summary>
     public void SlowAllLinks()
     {
-        // A link gets the delay of both its nodes, and a write must still be answered within its timeout.
+        // Keep the delay small: it is applied at both ends of each link, and writes must still complete within their
+        // timeout.
         var delay = "delay " + Time(Math.Min(Failovers(0.02, 0.05), 50 * Milli));
         for (var node = 0; node < schedule.Limits.Nodes; node++)
         {
@@ -108,7 +109,8 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
     }
 
     /// <summary>
-    /// Restarts a node soon after its event. Then isolates or pauses the leader, so that the node can be elected.
+    /// Restarts a node soon after the trigger event occurs on it. Then isolates or pauses the leader, so that the
+    /// restarted node can be elected.
     /// </summary>
     public void FollowUp(FaultTrigger trigger)
     {
@@ -143,7 +145,10 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         return next + nextLasts;
     }
 
-    /// <summary>All nodes fail at once, maybe while their logs differ, and come back at different times.</summary>
+    /// <summary>
+    /// Crashes all nodes at once and restarts them at different times. Sometimes one node is partitioned first, so that
+    /// the logs differ.
+    /// </summary>
     public long Blackout(long atNanos)
     {
         var kind = schedule.AnyKind(PowerOff, PowerOff, Kill);
@@ -179,7 +184,7 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         return atNanos + restartNanos + failoverNanos;
     }
 
-    /// <summary>A node fails again while it recovers.</summary>
+    /// <summary>Crashes a node, and crashes it again during its recovery.</summary>
     public long InterruptedRecovery(long atNanos)
     {
         var lasts = Failovers(0.1, 1.5);
@@ -202,7 +207,8 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         var pause = Failovers(1.5, 2.1);
         var end = paused + pause + Failovers(0.5, 0.8);
 
-        // The two delays add up, and the first slow answers arrive just after the pause.
+        // Choose the second delay so that, added to the first, it makes the delayed responses arrive just after the
+        // pause ends.
         var longerDelay = paused + pause + Failovers(0, 0.25) - slower - delay;
         schedule.Add(schedule.AnyKind(SlowLink), "leader|others", atNanos, end - atNanos, "delay " + Time(delay));
         schedule.Add(schedule.AnyKind(SlowLink), "leader|others", slower, end - slower, "delay " + Time(longerDelay));
@@ -239,8 +245,8 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
     }
 
     /// <summary>
-    /// Chooses the arguments of an event-triggered power cut. Only a write in progress can be torn, and an event makes
-    /// one likely.
+    /// Chooses the arguments of an event-triggered power-off. Half of these faults tear writes, because a write is
+    /// likely to be in progress when the event occurs.
     /// </summary>
     private string Losing() => schedule.Any("losing 50ms", "losing 50ms tearing 50%");
 

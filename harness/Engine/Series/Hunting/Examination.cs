@@ -39,7 +39,10 @@ internal sealed class Examination
         IsConfirmed = Suspects.IsCertain(suspect);
     }
 
-    /// <summary>True if the failure is confirmed. Otherwise the test machine may have caused it.</summary>
+    /// <summary>
+    /// True if the failure is confirmed as a bug in the store. An unconfirmed failure may have been caused by an
+    /// overloaded test machine.
+    /// </summary>
     public bool IsConfirmed { get; private set; }
 
     /// <summary>The run that reproduced the failure with the fewest faults.</summary>
@@ -53,8 +56,11 @@ internal sealed class Examination
         IsSmallest = _isSmallest,
     };
 
-    /// <summary>Repeats the whole run until it confirms the failure.</summary>
-    /// <param name="until">The elapsed time of the series after which no repeat starts.</param>
+    /// <summary>
+    /// Repeats the run with its full fault plan until the failure is reproduced and confirmed, or the tries or time run
+    /// out.
+    /// </summary>
+    /// <param name="until">The deadline for starting a repeat, measured from the start of the hunt.</param>
     public async Task RepeatAsync(int tries, TimeSpan until)
     {
         var counter = ShrinkerUntil(until, tries);

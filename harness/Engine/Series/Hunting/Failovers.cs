@@ -8,7 +8,9 @@ namespace Testbed.Harness.Series.Hunting;
 /// <summary>The measured times that a store took to replace a leader after a fault. Immutable.</summary>
 internal sealed record Failovers
 {
-    /// <summary>Election timeouts are random, but those of one store differ by less than this factor.</summary>
+    /// <summary>
+    /// The assumed maximum ratio between a store's longest and shortest randomized election timeouts.
+    /// </summary>
     private const int MaxSpread = 3;
 
     private ImmutableList<long> Times { get; init; } = [];
@@ -16,7 +18,10 @@ internal sealed record Failovers
     /// <summary>The median time until a new leader was observed, or null if none was.</summary>
     public long? MedianNanos => Times.IsEmpty ? null : Times.Sort()[Times.Count / 2];
 
-    /// <summary>The longest leader outage that produced no successor, or null if there was none.</summary>
+    /// <summary>
+    /// The longest time that a leader was unavailable without a new leader being elected, or null if that never
+    /// happened.
+    /// </summary>
     public long? LongestVacancyNanos { get; private init; }
 
     /// <summary>True if the leader was made unavailable, but never for long enough to be replaced.</summary>
@@ -49,9 +54,10 @@ internal sealed record Failovers
     }
 
     /// <summary>
-    /// Returns true if the leader was replaced without an election timeout, as happens when it steps down or its
-    /// connections close. Counting such times would shorten the faults until none outlasts the timeout. The hunt's
-    /// first failover is the reference, because that leader only stops responding.
+    /// Returns true if the leader was replaced without waiting for an election timeout, as happens when it steps down
+    /// or its connections close. Such times are ignored, because fault durations derived from them would be too short
+    /// to trigger an election. The first measured failover is the reference, because in that run the leader becomes
+    /// unresponsive without closing its connections.
     /// </summary>
     private bool IsHandover(long nanos)
     {

@@ -30,7 +30,7 @@ internal static partial class FindingDirectory
         var data = RunData.Load(run.FullPath) with { DirectoryPath = "" };
         using var history = HistoryReader.Read(run.HistoryPath);
 
-        // Take the cause and the reaction from the copy, in which local paths have been removed.
+        // Read the failure details from the copied run, because local paths have been removed from it.
         var cause = data.Summary.Causes[found.Result.Summary.Causes.ToList().IndexOf(examination.Cause)];
         var command = string.Join(' ', arguments.Select(ShellWord.Quote).Prepend("harness"));
         var finding = new Finding(name.ToString(), cause, data, examination.Recurrence, command)
@@ -113,7 +113,7 @@ internal static partial class FindingDirectory
         string[] known = [run.FullPath, description?.Here ?? Environment.CurrentDirectory, AppContext.BaseDirectory];
         string[] skipped = [run.SummaryTextPath, run.In(RunManifest.DescriptionName)];
 
-        // A store without nodes has no logs.
+        // Create the log directory explicitly, because a run that starts no nodes has no logs to copy.
         Directory.CreateDirectory(Path.Combine(to, Path.GetRelativePath(run.FullPath, run.LogDirectory)));
         foreach (var file in new[] { run.FullPath, run.LogDirectory, run.In("checks") }.Where(Directory.Exists)
             .SelectMany(Directory.GetFiles).Except(skipped))

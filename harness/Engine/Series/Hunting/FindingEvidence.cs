@@ -9,7 +9,9 @@ namespace Testbed.Harness.Series.Hunting;
 /// <summary>Selects the operations of a history that explain a finding.</summary>
 internal static class FindingEvidence
 {
-    /// <summary>Returns a counterexample for a cause, or null if the cause is not an incorrect response.</summary>
+    /// <summary>
+    /// Returns a counterexample that demonstrates the failure, or null if the failure is not an incorrect response.
+    /// </summary>
     public static Counterexample? ExampleOf(Cause cause, PromiseCheck promises) => cause switch
     {
         { Kind: CauseKind.CorruptRead } => promises.CounterexampleOf(Promise.Linearizable),

@@ -25,7 +25,7 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
         [CauseKind.KeysUnanswered] = "no-answer",
     };
 
-    /// <param name="suspect">One of the run's <see cref="Suspects"/>.</param>
+    /// <param name="suspect">The failure to name, as returned by <see cref="Suspects"/>.</param>
     /// <param name="known">The known findings. If the failure has several names, a known one is preferred.</param>
     public static FindingName Of(Cause suspect, Summary run, params IReadOnlyList<FindingName> known)
     {
@@ -33,10 +33,10 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
         return names.Find(name => known.Any(each => each.Covers(name))) ?? names[0];
     }
 
-    /// <summary>Returns the names that a lost write would have in this run.</summary>
+    /// <summary>Returns the finding names under which a lost write in this run could be reported.</summary>
     public static List<FindingName> OfLostWrite(Summary run) => NamesOf([SymptomOf(Promise.NoLostWrites)], run);
 
-    /// <summary>Returns the symptom, followed by its alias if it has one.</summary>
+    /// <summary>Returns the symptom part of a failure's name, followed by its legacy alias if it has one.</summary>
     public static IReadOnlyList<string> SymptomsOf(Cause suspect, Summary run)
     {
         var symptom = Symptoms.GetValueOrDefault(suspect.Kind) ?? SymptomOf(suspect.Promise ?? Promise.Linearizable);
@@ -46,7 +46,8 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
             return [symptom];
         }
 
-        // Up to version 0.4, a report without an alarm phrase, such as a Python traceback, had the bare symptom.
+        // Up to version 0.4, a crash without a recognized panic line, such as a Python traceback, was named without the
+        // words from its message. Keep that name as an alias.
         var specific = $"{symptom}:{words}";
         return CrashWords.AlarmPhrase(lines) is null ? [specific, symptom] : [specific];
     }

@@ -10,7 +10,10 @@ namespace Testbed.Harness.Series.Hunting;
 /// <summary>Implements <c>harness hunt</c>.</summary>
 internal sealed class HuntExecutor : IDisposable
 {
-    /// <summary>The maximum number of distinct log alarms that are reported and whose runs are kept.</summary>
+    /// <summary>
+    /// The maximum number of distinct panic or assertion messages to report from node logs. The run that produced each
+    /// message is kept.
+    /// </summary>
     private const int MaxAlarms = 5;
 
     /// <summary>Roughly the longest delay that a .NET timer supports.</summary>
@@ -96,8 +99,8 @@ internal sealed class HuntExecutor : IDisposable
     }
 
     /// <summary>
-    /// Runs a trial to find out which requests and faults the store supports. A failed trial is reported in the
-    /// headline, because later runs may not hit the same failure.
+    /// Runs a preflight check to find out which requests and faults the store supports. If the check fails, the
+    /// report's headline says so, because later runs may not hit the same failure.
     /// </summary>
     private async Task LearnLimitsAsync()
     {
@@ -121,7 +124,10 @@ internal sealed class HuntExecutor : IDisposable
         _order = new HuntOrder(_options.Scope, _options.Run.Seed);
     }
 
-    /// <summary>Awaits a task, but abandons it if it ignores cancellation. Its nodes exit with the harness.</summary>
+    /// <summary>
+    /// Awaits a run's task, but abandons it if it ignores cancellation. The nodes of an abandoned run are stopped when
+    /// the harness exits.
+    /// </summary>
     private async Task<T> UnlessHungAsync<T>(Task<T> work)
     {
         if (!await _host.Time.EndsWithinAsync(Timeout.InfiniteTimeSpan, work, _series.Cancel).ConfigureAwait(false))
@@ -134,7 +140,8 @@ internal sealed class HuntExecutor : IDisposable
     }
 
     /// <summary>
-    /// Returns the next run. With several jobs, runs start in advance, and are evaluated in starting order.
+    /// Returns the next run to evaluate. With several jobs, runs execute in parallel and are returned in the order in
+    /// which they started.
     /// </summary>
     private BegunTrial Next()
     {
@@ -164,7 +171,8 @@ internal sealed class HuntExecutor : IDisposable
             },
             IsConclusive = run => HasPassed(run) || Suspects.In(run).Any(),
 
-            // Retry only fault-free runs, such as the first. For the others, a new schedule is as useful as a retry.
+            // Retry only fault-free runs, such as the first one. If a run with faults is inconclusive, trying a new
+            // schedule is just as useful.
             MaxAttempts = trial.Faults.Count > 0 ? 1 : SeriesStep.DefaultAttempts,
             EndsWithBudget = true,
         };
@@ -194,8 +202,8 @@ internal sealed class HuntExecutor : IDisposable
     }
 
     /// <summary>
-    /// After a failed start, excludes the cluster or the settings that have never worked. An older version of the store
-    /// may not support a durability level or a setting.
+    /// Handles a cluster that failed to start, by excluding its configuration or settings from later runs if they have
+    /// never worked. An older version of the store may not support a durability level or a setting.
     /// </summary>
     private void LeaveOutWhatIsNew(Trial trial, string why)
     {
@@ -214,8 +222,8 @@ internal sealed class HuntExecutor : IDisposable
     }
 
     /// <summary>
-    /// Returns true if a run counts as passed. One failed fault does not invalidate the results under the other faults.
-    /// A run in which some type of operation never succeeded does not count, even if an outage was allowed.
+    /// Returns true if a run counts as passed. A fault that could not be injected is ignored if other faults were. A
+    /// run in which some operation type never succeeded does not count, even if an outage was allowed.
     /// </summary>
     private static bool HasPassed(Summary run)
     {
@@ -241,7 +249,10 @@ internal sealed class HuntExecutor : IDisposable
         }
     }
 
-    /// <summary>Executes a run, timestamps its log lines, and updates the knowledge about the store.</summary>
+    /// <summary>
+    /// Executes a run, timestamps its log lines, and records the store's observed timings and events for planning later
+    /// runs.
+    /// </summary>
     private async Task<FinishedRun> MakeWatchedAsync(RunOptions run, IRunView? view, CancellationToken cancel)
     {
         await using var watch = new HuntView(view);

@@ -9,7 +9,10 @@ namespace Testbed.Harness.Series.Hunting;
 /// <summary>A finished run, with the options and log timestamps needed to report a finding.</summary>
 internal sealed record HuntedRun(RunOptions Options, FinishedRun Result, HuntView View)
 {
-    /// <summary>The suspects that are lost writes. Empty unless <c>--known</c> covers a lost write here.</summary>
+    /// <summary>
+    /// The run's failures that were caused by lost writes. Computed only if <c>--known</c> lists a lost-write finding
+    /// that matches this run.
+    /// </summary>
     public IReadOnlyList<Cause> KnownLosses { get; init; } = [];
 }
 
@@ -48,8 +51,8 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
     }
 
     /// <summary>
-    /// Records and examines the failures of a search run. Returns false if none was confirmed, so the test machine may
-    /// have caused them.
+    /// Records a run's failures, and tries to reproduce and minimize the new ones. Returns false if none was confirmed,
+    /// in which case an overloaded test machine may have caused them.
     /// </summary>
     /// <param name="otherRuns">The runs in progress. Repeats wait for them, so that they have the machine to
     /// themselves.</param>
@@ -98,7 +101,8 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
 
         bool IsSameFailure(Cause cause, Summary repeat)
         {
-            // Damaged files can cause a different exception at each start, so a shared alias counts as a match.
+            // Damaged files can cause a different exception at each start, so also match on the generic name, which
+            // omits the exception text.
             var wanted = Suspects.IsCertain(suspect) ? [name.Symptom] : FindingName.SymptomsOf(suspect, run.Summary);
             var hasSymptom = FindingName.SymptomsOf(cause, repeat).Intersect(wanted).Any();
             return hasSymptom && !IsKnown(NameOf(cause, repeat));
@@ -132,8 +136,8 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
     }
 
     /// <summary>
-    /// Names a failure. A lost write also breaks stronger promises, so those failures take its name if it is a known
-    /// finding.
+    /// Returns the finding name for a failure. A lost write also violates stronger guarantees such as linearizability.
+    /// If the lost write is listed in <c>--known</c>, those violations are reported under its name.
     /// </summary>
     private FindingName NameOf(Cause suspect, Summary summary)
     {

@@ -10,8 +10,8 @@ namespace Testbed.Harness.Series.Hunting;
 internal sealed record HuntLoad(string Workload, long? Records = null, string Mix = "")
 {
     /// <summary>
-    /// The loads designed to find bugs. Few keys cause contention. With many keys, damage is more likely to be read
-    /// before it is overwritten.
+    /// The workload configurations designed to find bugs. Those with few keys cause contention. Those with many keys
+    /// make it more likely that damaged data is read before it is overwritten.
     /// </summary>
     public static IReadOnlyList<HuntLoad> ForBugs { get; } =
     [
@@ -24,7 +24,7 @@ internal sealed record HuntLoad(string Workload, long? Records = null, string Mi
         new("append"),
     ];
 
-    /// <summary>Returns the properties of the mix, with unsupported kinds of writes replaced by updates.</summary>
+    /// <summary>Returns the workload properties, with unsupported operation types replaced by updates.</summary>
     public Dictionary<string, string> PropertiesWithout(IEnumerable<OperationType> lacked)
     {
         var properties = Parse(Mix);

@@ -10,7 +10,10 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>The options of a hunt, and the runs that they allow. Options set by the user apply to every run.</summary>
+/// <summary>
+/// The options of <c>harness hunt</c>, and the search space derived from them. Options set by the user apply to every
+/// run.
+/// </summary>
 internal sealed class HuntOptions
 {
     private const double Rate = 200;
@@ -69,7 +72,8 @@ internal sealed class HuntOptions
         _spec = spec.Over(Defaults);
         _context = context with { QuietNanos = QuietNanos };
 
-        // Find a valid workload, because the promises that the user chose may apply only to some.
+        // Find a workload that is valid with the user's options, because some consistency guarantees can be checked
+        // only with certain workloads.
         var any = WorkloadChoice.Names.Select(name => _spec.Over(RunSpec.Empty.With(Flags.Workload, name)))
             .FirstOrDefault(each => Abilities.WhyNot(() => RunResolver.Resolve(each, context)) is null, _spec);
         Run = RunResolver.Resolve(any, context);
@@ -99,7 +103,8 @@ internal sealed class HuntOptions
     }
 
     /// <summary>
-    /// The defaults for a hunt's runs. They allow a large schedule lag, because latency is not judged.
+    /// The default options for a hunt's runs. The load generator may fall far behind its schedule, because a hunt does
+    /// not evaluate latency.
     /// </summary>
     public static RunSpec Defaults { get; } = RunSpec.Empty.With(Flags.Warmup, 0L, null)
         .With(Flags.MaxLag, 10_000_000_000, null).AsDefaults();
@@ -107,7 +112,9 @@ internal sealed class HuntOptions
     /// <summary>The base options of a run, before the hunt varies anything.</summary>
     public RunOptions Run { get; }
 
-    /// <summary>The options of the initial trial: the base options applied to the main cluster.</summary>
+    /// <summary>
+    /// The options for the preflight check, which uses the base options and the first cluster configuration.
+    /// </summary>
     public RunOptions TrialRun { get; }
 
     public HuntScope Scope { get; }
@@ -124,10 +131,12 @@ internal sealed class HuntOptions
     /// <summary>Returns the maximum total duration of a hunt.</summary>
     public static TimeSpan DeadlineOf(RunSpec spec) => TimeOf(spec, Budget) + TimeOf(spec, ShrinkTime);
 
-    /// <summary>Returns a copy of these options that excludes everything that failed in the trial.</summary>
+    /// <summary>
+    /// Returns a copy of these options without the operations and faults that failed the preflight check.
+    /// </summary>
     public HuntOptions Within(StoreLimits limits) => new(_spec, _context, limits);
 
-    /// <summary>Leaves this value of a setting out of all further runs.</summary>
+    /// <summary>Excludes the given value of a store setting from all further runs.</summary>
     public void LeaveOut(KeyValuePair<string, string> setting, string why)
     {
         if (_badSettings.Add(setting))
@@ -191,7 +200,7 @@ internal sealed class HuntOptions
             NoteRefusal("faults that target the leader", noLeader);
         }
 
-        // Workloads can replace compare-and-sets and deletes with updates.
+        // An unsupported compare-and-set or delete does not rule out a workload, because updates can be used instead.
         void LeaveOutIfLacked(OperationType type, bool isDescribed)
         {
             if ((isDescribed ? _limits.Operations.GetValueOrDefault(type) : $"not supported by {Run.Strategy}") is { } why)

@@ -19,7 +19,8 @@ internal sealed class HuntOrder
     private const long UsualElectionNanos = 4 * Second;
     private const long SlowElectionNanos = 15 * Second;
 
-    // The special kinds of runs have fixed positions in a cycle of this length.
+    // Runs follow a repeating cycle of this length. Targeted scenarios, such as disk corruption, have fixed positions
+    // in the cycle.
     private const int Cycle = 8;
     private const int RunsPerOtherLoad = 11;
 
@@ -47,8 +48,8 @@ internal sealed class HuntOrder
             .ExceptBy(scope.Loads.Select(load => load.Workload), load => load.Workload).ToList();
         _otherLoads = others.Count == 0 ? null : new(others, _random);
 
-        // Races need a high rate so that operations overlap. The low rate covers nodes that have nothing new to
-        // replicate.
+        // The request rates, as fractions of the store's measured throughput. High rates expose races between
+        // overlapping operations. The low rate tests nodes that have nothing new to replicate.
         _rateShares = new([0.4, 0.3, 0.2, 0.15, 0.04], _random);
         _damages = new(["bits 20", "truncate 50%", ""], _random);
         _dense = new DenseSchedules(scope, _random);
@@ -85,7 +86,8 @@ internal sealed class HuntOrder
             _ => null,
         };
 
-        // If --only excludes all fault kinds of the dense runs, fall back to the special runs.
+        // If --only excludes every fault kind that a mixed schedule uses, fall back to the data corruption and data
+        // loss scenarios.
         return special ?? Dense(NextCluster(), known) ?? Dense(first, known)
             ?? WithDamage(first, known) ?? WithLostData(first, known) ?? WithoutFaults(NextCluster(), known);
     }
@@ -94,7 +96,8 @@ internal sealed class HuntOrder
     public void LeaveOut(HuntCluster cluster) => _leftOut.Add(cluster.Name);
 
     /// <summary>
-    /// Builds the deck of clusters. The first cluster appears once per size tested at the strongest level.
+    /// Builds the weighted list from which cluster configurations are drawn. The first configuration is repeated once
+    /// for each cluster size tested at the strongest durability level. The others appear once.
     /// </summary>
     private static List<HuntCluster> ClusterCards(IReadOnlyList<HuntCluster> clusters)
     {
@@ -178,8 +181,8 @@ internal sealed class HuntOrder
     }
 
     /// <summary>
-    /// Registers a run as a base for variations. Its faults preserve data, so the store must also survive additional
-    /// ones.
+    /// Saves a run so that later runs can repeat it with additional faults. The run's faults must not destroy data, so
+    /// that a correct store survives the additional faults too.
     /// </summary>
     private Trial Variable(Trial trial)
     {
@@ -319,7 +322,10 @@ internal sealed class HuntOrder
         return new Trial(cluster, load, mode, NextSeed());
     }
 
-    /// <summary>Prefers pinned clients, because only they keep using a deposed leader or a lagging follower.</summary>
+    /// <summary>
+    /// Returns the best client mode that the workload supports. Clients pinned to one node are preferred, because only
+    /// they keep using a deposed leader or a lagging follower.
+    /// </summary>
     private ClientMode PreferredMode(HuntLoad load) =>
         ModesOf(load).MaxBy(mode => mode switch { ClientMode.Pinned => 2, ClientMode.Independent => 1, _ => 0 });
 

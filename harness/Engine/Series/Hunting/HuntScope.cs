@@ -6,7 +6,7 @@ namespace Testbed.Harness.Series.Hunting;
 
 internal enum ClientMode
 {
-    /// <summary>One client of the store, which follows the leader.</summary>
+    /// <summary>All requests share one client, which sends them to the current leader.</summary>
     Shared,
 
     /// <summary>Sessions that are each pinned to one node.</summary>
@@ -21,7 +21,9 @@ internal enum ClientMode
 /// <param name="Workloads">The workloads, starting with those most likely to find a bug.</param>
 internal sealed record HuntScope(IReadOnlyList<HuntCluster> Clusters, IReadOnlyList<HuntWorkload> Workloads)
 {
-    /// <summary>The values of the settings to vary, by name.</summary>
+    /// <summary>
+    /// The store settings that the hunt varies, as a map from each setting's name to its possible values.
+    /// </summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Settings { get; init; } =
         new Dictionary<string, IReadOnlyList<string>>();
 
@@ -34,7 +36,8 @@ internal sealed record HuntScope(IReadOnlyList<HuntCluster> Clusters, IReadOnlyL
     public int Jobs { get; init; } = 1;
 
     /// <summary>
-    /// The allowed bug-finding loads. Falls back to the first workload if the user allows none of them.
+    /// The entries of <c>HuntLoad.ForBugs</c> that the user's options allow or, if there are none, the first allowed
+    /// workload.
     /// </summary>
     public IReadOnlyList<HuntLoad> Loads =>
     [
@@ -58,7 +61,10 @@ internal sealed record HuntScope(IReadOnlyList<HuntCluster> Clusters, IReadOnlyL
 
 internal sealed record HuntWorkload(string Name, IReadOnlyList<ClientMode> Modes);
 
-/// <summary>A cluster size and durability level, and the faults that the store promises to survive with them.</summary>
+/// <summary>
+/// A cluster configuration (size and durability level), and the faults that the store must survive in that
+/// configuration.
+/// </summary>
 /// <param name="Limits">The limits that determine which faults can be injected in this cluster.</param>
 /// <param name="CanRejoin">True if an empty node can rejoin even while other faults are active.</param>
 internal sealed record HuntCluster(Durability Level, FaultLimits Limits, bool CanRejoin)
@@ -70,7 +76,7 @@ internal sealed record HuntCluster(Durability Level, FaultLimits Limits, bool Ca
     public bool HasFiles => Level > Durability.Memory;
 
     /// <summary>
-    /// True if the durability level promises to keep acknowledged writes even when all nodes fail at once.
+    /// True if the durability level guarantees that acknowledged writes survive even when all nodes fail at once.
     /// </summary>
     public bool SurvivesOutage => HasFiles;
 

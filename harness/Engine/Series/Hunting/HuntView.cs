@@ -95,7 +95,8 @@ internal sealed class HuntView(IRunView? screen) : IRunView
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // At the end of a run, logs are replaced by copies without secrets.
+                // A log can be briefly unavailable at the end of a run, while it is replaced by a copy with secrets
+                // redacted.
             }
         }
     }

@@ -1,7 +1,8 @@
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>
-/// The timing of a run's faults, derived from the store's measured times and clamped to a sensible range.
+/// The time scale of a run's faults, derived from the store's measured failover and restart times and clamped to a
+/// practical range.
 /// </summary>
 internal sealed record Pace(long FailoverNanos, long RestartNanos, long RunNanos)
 {
@@ -13,7 +14,8 @@ internal sealed record Pace(long FailoverNanos, long RestartNanos, long RunNanos
     private const int RecoveriesPerRun = 12;
 
     /// <summary>
-    /// The minimum length of a run in failover times, so that a whole episode fits even for a slow store.
+    /// The minimum run duration as a multiple of the failover time, so that a complete fault scenario fits even for a
+    /// slow store.
     /// </summary>
     private const int MinFailoversPerRun = 6;
 

@@ -21,10 +21,11 @@ internal sealed class Schedule(FaultLimits limits, IReadOnlyList<FaultKind> kind
     public IReadOnlyList<string> Faults => _faults;
 
     /// <summary>
-    /// Adds a fault, shortened to end within the measurement. Skips it if it conflicts with the others.
+    /// Adds a fault, shortening it if necessary to end within the measurement phase. The fault is skipped if it
+    /// conflicts with those already scheduled.
     /// </summary>
     /// <param name="kind">The kind of fault. If null, nothing is added.</param>
-    /// <param name="words">The fault syntax after the time, such as a trigger or arguments.</param>
+    /// <param name="words">Additional clauses in <c>--fault</c> syntax, such as a trigger or arguments.</param>
     public void Add(FaultKind? kind, string target, long atNanos, long lastsNanos, string words = "")
     {
         var room = limits.DurationNanos - atNanos;
@@ -48,7 +49,8 @@ internal sealed class Schedule(FaultLimits limits, IReadOnlyList<FaultKind> kind
         }
         catch (FaultPlanException)
         {
-            // Skip it: another fault occupies that node, or the cluster cannot tolerate losing another node.
+            // Skip the fault: its node already has a fault at that time, or the cluster cannot tolerate losing another
+            // node.
         }
     }
 

@@ -4,10 +4,11 @@ using Testbed.Harness.Systems.External;
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>
-/// Collects the files needed to start a store on another machine: its description and the files it references.
+/// Collects the files needed to start a store on another machine: the store description and the files that it
+/// references.
 /// </summary>
 /// <param name="directory">The directory to copy the files to.</param>
-/// <param name="description">The store's description, or null for a built-in store.</param>
+/// <param name="description">The store description file, or null for a built-in store.</param>
 internal sealed partial class StoreFiles(string directory, SystemFile? description)
 {
     public const string Name = "store";
@@ -23,7 +24,8 @@ internal sealed partial class StoreFiles(string directory, SystemFile? descripti
     public static bool IsCommon(string path) => Common().IsMatch(path);
 
     /// <summary>
-    /// Copies the description and its files, and points its paths at the copies. Returns its file name.
+    /// Copies the store description and the files that it references, and rewrites its paths to point to the copies.
+    /// Returns the file name of the store description.
     /// </summary>
     public string AddDescription()
     {
@@ -60,9 +62,11 @@ internal sealed partial class StoreFiles(string directory, SystemFile? descripti
         return own;
     }
 
-    /// <summary>Copies a file, or a directory beside the description; returns the name of the copy.</summary>
-    /// <param name="name">The path relative to the description. Null for a file elsewhere, which is copied by its file
-    /// name.</param>
+    /// <summary>
+    /// Copies a file, or a subdirectory of the store description's directory. Returns the relative path of the copy.
+    /// </summary>
+    /// <param name="name">The path relative to the store description's directory. Null for a file outside that
+    /// directory, which is copied into <c>other/</c>.</param>
     public string Add(string path, string? name = null, bool isSecret = false)
     {
         var (isOwn, isDirectory) = (name is not null, Directory.Exists(path));

@@ -72,7 +72,8 @@ internal sealed partial record StoreKnowledge
     }
 
     /// <summary>
-    /// Returns a line's longest sequence of plain words, which identifies its kind. Returns null if that is too short.
+    /// Returns the longest sequence of alphabetic words in a log line, which is used to group similar lines. Returns
+    /// null if that sequence is too short.
     /// </summary>
     internal static string? PhraseOf(string line)
     {
@@ -81,8 +82,8 @@ internal sealed partial record StoreKnowledge
     }
 
     /// <summary>
-    /// Returns the upper quartile of a closed loop's goodput per window, because a short run starts cold and may
-    /// include a fault.
+    /// Estimates a closed-loop run's goodput as the upper quartile over its time windows. The mean would be too low,
+    /// because a short run has no warm-up and may include a fault. Returns null for a fixed-rate run.
     /// </summary>
     private static double? GoodputOf(RunData run)
     {

@@ -4,15 +4,20 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;
 
-/// <summary>Selects the causes of a verdict that may indicate a bug in the store.</summary>
+/// <summary>Selects the failures in a run's verdict that may indicate a bug in the store.</summary>
 internal static class Suspects
 {
-    /// <summary>Returns a run's suspect causes. Definite bugs come first, and ties are ordered by severity.</summary>
+    /// <summary>
+    /// Returns the failures in a run that may be bugs in the store. Definite bugs come first, and each group is ordered
+    /// by severity.
+    /// </summary>
     public static IEnumerable<Cause> In(Summary run) => run.RootCauses()
         .Where(cause => cause.Blame == Blame.Store && IsSuspect(cause, run))
         .OrderByDescending(IsCertain);
 
-    /// <summary>Returns one suspect cause per finding name, without those that are consequences of another.</summary>
+    /// <summary>
+    /// Returns one suspected failure per finding name, omitting failures that are consequences of another one.
+    /// </summary>
     public static List<Cause> Distinct(Summary run)
     {
         var all = In(run).ToList();
@@ -21,18 +26,23 @@ internal static class Suspects
     }
 
     /// <summary>
-    /// Returns true if a repeat with the same cause confirms it. On a busy machine, replicas that are starved of CPU
-    /// lag in every repeat. Divergence then counts only if a replica keeps responding but makes no progress.
+    /// Returns true if a repeated run with the same failure confirms that it is a bug. On an overloaded machine,
+    /// CPU-starved replicas lag in every run. In that case, replica divergence is confirmed only if a replica keeps
+    /// responding but makes no progress.
     /// </summary>
     public static bool Confirms(Summary repeat, Cause cause) =>
         cause.Promise != Promise.Converges || !repeat.IsDisturbed || repeat.Replicas is { StoodStill: true };
 
-    /// <summary>Returns the crash or failed start behind a cause, or null for any other kind of cause.</summary>
+    /// <summary>
+    /// Returns the details of the node crash or failed start that a failure refers to, or null for any other kind of
+    /// failure.
+    /// </summary>
     public static Reaction? StopOf(Cause cause, Summary run) => run.Reactions?.FirstOrDefault(
         reaction => reaction.IsStop && reaction.ToCause() with { Detail = cause.Detail } == cause);
 
     /// <summary>
-    /// Returns true if a busy machine cannot explain the cause, so it is a finding even if it is never reproduced.
+    /// Returns true if an overloaded machine cannot explain the failure, so it is reported as a bug even if it is never
+    /// reproduced.
     /// </summary>
     public static bool IsCertain(Cause cause) => cause
         is { Kind: CauseKind.CorruptRead or CauseKind.Crashed }
@@ -57,10 +67,11 @@ internal static class Suspects
             reaction is { Kind: ReactionKind.RefusedToStart, NeededOthers: false }
             && FaultKinds.Find(reaction.Fault) is { Harm: DataHarm.None, Empties: false, RunsOut: false }),
 
-        // A crash before the first fault voids a run, but is as much a bug as a later one.
+        // A crash before the first fault gives the run a VOID verdict, but it still indicates a bug in the store.
         CauseKind.NodeEnded or CauseKind.OutOfMemory => run.Check.Operations > 0,
 
-        // A hunt injects only faults that the store should survive, provided that they all went as planned.
+        // Unreadable keys indicate a bug, because a hunt injects only faults that the store should survive. This holds
+        // only if every fault was applied and healed as planned.
         CauseKind.KeysUnanswered => run.Faults.Any(fault => fault.AppliedNs is not null)
             && run.Causes.All(other => other.Kind != CauseKind.FaultNotAsPlanned),
         _ => false,
