@@ -297,21 +297,21 @@ public sealed class ExecClientTests
 
     [Theory]
     [InlineData("""{"body":{"type":"txn_ok","in_reply_to":2,"txn":[["r","b",[]]]}}""",
-        "in order, but its txn has 1")]
-    [InlineData("""{"body":{"type":"txn_ok","in_reply_to":2}}""", "in order, but its txn has 0")]
+        "in order; expected 2 steps, got 1")]
+    [InlineData("""{"body":{"type":"txn_ok","in_reply_to":2}}""", "in order; expected 2 steps, got 0")]
     [InlineData("""{"body":{"type":"txn_ok","in_reply_to":2,"txn":[["r","b",[]],["append","a",1]]}}""",
-        "in order, but has")]
+        "in order; got")]
     [InlineData("""{"body":{"type":"txn_ok","in_reply_to":2,"txn":[["append","a",1],["r","b","1"]]}}""",
         "a list or null")]
-    [InlineData("""{"body":{"type":"ok","in_reply_to":2}}""", "txn_ok or error")]
-    [InlineData("""{"body":{"type":"txn_ok","in_reply_to":"2"}}""", "msg_id of a request")]
-    [InlineData("""{"body":{"type":"txn_ok","in_reply_to":99}}""", "msg_id of a request")]
-    [InlineData("""{"body":{"type":"txn_ok"}}""", "msg_id of a request")]
-    [InlineData("""{"body":{"type":"error","in_reply_to":2,"code":"busy"}}""", "code of an error")]
+    [InlineData("""{"body":{"type":"ok","in_reply_to":2}}""", "'txn_ok' or 'error'")]
+    [InlineData("""{"body":{"type":"txn_ok","in_reply_to":"2"}}""", "'msg_id' of a request")]
+    [InlineData("""{"body":{"type":"txn_ok","in_reply_to":99}}""", "'msg_id' of a request")]
+    [InlineData("""{"body":{"type":"txn_ok"}}""", "'msg_id' of a request")]
+    [InlineData("""{"body":{"type":"error","in_reply_to":2,"code":"busy"}}""", "'code' of an error")]
     [InlineData("""{"body":{"type":"read_ok","in_reply_to":2,"value":"base64:?"}}""", "followed by valid base64")]
-    [InlineData("""{"type":"txn_ok","in_reply_to":2}""", "inside its body")]
+    [InlineData("""{"type":"txn_ok","in_reply_to":2}""", "inside its 'body'")]
     [InlineData("""{"body":{""", "on one line")]
-    [InlineData("""{"level":"info"}""", "log to standard error")]
+    [InlineData("""{"level":"info"}""", "logs must be written to standard error")]
     public async Task A_wrong_answer_is_blamed_for_the_rule_that_it_breaks(string line, string rule)
     {
         const string abort = """{"body":{"type":"error","in_reply_to":2,"code":14}}""";

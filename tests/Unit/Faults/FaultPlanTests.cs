@@ -187,11 +187,11 @@ public sealed class FaultPlanTests
         { new FaultRequest { Kill = 6 }, "--kill 6: the cluster has only 5 nodes" },
         { new FaultRequest { Kill = -1 }, "--kill cannot be negative" },
         { new FaultRequest { Kill = 1, KillAtNanos = 40 * Second },
-            "--kill-at 40s is not within the measured 30s" },
+            "--kill-at 40s is not within the 30s measurement phase" },
         { new FaultRequest { Kill = 1, RestartAtNanos = 40 * Second },
-            "--kill 1: it would end at 40s, after the measured 30s" },
+            "--kill 1: the fault would end at 40s, after the 30s measurement phase" },
         { new FaultRequest { Kill = 1, RestartAtNanos = 5 * Second },
-            "--restart-at 5s is not after --kill-at 10s" },
+            "--restart-at 5s must be later than --kill-at 10s" },
         { new FaultRequest { KillAtNanos = 1 }, "--kill-at needs --kill N" },
         { new FaultRequest { RestartAtNanos = 1 }, "--restart-at needs --kill N" },
         { new FaultRequest { NoRestart = true }, "--no-restart needs --kill N" },
@@ -204,7 +204,7 @@ public sealed class FaultPlanTests
         },
         {
             new FaultRequest { Kill = 1, KillRole = "leader" },
-            "--kill 1: ecc has no leader and no followers; use any or a node number"
+            "--kill 1: ecc has no leader and no followers; use 'any' or a node number"
         },
         {
             new FaultRequest { Faults = ["kill:n5@1s"] },

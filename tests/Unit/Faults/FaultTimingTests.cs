@@ -80,7 +80,7 @@ public sealed class FaultTimingTests
 
     [Fact]
     public void More_faults_than_a_plan_takes_are_refused_before_they_are_made() => Assert.Equal(
-        "more than 10000 faults",
+        "a plan cannot have more than 10000 faults",
         Refusal(Limits with { DurationNanos = 700_000 * Second }, "restart:any@0s every 100ms"));
 
     [Fact]

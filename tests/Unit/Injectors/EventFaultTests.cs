@@ -54,8 +54,8 @@ public sealed class EventFaultTests
 
     [Theory]
     [InlineData(0, "", "its event did not occur (sync wal)")]
-    [InlineData(2, "", "its event occurred only 2 of 3 times (sync wal)")]
-    [InlineData(2, " within 1s", "its event occurred only 2 of 3 times in time (sync wal)")]
+    [InlineData(2, "", "the trigger event occurred only 2 of the required 3 times (sync wal)")]
+    [InlineData(2, " within 1s", "the trigger event occurred only 2 of the required 3 times before the deadline (sync wal)")]
     public async Task A_fault_whose_event_did_not_come_is_not_applied_and_says_so(int syncs, string limit, string why)
     {
         var executor = Executor($"kill:same@0s on sync wal nth 3{limit} for 1s");

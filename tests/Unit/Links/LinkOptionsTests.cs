@@ -20,19 +20,19 @@ public sealed class LinkOptionsTests
     }
 
     [Theory]
-    [InlineData("--control is missing: see --help", "--link", Link)]
-    [InlineData("--link: between 1 and 16384 links are needed", "--control", "127.0.0.1:1")]
-    [InlineData("--link: n0>n1 is given twice", "--control", "127.0.0.1:1", "--link", Link, "--link", Link)]
-    [InlineData("--control is given twice", "--control", "127.0.0.1:1", "--control", "127.0.0.1:2")]
-    [InlineData("--control localhost:1: must be IP:PORT", "--control", "localhost:1")]
-    [InlineData("--control 127.0.0.1: must be IP:PORT", "--control", "127.0.0.1")]
-    [InlineData("--control ::1: must be IP:PORT", "--control", "::1")]
-    [InlineData("--link n0>n0=127.0.0.1:1=127.0.0.1:2: must be FROM>TO=LISTEN=TARGET",
+    [InlineData("--control is required: see --help", "--link", Link)]
+    [InlineData("--link must be specified between 1 and 16384 times", "--control", "127.0.0.1:1")]
+    [InlineData("--link: n0>n1 is specified more than once", "--control", "127.0.0.1:1", "--link", Link, "--link", Link)]
+    [InlineData("--control is specified more than once", "--control", "127.0.0.1:1", "--control", "127.0.0.1:2")]
+    [InlineData("invalid --control address 'localhost:1': expected IP:PORT", "--control", "localhost:1")]
+    [InlineData("invalid --control address '127.0.0.1': expected IP:PORT", "--control", "127.0.0.1")]
+    [InlineData("invalid --control address '::1': expected IP:PORT", "--control", "::1")]
+    [InlineData("invalid --link 'n0>n0=127.0.0.1:1=127.0.0.1:2': expected FROM>TO=LISTEN=TARGET",
         "--link", "n0>n0=127.0.0.1:1=127.0.0.1:2")]
-    [InlineData("--link n0>n 1=1.1.1.1:1=1.1.1.1:2: must be FROM>TO=LISTEN=TARGET", "--link",
+    [InlineData("invalid --link 'n0>n 1=1.1.1.1:1=1.1.1.1:2': expected FROM>TO=LISTEN=TARGET", "--link",
         "n0>n 1=1.1.1.1:1=1.1.1.1:2")]
-    [InlineData("--link n0: must be FROM>TO=LISTEN=TARGET", "--link", "n0")]
-    [InlineData("--party n0=here: must be NAME=IP", "--party", "n0=here")]
+    [InlineData("invalid --link 'n0': expected FROM>TO=LISTEN=TARGET", "--link", "n0")]
+    [InlineData("invalid --party 'n0=here': expected NAME=IP", "--party", "n0=here")]
     [InlineData("--link needs a value", "--link")]
     [InlineData("unknown option '--verbose': see --help", "--verbose")]
     public void A_wrong_command_line_is_one_clear_line(string expected, params string[] args) =>

@@ -164,9 +164,9 @@ public sealed class NodeOptionsTests
     [Fact]
     public void An_option_given_twice_or_without_its_value_is_refused()
     {
-        Assert.Equal("--id is given twice",
+        Assert.Equal("--id was specified more than once",
             Assert.Throws<NodeOptionsException>(() => new NodeOptions(["--id", "0", "--id", "1"])).Message);
-        Assert.Equal("--data needs a value", Assert.Throws<NodeOptionsException>(() =>
+        Assert.Equal("--data requires a value", Assert.Throws<NodeOptionsException>(() =>
             new NodeOptions(["--data"])).Message);
     }
 }

@@ -87,7 +87,7 @@ public sealed partial class DoctorTests : IDisposable
     {
         _ = await DoctorAsync(""" "program": "false", "user": "testbed-no-such-user" """, "--nodes", "1");
         Assert.StartsWith(
-            Environment.IsPrivilegedProcess ? "there is no user 'testbed-no-such-user'" : "n0 did not start: exit code 1",
+            Environment.IsPrivilegedProcess ? "cannot run the nodes as 'testbed-no-such-user'" : "n0 did not start: exit code 1",
             Step().Matches(_cli.Out)[^1].Groups[3].Value, StringComparison.Ordinal);
     }
 

@@ -161,48 +161,48 @@ public sealed class RunOptionTests
     Assert.Equal(bytes, (await Parse("run", "--value-size", text)).ValueBytes);
 
     private static string AnySystem =>
-        string.Join(", ", Forms.StoreNames) + ", nor a file that describes a system"
-        + " (docs/guides/test-your-store.md says how to write one)";
+        string.Join(", ", Forms.StoreNames) + ", or a store description file"
+        + " (see docs/guides/test-your-store.md)";
 
     public static TheoryData<string, string> Errors => new()
     {
-        { "--strategy paxos", "--strategy: 'paxos' is not " + AnySystem },
-        { "--system rafft", "--system: 'rafft' is not " + AnySystem + "; did you mean raft?" },
+        { "--strategy paxos", "--strategy: 'paxos' is not a known store; expected " + AnySystem },
+        { "--system rafft", "--system: 'rafft' is not a known store; expected " + AnySystem + "; did you mean raft?" },
         { "--system etcd --durability memory", "--durability memory: etcd supports only fsync and os" },
         { "--system etcd --reads lease", "--reads is for raft; etcd has no such option" },
         {
             "--system etcd --fault remove:n1@5s",
             "--fault \"remove:n1@5s\": remove is supported only for the built-in stores; "
-            + "harness doctor --system lists the faults of others"
+            + "run 'harness doctor --system' to list a store's faults"
         },
         { "--nodes 0", "--nodes: '0' is not a whole number from 1 to 32" },
         { "--nodes many", "--nodes: 'many' is not a whole number from 1 to 32" },
-        { "--code 3,5", "--code: '3,5' is not n,k with 1 <= k <= n <= 32, such as 5,3" },
+        { "--code 3,5", "--code: '3,5' is not valid; expected n,k with 1 <= k <= n <= 32, such as 5,3" },
         { "--nodes 5 --code 7,4", "--nodes 5 and --code 7,4 contradict each other" },
         { "--strategy raft --code 5,3",
             "--code is for --strategy ecc; raft keeps a full copy on every node" },
-        { "--durability disk", "--durability: 'disk' is not memory, os or fsync" },
+        { "--durability disk", "--durability: 'disk' is not valid; expected memory, os or fsync" },
         { "--rate fast",
-            "--rate: 'fast' is not a number of operations per second from 0.1 to 10000000, or max" },
-        { "--rate 0", "--rate: '0' is not a number of operations per second from 0.1 to 10000000, or max" },
-        { "--rate max --arrival constant", "--arrival needs a rate; with --rate max there is no schedule" },
-        { "--arrival steady", "--arrival: 'steady' is not poisson or constant" },
+            "--rate: 'fast' is not a valid rate; expected 0.1 to 10000000 operations per second, or 'max'" },
+        { "--rate 0", "--rate: '0' is not a valid rate; expected 0.1 to 10000000 operations per second, or 'max'" },
+        { "--rate max --arrival constant", "--arrival requires a fixed rate and cannot be combined with --rate max" },
+        { "--arrival steady", "--arrival: 'steady' is not valid; expected poisson or constant" },
         { "--clients 0", "--clients: '0' is not a whole number from 1 to 65536" },
         { "--duration 0s", "--duration: '0s' is not a duration such as 500ms, 30s or 2m" },
         { "--warmup soon", "--warmup: 'soon' is not a duration such as 500ms, 30s or 2m" },
         { "--timeout 1,5s", "--timeout: '1,5s' is not a duration such as 500ms, 30s or 2m" },
         { "--records 0", "--records: '0' is not a whole number from 1 to 1000000000" },
         { "--value-size 1KB2",
-            "--value-size: '1KB2' is not a size from 1 to 16777216 bytes such as 1KiB, 16K or 1000" },
+            "--value-size: '1KB2' is not a valid size; expected 1 to 16777216 bytes, such as 1KiB, 16K or 1000" },
         { "--value-size 17MiB",
-            "--value-size: '17MiB' is not a size from 1 to 16777216 bytes such as 1KiB, 16K or 1000" },
+            "--value-size: '17MiB' is not a valid size; expected 1 to 16777216 bytes, such as 1KiB, 16K or 1000" },
         { "--rebuild-rate fast",
-            "--rebuild-rate: 'fast' is not a size from 1 to 1099511627776 bytes such as 1KiB, 16K or 1000" },
+            "--rebuild-rate: 'fast' is not a valid size; expected 1 to 1099511627776 bytes, such as 1KiB, 16K or 1000" },
         { "--strategy raft --rebuild-rate 1MiB",
             "--rebuild-rate is for --strategy ecc; raft sends snapshots" },
         {
             "--cluster attach --nodes a:1,a:2 --rebuild-rate 1MiB",
-            "--rebuild-rate is for nodes that the run starts; leave it out with --cluster attach"
+            "--rebuild-rate applies only to nodes that the harness starts; omit it with --cluster attach"
         },
         { "--seed -1", "--seed: '-1' is not a whole number from 0 to 2^64-1" },
         { "--kill -1", "--kill: '-1' is not a whole number from 0 to 32" },
@@ -217,20 +217,20 @@ public sealed class RunOptionTests
             "--kill 3: 3 of 5 nodes would be down at once, but raft (5 nodes) tolerates "
             + "at most 2; use --allow-outage to run it anyway"
         },
-        { "--kill-role boss", "--kill-role: 'boss' is not any, leader or follower" },
+        { "--kill-role boss", "--kill-role: 'boss' is not valid; expected any, leader or follower" },
         { "--kill-at 5s", "--kill-at needs --kill N" },
-        { "--kill 1 --kill-at 31s", "--kill-at 31s is not within the measured 30s" },
+        { "--kill 1 --kill-at 31s", "--kill-at 31s is not within the 30s measurement phase" },
         { "--fault kill@5s",
-            "--fault \"kill@5s\": write KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"" },
+            "--fault \"kill@5s\": expected KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"" },
         { "--workload z",
-            "--workload: 'z' is neither a shipped workload (a, b, c, d, e, f, cas, set, append, cache) nor a file that can be read" },
-        { "-p recordcont=5", "-p recordcont=5: unknown property recordcont; did you mean recordcount?" },
-        { "-p records", "--property: 'records' is not name=value, such as recordcount=5000" },
+            "--workload: 'z' is neither a bundled workload (a, b, c, d, e, f, cas, set, append, cache) nor a readable file" },
+        { "-p recordcont=5", "-p recordcont=5: unknown property 'recordcont'; did you mean 'recordcount'?" },
+        { "-p records", "--property: 'records' is not valid; expected name=value, such as recordcount=5000" },
         { "--records 5 -p recordcount=6", "--records 5 and -p recordcount=6 contradict each other" },
         { "--max-read-p99 5", "--max-read-p99: '5' has no unit; write 5ms or 5s" },
-        { "--min-goodput -5", "--min-goodput: '-5' is not a number above 0" },
+        { "--min-goodput -5", "--min-goodput: '-5' is not a positive number" },
         { "--base-port 80", "--base-port: '80' is not a whole number from 1024 to 65000" },
-        { "--test-lying-node 9", "--test-lying-node: '9' is not a node number or all" },
+        { "--test-lying-node 9", "--test-lying-node must be a node number or 'all'; got '9'" },
         {
             "--nodes 127.0.0.1:1,127.0.0.1:2",
             "--nodes takes addresses only with --cluster attach; otherwise it takes the number of nodes to start"
@@ -241,11 +241,11 @@ public sealed class RunOptionTests
             "--cluster attach needs the addresses of all nodes: --nodes host:port,host:port,..." },
         {
             "--cluster attach --nodes a:1,a:x",
-            "--nodes: 'a:1,a:x' is not a whole number from 1 to 32, nor host:port,host:port,... with each address once"
+            "--nodes: 'a:1,a:x' is not a whole number from 1 to 32 or a comma-separated list of distinct host:port addresses"
         },
         {
             "--cluster attach --nodes a:1,a:1",
-            "--nodes: 'a:1,a:1' is not a whole number from 1 to 32, nor host:port,host:port,... with each address once"
+            "--nodes: 'a:1,a:1' is not a whole number from 1 to 32 or a comma-separated list of distinct host:port addresses"
         },
         {
             "--cluster attach --nodes a:1,a:2,a:3 --kill 1",
@@ -253,7 +253,7 @@ public sealed class RunOptionTests
         },
         {
             "--cluster attach --nodes a:1 --base-port 9000",
-            "--base-port is for nodes that the run starts; leave it out with --cluster attach"
+            "--base-port applies only to nodes that the harness starts; omit it with --cluster attach"
         },
         {
             "--cluster attach --nodes a:1 --node-cpus 1",
@@ -261,8 +261,8 @@ public sealed class RunOptionTests
         },
         { "--cluster attach --nodes a:1 --code 5,3", "--nodes 1 and --code 5,3 contradict each other" },
         { "--strategy raft --width fixed",
-            "--width is for --strategy ecc; raft keeps a full copy on each of --nodes" },
-        { "--width fix", "--width: 'fix' is not adaptive or fixed; did you mean fixed?" },
+            "--width is for --strategy ecc; raft keeps a full copy on every node" },
+        { "--width fix", "--width: 'fix' is not valid; expected adaptive or fixed; did you mean fixed?" },
         {
             "--width fixed --kill 1",
             "--kill 1: 1 of 5 nodes would be down at once, but ecc (5,3) of fixed width tolerates at most 0; "
@@ -271,7 +271,7 @@ public sealed class RunOptionTests
         { "--kil 2", "harness run has no option --kil; did you mean --kill?" },
         { "--wrkload=b", "harness run has no option --wrkload; did you mean --workload?" },
         { "--frobnicate", "harness run has no option --frobnicate" },
-        { "now", "harness run does not take 'now'" },
+        { "now", "harness run: unexpected argument 'now'" },
         { "--kill", "--kill needs a value" },
         { "--kill 1 --kill 2", "--kill was given more than once" },
     };

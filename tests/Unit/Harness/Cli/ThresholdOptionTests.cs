@@ -20,11 +20,11 @@ public sealed class ThresholdOptionTests
         { ["--limit", "read.p99 < 1ms", "--limit", "raed.p99 < 1ms"],
             "--limit \"raed.p99 < 1ms\": there is no metric 'raed.p99'; did you mean read.p99?" },
         { ["--limit", "write.p99 < 1ms in degraded"],
-            "--limit \"write.p99 < 1ms in degraded\": this run has no phase degraded, only steady" },
+            "--limit \"write.p99 < 1ms in degraded\": this run has no 'degraded' phase, only steady" },
         { ["--limit", "read.p99 < 1ms in recovery", "--kill", "1", "--no-restart"],
-            "--limit \"read.p99 < 1ms in recovery\": this run has no phase recovery, only steady, fault and degraded" },
+            "--limit \"read.p99 < 1ms in recovery\": this run has no 'recovery' phase, only steady, fault and degraded" },
         { ["--limit", "read.p99 < 1ms in degraded", "--fault", "pause:any@10s for 1s"],
-            "--limit \"read.p99 < 1ms in degraded\": this run has no phase degraded, only steady, fault, recovery "
+            "--limit \"read.p99 < 1ms in degraded\": this run has no 'degraded' phase, only steady, fault, recovery "
                 + "and recovered" },
         { ["--limit", "read.p99 < 1ms", "--workload", "e"],
             "--limit \"read.p99 < 1ms\": workloade has no read, only insert and scan" },

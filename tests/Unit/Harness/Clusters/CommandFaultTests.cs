@@ -81,7 +81,7 @@ public sealed class CommandFaultTests : IDisposable
             File.Delete(Mark);
             await Assert.ThrowsAsync<NodeControlException>(() => faults.HealAsync(Fault("kill"), 0, Cancel));
             Assert.Equal(
-                ["fault 1 (kill) did not last", "fault 1 (kill) was not undone"], faults.Flaws.Select(f => f.Split(':')[0]));
+                ["fault 1 (kill) ended early", "fault 1 (kill) was not undone"], faults.Flaws.Select(f => f.Split(':')[0]));
         }
 
         Wording.Hold(Assert.Single(_warnings).Split(" ends with")[0]);

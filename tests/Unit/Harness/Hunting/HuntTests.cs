@@ -210,7 +210,7 @@ public sealed class HuntTests : IDisposable
     {
         await HuntAsync(_ => _runs.Count is 1 or 4 ? null : CauseKind.LoadLate);
 
-        Assert.Contains("NO FINDING  little was tested, since 4 of 6 runs", _out.ToString(), StringComparison.Ordinal);
+        Assert.Contains("NO FINDING  coverage is low because 4 of 6 runs", _out.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -14,9 +14,9 @@ public sealed partial class WholeRunTests
     private const long Gibibyte = 1L << 30;
 
     [Theory]
-    [InlineData("a", false, 100, "on the disk of")]
+    [InlineData("a", false, 100, "of disk space in")]
     [InlineData("append", false, 1000, "transactions takes about")]
-    [InlineData("set", true, 1000, "leave --fail-fast out")]
+    [InlineData("set", true, 1000, "omit --fail-fast")]
     public void A_night_that_cannot_fit_is_refused_before_the_start(
         string workload, bool failFast, int disk, string why)
     {

@@ -41,11 +41,11 @@ public sealed class SystemFileTests
     }
 
     [Theory]
-    [InlineData("""{"settings": {"size": {"arguments": ["--size"], "values": ["1"]}}}""", "needs arguments with {value}")]
+    [InlineData("""{"settings": {"size": {"arguments": ["--size"], "values": ["1"]}}}""", "must use {value}")]
     [InlineData("""{"settings": {"size": {"arguments": ["{value}", "{port}"], "values": ["1"]}}}""", "no other placeholder")]
     [InlineData("""{"settings": {"Size": {"arguments": ["{value}"], "values": ["1"]}}}""", "lowercase letters")]
-    [InlineData("""{"actions": {"kill": {"http": "/die"}}}""", "is the name of a fault")]
-    [InlineData("""{"actions": {"compact": {"matches": "ok"}}}""", "needs a request")]
+    [InlineData("""{"actions": {"kill": {"http": "/die"}}}""", "has the same name as a fault")]
+    [InlineData("""{"actions": {"compact": {"matches": "ok"}}}""", "requires 'http', 'send' or 'command'")]
     [InlineData("""{"actions": {"compact": {"http": "/{value}"}}}""", "unknown placeholder {value}")]
     public void A_setting_or_an_action_that_cannot_be_used_is_refused(string keys, string why)
     {

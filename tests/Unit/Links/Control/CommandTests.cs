@@ -9,24 +9,24 @@ namespace Testbed.Tests.Unit.Links;
 public sealed class CommandTests
 {
     private const string Form =
-        ": must be SOURCE>SINK:RULE, and a RULE is stall, reset, delay=MS, jitter=MS, rate=BYTES, "
+        ": expected SOURCE>SINK:RULE, where RULE is stall, reset, delay=MS, jitter=MS, rate=BYTES, "
         + "egress=BYTES or ingress=BYTES\n";
 
-    private const string Unknown = "error unknown command: use rules, counters, links, delays, refresh or reset\n";
+    private const string Unknown = "error unknown command: expected 'rules', 'counters', 'links', 'delays', 'refresh' or 'reset'\n";
 
     [Theory]
     [InlineData("stop", Unknown)]
     [InlineData("", Unknown)]
     [InlineData("reset", Unknown)]
-    [InlineData("reset a>b a>c", "error a>c: no link connects this pair\n")]
+    [InlineData("reset a>b a>c", "error a>c: no such link\n")]
     [InlineData("rules a>b", "error a>b" + Form)]
     [InlineData("rules a>b:slow", "error a>b:slow" + Form)]
     [InlineData("rules a>b:delay", "error a>b:delay" + Form)]
     [InlineData("rules a>b:delay=-1", "error a>b:delay=-1" + Form)]
     [InlineData("rules a>b:stall=1", "error a>b:stall=1" + Form)]
     [InlineData("rules a>b:rate=0", "error a>b:rate=0" + Form)]
-    [InlineData("rules a>c:stall", "error a>c:stall: no link connects this pair\n")]
-    [InlineData("rules a>b:stall a>b:reset", "error a>b is given twice\n")]
+    [InlineData("rules a>c:stall", "error a>c:stall: no such link\n")]
+    [InlineData("rules a>b:stall a>b:reset", "error a>b is specified more than once\n")]
     public async Task A_wrong_command_is_one_line_and_changes_nothing(string line, string expected)
     {
         await using var links = new ProxyFixture();

@@ -21,7 +21,7 @@ public sealed class FullStoreCallTests
         {
             var refused = await Refused(node, kind, "c");
             Assert.Equal(
-                (StatusCode.ResourceExhausted, KvReply.StoreFull + "; nothing was done"),
+                (StatusCode.ResourceExhausted, KvReply.StoreFull + "; the request was not executed"),
                 (refused!.StatusCode, refused.Status.Detail));
         }
 

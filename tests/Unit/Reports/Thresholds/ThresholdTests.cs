@@ -93,12 +93,12 @@ public sealed class ThresholdTests
     [InlineData("read.max < 1h", false, "10 of 1,000 reads failed", null)]
     [InlineData("update.max < 7.1ms", true, "7.00 ms", 7000.0)]
     [InlineData("write.p99 < 8ms in degraded", false, "9.00 ms", 9000.0)]
-    [InlineData("write.p99 < 3x in degraded", true, "9.00 ms (threshold: 3x the 4.00 ms in steady)", 9000.0)]
-    [InlineData("write.p99 < 2x in degraded", false, "9.00 ms (threshold: 2x the 4.00 ms in steady)", 9000.0)]
+    [InlineData("write.p99 < 3x in degraded", true, "9.00 ms (threshold: 3x the steady-phase value of 4.00 ms)", 9000.0)]
+    [InlineData("write.p99 < 2x in degraded", false, "9.00 ms (threshold: 2x the steady-phase value of 4.00 ms)", 9000.0)]
     [InlineData("write.p99 < 1s in recovery", false, "there was no write in recovery", null)]
     [InlineData("scan.p99 > 1ms", false, "there was no scan", null)]
     [InlineData("goodput > 118.9", true, "119/s", 119.0)]
-    [InlineData("goodput > 0.95x in degraded", false, "19/s (threshold: 0.95x the 21/s in steady)", 19.0)]
+    [InlineData("goodput > 0.95x in degraded", false, "19/s (threshold: 0.95x the steady-phase value of 21/s)", 19.0)]
     [InlineData("goodput < 5 in recovered", false, "there was no operation in recovered", null)]
     [InlineData("downtime < 300ms", false, "0.35 s", 350e6)]
     [InlineData("read.downtime <= 0ms", true, "0 s", 0.0)]
@@ -176,7 +176,7 @@ public sealed class ThresholdTests
                 ("ecc b", "history is linearizable", null, null),
                 ("ecc b", odd, "missed: 21.00 ms", null),
                 ("ecc b", "goodput > 5", null, null),
-                ("ecc b", "goodput > 6", null, "not judged because the run is valid: 9/s"),
+                ("ecc b", "goodput > 6", null, "not evaluated because the run is valid: 9/s"),
             ],
             SummaryForms.Cases(run).Select(c => (c.Suite, c.Name, c.Failure, c.Skipped)));
     }

@@ -159,8 +159,8 @@ public sealed class HistoryFormTests
     [InlineData(new byte[] { 0x28, 0xb5, 0x2f, 0xfd, 1 }, "compressed with zstd")]
     [InlineData(new byte[] { 0xfd, 0x37, 0x7a, 0x58, 0x5a, 0 }, "compressed with xz")]
     [InlineData(new byte[] { 0x42, 0x5a, 0x68, 0x39 }, "compressed with bzip2")]
-    [InlineData(new byte[] { 0x7b, 0x22, 0xe9, 0x22, 0x3a, 0x31, 0x7d }, "is not UTF-8")]
-    [InlineData(new byte[] { 0x61, 0x2c, 0x62 }, "this is not a history")]
+    [InlineData(new byte[] { 0x7b, 0x22, 0xe9, 0x22, 0x3a, 0x31, 0x7d }, "invalid UTF-8")]
+    [InlineData(new byte[] { 0x61, 0x2c, 0x62 }, "unrecognized history format")]
     public void What_cannot_be_read_is_refused_by_name(byte[] file, string expected) =>
         Assert.Contains(
             expected, Assert.Throws<ResultsException>(() => Read(file)).Message, StringComparison.Ordinal);
@@ -264,7 +264,7 @@ public sealed class HistoryFormTests
             (@"Key k\u001b[31m: phantom", @"read v\u0007\u000a\u202e"),
             (chart.Build("").Title, chart.Words(example.Operations[0])));
         Assert.Contains(
-            @"'type' is '\u001b[2j'",
+            @"'type' must be 'invoke', 'ok', 'fail' or 'info'; got '\u001b[2j'",
             Assert.Throws<ResultsException>(() => Read("""{"process":0,"type":"\u001b[2j"}"""u8.ToArray())).Message,
             StringComparison.Ordinal);
     }

@@ -176,10 +176,10 @@ public sealed class NodeDiskTests : IDisposable
 
     [Theory]
     [InlineData("put('../a', '1'); rename('../a', 'a'); keep('.')", "wrote a outside its data directory")]
-    [InlineData(@"put(b'\xff', '1'); keep('.'); unlink(b'\xff')", "not UTF-8")]
+    [InlineData(@"put(b'\xff', '1'); keep('.'); unlink(b'\xff')", "not valid UTF-8")]
     [InlineData("d = getcwd(); unlink('old'); rmdir(d); mkdir(d)", "has replaced its data directory")]
     [InlineData("d = getcwd(); rename(d, d + '.old'); mkdir(d)", "has replaced its data directory")]
-    [InlineData("put('a', 'x' * (128 << 20)); m = mmap.mmap(file('a'), 0)\nfor _ in range(20): m.flush()", "mapping of a")]
+    [InlineData("put('a', 'x' * (128 << 20)); m = mmap.mmap(file('a'), 0)\nfor _ in range(20): m.flush()", "memory-mapped data in a")]
     [Slow]
     public void Nothing_is_undone_where_it_is_not_known_what_is_durable(string script, string why)
     {

@@ -56,7 +56,7 @@ public sealed class KubeRefusalTests
     {
         var text = KubeRefusal.Of(status, body);
 
-        Assert.StartsWith("the API server refused: ", text, StringComparison.Ordinal);
+        Assert.StartsWith("the API server rejected the request: ", text, StringComparison.Ordinal);
         Assert.Contains(reason, text, StringComparison.Ordinal);
         Wording.Hold(text);
         Assert.DoesNotContain('\n', text);

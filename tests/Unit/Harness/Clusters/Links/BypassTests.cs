@@ -80,7 +80,7 @@ public sealed class BypassTests
         await watch.EndAsync(Partition);
 
         Assert.Contains(
-            "fault 1 (partition) was incomplete: n0 dials the client port {port} of n1 directly; in the description, have "
+            "fault 1 (partition) was incomplete: n0 dials the client port {port} of n1 directly; in the store description, have "
             + "other nodes dial {reach_client}, or {reach_host} and {reach_client_port}", watch.Found.Select(cause => cause.Detail));
     }
 

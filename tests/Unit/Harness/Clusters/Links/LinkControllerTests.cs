@@ -174,7 +174,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         var fault = Fault(1, FaultKinds.Reset, 1);
         var e = await Assert.ThrowsAsync<NodeControlException>(
             () => impatient.InjectAsync(fault, 1, Cancel));
-        Assert.Equal("n1 had no connection to reset for 0.2 s", e.Message);
+        Assert.Equal("cannot reset the connections of n1: found no open connection within 0.2 s", e.Message);
 
         await TalkAsync(0, 1);
         await TalkAsync(0, 2);

@@ -64,7 +64,7 @@ public sealed class PacketFaultTests
         var queue = new FakeQueue([]) { RefusesEnd = true };
         var refusal = await Assert.ThrowsAsync<NodeControlException>(
             () => new PacketFaults(() => queue).Provider.Inject(PlanOf("lossy-link:1@1s").Faults[0], 1, Cancel));
-        Assert.EndsWith("tc says no", refusal.Message, StringComparison.Ordinal);
+        Assert.EndsWith("tc failed with: no", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]

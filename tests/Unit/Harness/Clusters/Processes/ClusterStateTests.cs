@@ -109,7 +109,7 @@ public sealed class ClusterStateTests
 
         // Its state could not be written down again.
         Assert.Equal(64, await cli.Run("cluster", "down", "--keep", "--state", "state.json"));
-        Assert.Contains("no strategy 'paxos'", Assert.Single(cli.ErrorLines), StringComparison.Ordinal);
+        Assert.Contains("unknown strategy 'paxos'", Assert.Single(cli.ErrorLines), StringComparison.Ordinal);
         Assert.Equal((foreign, false), (File.ReadAllText(path), node.HasExited));
 
         Assert.Equal(0, await cli.Run("cluster", "down", "--state", "state.json"));
