@@ -25,19 +25,21 @@ public enum GateDoubt
 {
     TooFewRounds,
 
-    /// <summary>The candidate caused most of the discarded rounds, so the remaining ones flatter it.</summary>
+    /// <summary>
+    /// The candidate caused most of the discarded rounds, which biases the remaining rounds in its favour.
+    /// </summary>
     LopsidedDiscards,
 
     /// <summary>A metric looks worse, but time ran out before that was proven.</summary>
     Suspicion,
 
-    /// <summary>Not even the least noisy metric rules out a regression.</summary>
+    /// <summary>Even the least noisy metric is too noisy to rule out a regression.</summary>
     Noise,
 
     IncompleteResources,
 }
 
-/// <summary>The next round of a series, or its end.</summary>
+/// <summary>The decision to run another round or to end the series.</summary>
 /// <param name="Next">The kind of the next round, or null if the series is over.</param>
 /// <param name="Verdict">The verdict of a finished gate. Null for a comparison, which has one for each metric.</param>
 public sealed record Decision(RoundKind? Next, GateVerdict? Verdict = null, GateDoubt? Doubt = null);

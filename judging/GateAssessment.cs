@@ -3,13 +3,21 @@ namespace Testbed.Judging;
 /// <summary>Evaluates a gate's samples for <see cref="SeriesJudge"/>, and for the report on its verdict.</summary>
 public sealed class GateAssessment
 {
-    /// <summary>The e-value at which a worse mean forbids a pass. At 1, it only earns more rounds.</summary>
+    /// <summary>
+    /// The e-value at which an apparent regression prevents the gate from passing. Weaker evidence only triggers more
+    /// rounds.
+    /// </summary>
     private const double SuspiciousEvidence = 10;
 
-    /// <summary>After this many rounds of one kind, a suspicion no longer keeps the other kinds waiting.</summary>
+    /// <summary>
+    /// The number of rounds of one kind after which a suspected regression loses its scheduling priority.
+    /// </summary>
     private const int MaxUrgentRounds = 8;
 
-    /// <summary>Nodes that use this multiple of the other side's CPU time are blamed for a discarded round.</summary>
+    /// <summary>
+    /// A discarded round is attributed to a build whose nodes used more than this multiple of the other build's CPU
+    /// time.
+    /// </summary>
     private const double OverloadRatio = 2;
 
     private readonly SeriesState state;
@@ -25,7 +33,7 @@ public sealed class GateAssessment
         outcomes = Compare(samples.Metrics, state.Rules);
         checks = samples.Checks.ToLookup(check => check.State, check => check.Round);
 
-        // A closed loop has no schedule to fall behind, so its rounds say nothing in the candidate's favour.
+        // Exclude closed-loop rounds: they cannot be discarded for schedule lag, so they would dilute the discard rate.
         int kept = state.Rounds.Where(share => share.Kind is not (RoundKind.Saturation or RoundKind.Connections))
             .Sum(share => share.Done);
         EventCount blamed = BlameDiscards(samples.Discarded);
@@ -38,15 +46,15 @@ public sealed class GateAssessment
     /// <summary>True if the least noisy metric rules out a regression, which every pass requires.</summary>
     private bool IsPrecise => outcomes is [{ RulesOutRegression: true }, ..];
 
-    /// <summary>Returns the outcomes by which a gate decides.</summary>
+    /// <summary>Compares the metrics that determine a gate's verdict.</summary>
     public static IReadOnlyList<MetricOutcome> Compare(IReadOnlyList<PairedMetric> metrics, ComparisonRules rules) =>
         PairedComparison.Compare([.. metrics.Select(WithoutExcusedFailures)], rules);
 
-    /// <summary>Counts the discarded rounds by the side that caused them.</summary>
+    /// <summary>Counts the discarded rounds caused by the baseline and by the candidate.</summary>
     public static EventCount BlameDiscards(IEnumerable<DiscardedPair> discarded) => EventCount.From(
         [.. discarded.Select(p => (IsToBlame(p.Baseline, p.Candidate), IsToBlame(p.Candidate, p.Baseline)))]);
 
-    /// <summary>Returns true if a metric is not proven worse, but looks too bad for a pass.</summary>
+    /// <summary>Returns true if a regression is unproven but likely enough to prevent the gate from passing.</summary>
     public static bool IsSuspicious(MetricOutcome outcome)
     {
         if (outcome.HasNoAnswer)
@@ -54,7 +62,7 @@ public sealed class GateAssessment
             return outcome.Verdict == MetricVerdict.Inconclusive;
         }
 
-        // A value of zero leaves no ratio to hold against the margin.
+        // If a value is zero, there is no ratio to compare with the margin.
         if (outcome.Ratio is null)
         {
             return outcome.LooksWorse && outcome.Change.Evidence >= 1;
@@ -151,8 +159,8 @@ public sealed class GateAssessment
     }
 
     /// <summary>
-    /// Removes infinite percentiles if the sign test does not hold them against the candidate, so that the other pairs
-    /// can decide. They stay if no pair would be left.
+    /// Drops infinite percentiles unless the sign test suggests that the candidate has them more often, so that the
+    /// remaining pairs can be compared. Drops nothing if every pair is affected.
     /// </summary>
     private static PairedMetric WithoutExcusedFailures(PairedMetric metric)
     {

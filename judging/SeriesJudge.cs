@@ -6,7 +6,10 @@ public static class SeriesJudge
     /// <summary>The minimum number of main rounds for a pass: two ABBA sequences.</summary>
     public const int MinGateRounds = 4;
 
-    /// <summary>Fewer main rounds can agree by chance and give a comparison a misleadingly narrow interval.</summary>
+    /// <summary>
+    /// The minimum number of main rounds in a comparison. Fewer can agree by chance and give a misleadingly narrow
+    /// interval.
+    /// </summary>
     private const int MinComparisonRounds = 6;
 
     /// <summary>Returns the next round or the verdict. All tests stay valid when repeated after every round.</summary>
@@ -27,8 +30,9 @@ public static class SeriesJudge
     }
 
     /// <summary>
-    /// Among the most urgent kinds that fit in the budget, picks the one furthest behind its share. Suspicions are
-    /// pursued one at a time, because a single proof ends the gate.
+    /// Picks the most urgent kind of round that fits in the time budget. Ties go to the kind that has used the least
+    /// time relative to its weight. Suspected regressions are tested one at a time, because the first confirmed
+    /// regression ends the gate.
     /// </summary>
     private static RoundKind? MostUrgent(SeriesState state, Func<RoundShare, Urgency> urgencyOf)
     {

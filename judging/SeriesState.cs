@@ -1,10 +1,10 @@
 namespace Testbed.Judging;
 
 /// <summary>A kind of round that a series can run, with its progress.</summary>
-/// <param name="Weight">The time for this kind, relative to other kinds that are equally urgent.</param>
+/// <param name="Weight">The relative share of time for this kind of round when several are equally urgent.</param>
 public sealed record RoundShare(RoundKind Kind, int Weight)
 {
-    /// <summary>The number of rounds that the plan asks for while the budget lasts. The judge may add more.</summary>
+    /// <summary>The number of rounds to run if the time budget allows. <c>SeriesJudge</c> may add more.</summary>
     public int Planned { get; init; }
 
     /// <summary>The number of rounds that run even if the budget is spent.</summary>
@@ -16,15 +16,15 @@ public sealed record RoundShare(RoundKind Kind, int Weight)
     public double Seconds { get; init; }
 }
 
-/// <summary>One side of a discarded round.</summary>
+/// <summary>The baseline's or the candidate's run in a discarded round.</summary>
 /// <param name="IsLate">True if the load generator fell behind its schedule.</param>
 /// <param name="CpuMicros">The nodes' CPU time per operation, or null if it is unknown.</param>
 public readonly record struct DiscardedRun(bool IsLate, double? CpuMicros);
 
 public readonly record struct DiscardedPair(DiscardedRun Baseline, DiscardedRun Candidate);
 
-/// <summary>All pairs of one candidate with the baseline.</summary>
-/// <param name="Metrics">The metrics that are judged by intervals, least noisy first.</param>
+/// <summary>The paired samples that compare one candidate with the baseline.</summary>
+/// <param name="Metrics">The metrics that are evaluated with confidence intervals, least noisy first.</param>
 public sealed record PairedSamples(IReadOnlyList<PairedMetric> Metrics, IReadOnlyList<PairedCheck> Checks)
 {
     public IReadOnlyList<DiscardedPair> Discarded { get; init; } = [];
@@ -36,7 +36,7 @@ public sealed record PairedSamples(IReadOnlyList<PairedMetric> Metrics, IReadOnl
 }
 
 /// <summary>The input of <see cref="SeriesJudge"/>.</summary>
-/// <param name="Candidates">The samples of each side other than the baseline. A gate has exactly one.</param>
+/// <param name="Candidates">The samples of each candidate. A gate has exactly one candidate.</param>
 public sealed record SeriesState(
     ComparisonRules Rules, IReadOnlyList<RoundShare> Rounds, IReadOnlyList<PairedSamples> Candidates,
     double SecondsLeft)

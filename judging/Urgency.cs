@@ -5,16 +5,16 @@ internal enum Urgency
 {
     None,
 
-    /// <summary>An interval is wider than it should be.</summary>
+    /// <summary>A confidence interval has not reached its target precision.</summary>
     Precision,
 
-    /// <summary>A metric may be worse, or a pass depends on its interval.</summary>
+    /// <summary>A metric may have regressed, or its confidence interval is too wide for the gate to pass.</summary>
     Doubt,
 
     /// <summary>There are too few pairs for an interval.</summary>
     FewPairs,
 
-    /// <summary>A long round is missing. It runs early enough to be repeated within the budget.</summary>
+    /// <summary>A soak or leader-kill round is still due. It runs early so that there is time to repeat it.</summary>
     LongRound,
 
     /// <summary>There are too few main rounds for a pass.</summary>

@@ -1,6 +1,6 @@
 namespace Testbed.Judging;
 
-/// <summary>A sign test for an event that a run either has or lacks, such as a wrong answer.</summary>
+/// <summary>A sign test for a yes-or-no event in a run, such as an incorrect response.</summary>
 /// <param name="CandidateOnly">The number of pairs in which only the candidate had the event.</param>
 /// <param name="Baseline">The number of pairs in which the baseline had it.</param>
 public readonly record struct EventCount(int CandidateOnly, int Baseline, int Pairs)
@@ -8,10 +8,10 @@ public readonly record struct EventCount(int CandidateOnly, int Baseline, int Pa
     /// <summary>The number of events that prove a regression if the baseline has none.</summary>
     public const int Repeats = 5;
 
-    /// <summary>The number of the candidate's events that each event of the baseline cancels.</summary>
+    /// <summary>The number of additional candidate events required for each event in the baseline.</summary>
     private const int BaselineWeight = 4;
 
-    /// <summary>An event is too rare to pursue if it occurs at most once in this many pairs.</summary>
+    /// <summary>An event triggers no further rounds if it occurs at most once in this many pairs.</summary>
     private const int RarePairs = 6;
 
     public FailState State

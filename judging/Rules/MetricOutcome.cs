@@ -18,8 +18,8 @@ public enum MetricVerdict
 
 /// <summary>The outcome for one metric.</summary>
 /// <param name="Pairs">Pairs in which both runs have a value.</param>
-/// <param name="BaselineMedian">Median of the baseline; null without a value.</param>
-/// <param name="CandidateMedian">Median of the candidate; null without a value.</param>
+/// <param name="BaselineMedian">The baseline's median, or null if it has no values.</param>
+/// <param name="CandidateMedian">The candidate's median, or null if it has no values.</param>
 /// <param name="Ratio">Geometric mean of candidate / baseline; null when a value is not above zero.</param>
 /// <param name="RatioInterval">The 95 % interval of the ratio, or the range of ratios if there are only two
 /// pairs.</param>
@@ -75,9 +75,9 @@ public sealed record MetricOutcome(
         ? StaysWithin(1 + Margin, isRise: true) : StaysWithin(1 / (1 + Margin), isRise: false);
 
     /// <summary>
-    /// The interval by which a gate decides, or null if there are too few pairs. Its worse end is that of the 95 %
-    /// interval, and rules regressions out. Its better end proves one by excluding 1, so it is widened for the number
-    /// of metrics, and may be unbounded.
+    /// The confidence interval that determines a gate's verdict, or null if there are too few pairs. The pessimistic
+    /// bound comes from the 95 % interval and is used to rule out a regression. The optimistic bound is used to prove a
+    /// regression, so it is corrected for multiple comparisons and may be unbounded.
     /// </summary>
     public Interval? DecidingInterval
     {

@@ -1,8 +1,12 @@
 namespace Testbed.Judging;
 
-/// <summary>The samples of a check: a metric that is judged by counting pairs instead of by an interval.</summary>
-/// <param name="Round">The kind of round that adds a pair.</param>
-/// <param name="Rule">The rule for an amount. Null for an event, whose value is 1 in the runs that had it.</param>
+/// <summary>
+/// The samples of a check. A check counts the pairs of runs in which the candidate is worse, instead of computing a
+/// confidence interval.
+/// </summary>
+/// <param name="Round">The kind of round that produces the samples.</param>
+/// <param name="Rule">The rule for a numeric metric. Null for a yes-or-no event, whose value is 1 if it
+/// occurred.</param>
 public sealed record PairedCheck(string Name, RoundKind Round, RepeatRule? Rule, IReadOnlyList<FlooredPair> Pairs)
 {
     /// <summary>True if some pair has a value for the baseline but none for the candidate.</summary>
@@ -22,7 +26,7 @@ public sealed record PairedCheck(string Name, RoundKind Round, RepeatRule? Rule,
         }
     }
 
-    /// <summary>The number of pairs that count against the candidate.</summary>
+    /// <summary>The number of pairs in which the candidate is worse than allowed.</summary>
     public int Beyond => Rule?.CountBeyond(Pairs) ?? Events.CandidateOnly;
 
     /// <summary>True if the baseline has bad runs too, so that a regression is neither shown nor ruled out.</summary>

@@ -34,7 +34,7 @@ public sealed record PairedMetric(
     /// <summary>The target precision, as the relative half-width of the interval. Null if there is no target.</summary>
     public double? Precision { get; init; }
 
-    /// <summary>True for a percentile above the median, which one hiccup of the machine can multiply.</summary>
+    /// <summary>True for a percentile above the median, which is sensitive to brief machine stalls.</summary>
     public bool IsTail { get; init; }
 
     /// <summary>The <c>--fail-on</c> rules that name this metric.</summary>

@@ -26,7 +26,9 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
     /// </summary>
     public int CountBeyond(IReadOnlyList<FlooredPair> pairs) => CountBeyond(pairs, ignoredBaselines: pairs.Count / 2);
 
-    /// <summary>Returns true if each side repeatedly exceeds the other's limit.</summary>
+    /// <summary>
+    /// Returns true if the candidate is repeatedly much worse and repeatedly much better than the baseline.
+    /// </summary>
     public bool IsTooNoisy(IReadOnlyList<FlooredPair> pairs)
     {
         int worse = pairs.Count(IsBeyond);
@@ -41,7 +43,8 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
             return FailState.Kept;
         }
 
-        // Up to four pairs, a candidate must exceed every baseline. With more, the reference approaches the median.
+        // With up to four pairs, compare the candidate with the worst baseline run. With more pairs, the reference
+        // value moves towards the baseline's median.
         int confirming = CountBeyond(pairs, ignoredBaselines: Math.Max(0, pairs.Count - 3) / 2);
         int contradicting = pairs.Count - confirming;
         return confirming >= Repeats + (2 * contradicting) ? FailState.Failed : FailState.Open;
@@ -49,7 +52,8 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
 
     public bool IsBeyond(FlooredPair pair) => Badness(pair.Candidate) > Badness(Limit(pair.Baseline, pair.Floor));
 
-    /// <param name="ignoredBaselines">The number of worst baseline runs that other pairs need not exceed.</param>
+    /// <param name="ignoredBaselines">The number of worst baseline runs to skip when choosing the reference
+    /// value.</param>
     private int CountBeyond(IReadOnlyList<FlooredPair> pairs, int ignoredBaselines)
     {
         double[] worstFirst = [.. pairs.Select(pair => pair.Baseline).OrderByDescending(Badness)];

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Testbed.Judging;
 
-/// <summary>The purpose of a round in a comparison or gate. A round consists of one run of every side.</summary>
+/// <summary>The purpose of a round in a comparison or gate. A round runs each compared configuration once.</summary>
 [JsonConverter(typeof(RoundKindConverter))]
 public enum RoundKind
 {
@@ -11,7 +11,7 @@ public enum RoundKind
     Main,
 
     /// <summary>
-    /// Warms up the harness and shows whether the sides can share the machine. It is not used as a sample.
+    /// Warms up the harness and tests whether the compared clusters can share the machine. It is not used as a sample.
     /// </summary>
     Trial,
 
@@ -26,7 +26,7 @@ public enum RoundKind
     /// </summary>
     Soak,
 
-    /// <summary>Kills the leader in a gate, whose other kill rounds spare it.</summary>
+    /// <summary>Kills the leader. A gate's other kill rounds kill only followers.</summary>
     LeaderKill,
 
     /// <summary>A closed loop saturates the store over many connections.</summary>

@@ -1,5 +1,7 @@
 namespace Testbed.Judging;
 
-/// <summary>A tail percentile of each side, computed from histograms pooled over all rounds.</summary>
+/// <summary>
+/// A tail percentile of the baseline and the candidate, computed from histograms pooled over all rounds.
+/// </summary>
 /// <param name="Change">The change on a log scale.</param>
 public sealed record PooledTail(double Baseline, double Candidate, PairedChange Change);

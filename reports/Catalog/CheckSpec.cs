@@ -2,7 +2,7 @@ using Testbed.Judging;
 
 namespace Testbed.Reports;
 
-/// <summary>The rounds from which a check takes its pairs.</summary>
+/// <summary>Selects the rounds that provide a check's samples.</summary>
 internal enum CheckScope
 {
     Soak,
@@ -10,11 +10,13 @@ internal enum CheckScope
     FollowerKill,
     LeaderKill,
 
-    /// <summary>An event, counted for each kind of round separately because only one kind may cause it.</summary>
+    /// <summary>
+    /// Counts a yes-or-no event separately for each kind of round, because it may occur in only one kind.
+    /// </summary>
     Event,
 }
 
-/// <summary>The settings of a metric that is judged by counting pairs.</summary>
+/// <summary>The settings of a check, which counts the pairs of runs in which the candidate exceeds a limit.</summary>
 /// <param name="Margin">The default allowed regression, as a fraction of the baseline.</param>
 /// <param name="Repeats">See <see cref="RepeatRule.Repeats"/>.</param>
 /// <param name="Floor">Computes the largest difference that is always ignored, given the baseline and candidate runs.

@@ -3,7 +3,9 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>The catalog's checks: resources, recovery, stalls, wrong answers and speed in real time.</summary>
+/// <summary>
+/// Defines the gate's checks for resource use, recovery, stalls, incorrect responses and soak performance.
+/// </summary>
 public static class GateChecks
 {
     public const string Recovery = "recovery";
@@ -13,13 +15,20 @@ public static class GateChecks
 
     internal const string Speed = "speed in real time";
 
-    /// <summary>The repeats for an amount of memory, disk space or handles, which varies little between runs.</summary>
+    /// <summary>
+    /// The number of pairs needed to confirm a regression in memory, disk space or handles, which vary little between
+    /// runs.
+    /// </summary>
     private const int Amount = 3;
 
-    /// <summary>The repeats for a metric that a single stall or compaction can spoil.</summary>
+    /// <summary>
+    /// The number of pairs needed to confirm a regression in a metric that one stall or compaction can distort.
+    /// </summary>
     private const int Timing = 4;
 
-    /// <summary>The repeats for a time that depends on random elections and retries.</summary>
+    /// <summary>
+    /// The number of pairs needed to confirm a regression in a duration that depends on random elections and retries.
+    /// </summary>
     private const int Erratic = 5;
 
     private const double MiB = 1 << 20;
@@ -75,7 +84,7 @@ public static class GateChecks
 
     public static IReadOnlyList<string> Names { get; } = [.. All.Select(check => check.Name)];
 
-    /// <summary>The checks that <c>--fail-on</c> accepts. The others need a gate's rounds.</summary>
+    /// <summary>The checks that <c>--fail-on</c> accepts. The others are available only in a gate.</summary>
     public static IReadOnlyList<string> OfRules { get; } =
         [.. All.Where(each => each.Check!.Scope is CheckScope.Soak or CheckScope.AllRounds).Select(each => each.Name)];
 
@@ -95,8 +104,8 @@ public static class GateChecks
     private static string Count(double? value) => value is double count ? Units.Count((long)count) : Units.None;
 
     /// <summary>
-    /// Returns null if there are files although neither side wrote a byte. Linux does not count writes to an in-memory
-    /// file system.
+    /// Returns the absolute tolerance for bytes written to disk. Returns null if data files exist but neither run
+    /// recorded a write, because Linux does not count writes to an in-memory file system.
     /// </summary>
     private static double? WrittenFloor(SoakRun baseline, SoakRun candidate)
     {

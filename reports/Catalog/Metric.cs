@@ -18,13 +18,13 @@ internal sealed record Metric(
     /// <summary>The metric's unit and per-phase value for thresholds. Null if thresholds do not accept it.</summary>
     public ThresholdMetric? Limit { get; init; }
 
-    /// <summary>The margin and floor of a check. Null if the metric is judged by its interval.</summary>
+    /// <summary>The tolerances of a check, or null if the metric is evaluated with a confidence interval.</summary>
     public CheckSpec? Check { get; init; }
 
     /// <summary>True if the metric is summed over processes and may therefore be incomplete.</summary>
     public bool IsOfProcesses { get; init; }
 
-    /// <summary>The name under which a gate's answer lists this metric together with similar ones.</summary>
+    /// <summary>The label under which the gate's summary groups this metric with related metrics.</summary>
     public string Topic { get; init; } = Label;
 
     /// <summary>The metric from which this one was derived for another kind of round, if any.</summary>
@@ -50,7 +50,7 @@ internal sealed record Metric(
     /// <summary>True for a percentile above the median in a phase that has a histogram.</summary>
     public bool IsTail => Latency?.Point.PerMille > LatencyPoint.P50.PerMille && !IsOfFaults;
 
-    /// <summary>True if the metric covers a time in which a node is down.</summary>
+    /// <summary>True if the metric is measured while a node is down.</summary>
     public bool IsDegraded => Round == RoundKind.Kill || Latency?.Phase == PhaseNames.Degraded;
 
     /// <summary>Gets the stall caused by a single fault. Null if this is not a stall metric.</summary>

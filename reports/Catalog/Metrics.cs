@@ -43,7 +43,10 @@ internal static class Metrics
     public static IReadOnlyList<string> Deciding { get; } =
         ["cpu", "node-cpu", "goodput", "read-p50", "read-p99", "write-p50", "write-p99", "hit-ratio"];
 
-    /// <summary>All metrics. Checks come first, so <c>failed</c> means the check except in thresholds.</summary>
+    /// <summary>
+    /// All metrics. Gate checks come first, so looking up <c>failed</c> finds the check, not the threshold metric of
+    /// the same name.
+    /// </summary>
     public static IReadOnlyList<Metric> All { get; } =
     [
         .. GateChecks.All,
@@ -206,11 +209,11 @@ internal static class Metrics
         string key, string label, Func<Findings, double?> value, Func<double?, string> format) =>
         new(key, label, Direction.LowerIsBetter, value, format);
 
-    /// <summary>Declares a metric of thresholds and comparisons.</summary>
+    /// <summary>Declares a metric that is used in both thresholds and comparisons.</summary>
     private static Metric Compared(string key, string label, Func<double?, string> format, ThresholdMetric limit) =>
         Lower(key, label, f => limit.Of(f.Run.Summary, PhaseNames.Measured).Value, format) with { Limit = limit };
 
-    /// <summary>Declares a metric of thresholds, which comparisons show only if a rule names it.</summary>
+    /// <summary>Declares a threshold metric that comparisons show only if a <c>--fail-on</c> rule names it.</summary>
     private static Metric Limited(ThresholdMetric limit) =>
         Compared(limit.Name, limit.Name, value => value is double known ? limit.Unit.Show(known) : Units.None, limit)
             with { IsCompared = false };

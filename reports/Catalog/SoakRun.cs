@@ -38,7 +38,10 @@ internal sealed class SoakRun(Findings findings)
 
     public IEnumerable<TimedValue> Threads => Handles(sample => sample.Threads);
 
-    /// <summary>The longest stall from the first fault on, which includes a late detection and the rejoin.</summary>
+    /// <summary>
+    /// The longest stall after the first fault, including stalls caused by late failure detection or by the node
+    /// rejoining.
+    /// </summary>
     public double? FaultStallMicros => new[] { findings.ReadStallNs, findings.WriteStallNs }.Max() / 1e3;
 
     /// <summary>Node CPU time per operation, for each second.</summary>
@@ -108,7 +111,7 @@ internal sealed class SoakRun(Findings findings)
     /// </summary>
     public double? Latency(LatencyPoint point) => Operations.Max(point.Good);
 
-    /// <summary>The median over the last third of the time.</summary>
+    /// <summary>Returns the median over the last third of the period before the first fault.</summary>
     public double? LateMedian(IEnumerable<TimedValue> values) =>
         Late(values) is [_, ..] late ? Quantiles.Median([.. late.Select(each => each.Value)]) : null;
 

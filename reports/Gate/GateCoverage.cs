@@ -6,7 +6,9 @@ namespace Testbed.Reports;
 internal sealed record GateCoverage(
     IReadOnlyList<string> RuledOut, IReadOnlyList<string> NotRuledOut, IReadOnlyList<string> NotMeasured)
 {
-    /// <summary>A bound beyond this factor is too weak to be worth printing.</summary>
+    /// <summary>
+    /// The largest upper bound on a regression factor that is printed. Larger bounds are uninformative.
+    /// </summary>
     private const double MaxBound = 10;
 
     public static GateCoverage From(GateFindings gate)
@@ -107,6 +109,6 @@ internal sealed record GateCoverage(
             + Units.Count(longest.Run.Summary.Check.AcknowledgedWrites, "write");
     }
 
-    /// <summary>Metrics that the answer names together, such as the median latencies of reads and writes.</summary>
+    /// <summary>Metrics that the gate's summary lists under one label, such as median read and write latency.</summary>
     private sealed record MetricGroup(string Topic, string Condition, MetricOutcome[] Outcomes);
 }

@@ -133,7 +133,10 @@ internal static class GateDocument
         .Number("min detectable", DetectableText, Media.Page)
         .Verdict("verdict", WordOf, ComparisonCharts.VerdictTone);
 
-    /// <summary>Returns a side's geometric mean, which matches the ratio, or null if there is no ratio.</summary>
+    /// <summary>
+    /// Returns the geometric mean of the baseline or the candidate, for consistency with the reported ratio. Returns
+    /// null if there is no ratio.
+    /// </summary>
     private static double? Mean(MetricOutcome outcome, Func<PairedValue, double> side) => outcome.Ratio is null
         ? null : Math.Exp(PairedComparison.Paired(outcome.Metric).Average(pair => Math.Log(side(pair))));
 

@@ -19,7 +19,7 @@ internal sealed record GateFile
 
     public required GateBuild Candidate { get; init; }
 
-    /// <summary>Counters that differ, per operation.</summary>
+    /// <summary>The per-operation cost counters that differ between the baseline and the candidate.</summary>
     public required IReadOnlyList<CostChange> Counters { get; init; }
 
     /// <summary>The reason why counters were not compared, or null if they were.</summary>
