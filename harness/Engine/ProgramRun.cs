@@ -90,7 +90,7 @@ internal static class ProgramRun
     {
         foreach (var (name, value) in changes.OrderBy(change => change.Value is not null))
         {
-            // A variable whose value is null is not passed on.
+            // The child process does not inherit variables that are set to null.
             foreach (var meant in value is null && name is [.. var prefix, '*']
                 ? to.Keys.Where(known => known.StartsWith(prefix, StringComparison.Ordinal)).ToList() : [name])
             {

@@ -5,7 +5,7 @@ namespace Testbed.Reports;
 /// <summary>Collects a check's samples from pairs of runs, and describes its outcome.</summary>
 internal sealed class CheckFinding
 {
-    /// <param name="round">The kind of round that would add a pair.</param>
+    /// <param name="round">The kind of round that produces the check's samples.</param>
     public CheckFinding(Metric metric, double margin, RoundKind round, IEnumerable<RunPair> pairs)
     {
         CheckSpec spec = metric.Check!;
@@ -40,7 +40,7 @@ internal sealed class CheckFinding
 
     public PairedCheck Samples { get; }
 
-    /// <summary>The runs behind each of the <see cref="Values"/>.</summary>
+    /// <summary>The pair of runs that produced each entry in <see cref="Values"/>.</summary>
     public IReadOnlyList<RunPair> Runs { get; }
 
     public IReadOnlyList<FlooredPair> Values => Samples.Pairs;
@@ -49,7 +49,7 @@ internal sealed class CheckFinding
 
     public bool IsEvent => Samples.Rule is null;
 
-    /// <summary>The last pair that counts against the candidate. There must be one.</summary>
+    /// <summary>The last pair in which the candidate was worse than allowed. Throws if there is none.</summary>
     public RunPair Example => Runs.Where((_, i) => (Samples with { Pairs = [Values[i]] }).Beyond > 0).Last();
 
     public double? Baseline => Typical(pair => pair.Baseline);
@@ -88,7 +88,9 @@ internal sealed class CheckFinding
         }
     }
 
-    /// <summary>Returns the median of an amount, or the share of runs that had an event.</summary>
+    /// <summary>
+    /// Returns the median of a numeric metric or, for an event, the fraction of runs in which it occurred.
+    /// </summary>
     private double? Typical(Func<FlooredPair, double> value)
     {
         if (Values.Count == 0)

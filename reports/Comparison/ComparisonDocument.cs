@@ -3,7 +3,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>The report of a comparison of two sides.</summary>
+/// <summary>Builds the report that compares a candidate with the baseline.</summary>
 internal static class ComparisonDocument
 {
     /// <summary>

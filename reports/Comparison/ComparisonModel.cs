@@ -79,11 +79,13 @@ internal sealed class ComparisonModel
 
     public IEnumerable<RunPair> Soaks => pairs[RoundKind.Soak];
 
-    /// <summary>The samples by which <see cref="SeriesJudge"/> steers a comparison.</summary>
+    /// <summary>The samples that <see cref="SeriesJudge"/> uses to choose the next round.</summary>
     public PairedSamples Samples => new(
         [.. withMixtures.Select(outcome => outcome.Metric)], [.. Fails.Select(f => f.Check).OfType<PairedCheck>()]);
 
-    /// <summary>Collects a check's samples. An event has one finding for each kind of round.</summary>
+    /// <summary>
+    /// Collects a check's samples. A check for an event returns a separate result for each kind of round.
+    /// </summary>
     public IEnumerable<CheckFinding> FindingsOf(Metric check, double margin)
     {
         return check.Check!.Scope switch

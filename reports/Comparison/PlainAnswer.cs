@@ -20,7 +20,7 @@ internal static class PlainAnswer
             return null;
         }
 
-        // Rounded as the table's ratio is, so that the two agree.
+        // Round the ratio in the same way as the table, so that the text and the table agree.
         string change = Units.Percent(Math.Abs(Math.Round(ratio, 2, MidpointRounding.AwayFromZero) - 1));
         string amount = cpu.Verdict switch
         {

@@ -41,7 +41,7 @@ internal static class RoundMetrics
             .. main,
             .. AtSaturation(pairs, RoundKind.Saturation, "saturated", "saturated"),
 
-            // Many threads make these rounds too noisy to wait for a narrow interval.
+            // These rounds use many threads and are noisy, so do not require a narrow confidence interval.
             .. AtSaturation(pairs, RoundKind.Connections, MetricOptions.Connections, "many connections")
                 .Select(metric => metric with { Precision = null }),
             .. WithKills(pairs[RoundKind.Kill]),
@@ -93,7 +93,8 @@ internal static class RoundMetrics
                 .Select(metric => Variant(metric, "kills", "with kills")),
             .. all.Where(metric => metric is { IsPrimary: true, Latency: not null }).Select(Degraded),
 
-            // A latency while nodes are down mixes the moment of the kill with the degraded state.
+            // Latency measured while nodes are down includes both the stall at the kill and the degraded state after
+            // it.
             .. all.Where(metric => metric.IsOfFaults)
                 .Select(metric => metric with { IsMixture = metric.Latency is not null }),
         ];

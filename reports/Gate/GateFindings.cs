@@ -27,7 +27,7 @@ public sealed record GateFindings
 
     public GateDoubt? Doubt { get; init; }
 
-    /// <summary>The parts of the store that the setup kept the gate from measuring, each with the reason.</summary>
+    /// <summary>The parts of the store that the gate could not measure in this setup, each with the reason.</summary>
     public IReadOnlyList<string> Unmeasured { get; init; } = [];
 
     public string Store { get; init; } = "";
@@ -39,7 +39,7 @@ public sealed record GateFindings
 
     public required GateBuild Candidate { get; init; }
 
-    /// <summary>Counters that differ.</summary>
+    /// <summary>The cost counters that differ between the baseline and the candidate.</summary>
     public IReadOnlyList<CostChange> Costs { get; init; } = [];
 
     /// <summary>The candidate's cost counters, or null if counters were not compared.</summary>
@@ -61,7 +61,7 @@ public sealed record GateFindings
     /// <summary>The time that the gate was allowed to take.</summary>
     public required double BudgetSeconds { get; init; }
 
-    /// <summary>Returns a copy with one side's version taken from a run's manifest.</summary>
+    /// <summary>Returns a copy with the baseline's or candidate's version taken from a run's manifest.</summary>
     public GateFindings Ran(bool isBaseline, Manifest run)
     {
         string? version = RunWords.Version(run) ?? run.KnownNodeSource;

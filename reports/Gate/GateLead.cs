@@ -38,7 +38,7 @@ internal sealed record GateLead(
         Remove(words, "--results", values: 1);
         if (Pair.Candidate.Run.Manifest.Round == RoundKind.Soak && !NeedsKill)
         {
-            // The kill at the end would spoil the percentiles of the whole run.
+            // Omit the final kill, which would distort the latency percentiles of the whole run.
             Remove(words, "--fault", values: 1);
             Remove(words, "--allow-outage", values: 0);
         }

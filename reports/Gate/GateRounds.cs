@@ -7,7 +7,9 @@ namespace Testbed.Reports;
 /// <summary>Builds <c>rounds.csv</c>, which holds the samples behind a gate's verdict.</summary>
 internal static class GateRounds
 {
-    /// <summary>The metric of a discarded attempt that is 1 for a side whose load fell behind.</summary>
+    /// <summary>
+    /// The name of a metric recorded for discarded attempts. Its value is 1 if the load generator fell behind schedule.
+    /// </summary>
     public const string Late = "late";
 
     public static string NameOf(RoundKind kind) => JsonNamingPolicy.SnakeCaseLower.ConvertName(kind.ToString());

@@ -18,8 +18,8 @@ public sealed record GateAttempt(RunData Baseline, RunData Candidate, double Sec
 public sealed class GateSeries(double margin)
 {
     /// <summary>
-    /// The two-sided significance level of all intervals together. They then fail at most 0.5 % of equal builds, which
-    /// leaves the other half of the gate's 1 % to the checks.
+    /// The two-sided, family-wise significance level of the confidence intervals. It limits their false positive rate
+    /// to 0.5 %, leaving the other half of the gate's 1 % target for the checks.
     /// </summary>
     private const double Level = 0.01;
 
@@ -57,14 +57,14 @@ public sealed class GateSeries(double margin)
            },
     ];
 
-    /// <summary>The current ratios of the deciding metrics, in one line.</summary>
+    /// <summary>A one-line summary of the current candidate-to-baseline ratios of the primary metrics.</summary>
     public string Standing => string.Join(", ", Deciding.Select(o => $"{o.Metric.Label} {Units.Times(o.Ratio)}"));
 
     internal IReadOnlyList<GateAttempt> Attempts => attempts;
 
     internal int RoundCount => Kept.Count();
 
-    /// <summary>The enabled checks. An event appears once for each kind of round.</summary>
+    /// <summary>The enabled checks. A check for an event has one entry for each kind of round.</summary>
     internal IReadOnlyList<CheckFinding> AllChecks { get; private set; } = [];
 
     /// <summary>The most severe finding of each enabled check.</summary>

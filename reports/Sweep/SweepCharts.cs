@@ -51,7 +51,7 @@ internal static class SweepCharts
             columns);
     }
 
-    /// <summary>One metric, in a panel for each value of the second axis.</summary>
+    /// <summary>Builds a row of panels for one metric, with one panel for each value of the second axis.</summary>
     private static IEnumerable<Panel> Row(SweepModel model, SweepMetric metric, Axis x)
     {
         SweepPlan plan = model.Plan;
@@ -98,7 +98,7 @@ internal static class SweepCharts
         };
     }
 
-    /// <summary>The data series of one side in one panel.</summary>
+    /// <summary>The data series of one compared configuration in one panel.</summary>
     private sealed class Series(SweepModel model, SweepMetric metric, Axis x, SweepPoint[] points)
     {
         private const string Predicted = "predicted";

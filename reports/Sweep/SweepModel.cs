@@ -2,7 +2,7 @@ using Testbed.Judging;
 
 namespace Testbed.Reports;
 
-/// <summary>The results of one side in one cell of a sweep.</summary>
+/// <summary>The results of one compared configuration in one cell of a sweep.</summary>
 /// <param name="Pair">The comparison with the baseline. Null for the baseline itself, or if no round has both
 /// runs.</param>
 internal sealed record SweepPoint(

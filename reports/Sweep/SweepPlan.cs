@@ -13,7 +13,7 @@ public sealed record SweepAxis(string Option, IReadOnlyList<string> Values)
 /// The grid of a sweep, in which every side runs in every cell. A cell combines one value from each axis, with the
 /// first axis varying fastest.
 /// </summary>
-/// <param name="Sides">The names of the sides, baseline first.</param>
+/// <param name="Sides">The names of the compared configurations, baseline first.</param>
 /// <param name="Axes">Up to two options to vary.</param>
 public sealed record SweepPlan(IReadOnlyList<string> Sides, IReadOnlyList<SweepAxis> Axes)
 {

@@ -17,7 +17,7 @@ public sealed partial record ComparisonRow(
 
 /// <summary>A row of a gate's <c>rounds.csv</c>: one deciding metric or check in one attempt at a round.</summary>
 /// <param name="Seconds">The time that the attempt took.</param>
-/// <param name="Floor">The floor of a check. Empty for other metrics.</param>
+/// <param name="Floor">The absolute difference below which a check ignores a change. Empty for other metrics.</param>
 [CsvRecord]
 public sealed partial record GateRoundRow(
     [CsvColumn("attempt")] int Attempt,

@@ -15,7 +15,7 @@ public sealed record Footprint(long StartNs)
     public double? PreconditionPerSecond { get; init; }
 
     /// <summary>
-    /// The size of the data directories, sampled after the measured time and, in a soak round, also during it.
+    /// The size of the data directories, sampled after the measurement phase and, in a soak round, also during it.
     /// </summary>
     public IReadOnlyList<DataSize> DataSizes { get => field ?? []; init; }
 
@@ -24,7 +24,8 @@ public sealed record Footprint(long StartNs)
     public IReadOnlyList<HandleSample>? Handles { get; init; }
 }
 
-/// <param name="Descriptors">Null if the harness may not list the descriptors of some process.</param>
+/// <param name="Descriptors">The number of open file descriptors, or null if the harness lacks permission to list them
+/// for some process.</param>
 public sealed record HandleSample(long AtNs, long? Descriptors, long Threads);
 
 /// <param name="AtNs">The time of the sample, relative to the start of the run.</param>

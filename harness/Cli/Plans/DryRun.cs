@@ -129,7 +129,7 @@ internal static class DryRun
         return ExitCodes.Ok;
     }
 
-    /// <summary>Returns the first run of each side, for every cell or kind of round.</summary>
+    /// <summary>Returns the first run of each compared configuration, for every sweep cell or kind of round.</summary>
     private static IEnumerable<RunOptions> FirstRuns(CompareOptions options) => options.Rounds is { } plan
         ? plan.Kinds.SelectMany(kind => plan.Sides.Select(side => plan.Shape(side, kind, index: 0)))
         : options.Cells.SelectMany(cell => cell);

@@ -131,7 +131,7 @@ internal sealed class ClusterWatch : IDisposable
 
     private TimeSpan SampleInterval()
     {
-        // A threshold on a node's highest value must not miss a short peak.
+        // Sample frequently so that thresholds on a metric's peak catch brief spikes.
         if (Upgrade is not null || _watchesPeaks)
         {
             return SamplePace.Frequent;

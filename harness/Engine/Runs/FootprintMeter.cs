@@ -41,10 +41,13 @@ internal sealed class FootprintMeter(RunOptions options, ICluster cluster, NodeS
         }
     }
 
-    /// <summary>Measures the data directories after the load. A soak round samples them, and the handles.</summary>
+    /// <summary>
+    /// Measures the size of the data directories after the load. In a soak round, also samples their size and the file
+    /// descriptor and thread counts during the load.
+    /// </summary>
     public async Task WatchDataAsync(Task load)
     {
-        // In a sliced round, listing files would disturb the side that is still under load.
+        // In a time-sliced round, listing files would disturb the other cluster, which is still under load.
         if (Found is null || options.Kind != ClusterKind.Process || options.Slices is not null)
         {
             return;

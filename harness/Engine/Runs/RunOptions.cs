@@ -77,7 +77,7 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
     /// </summary>
     public string? NodeProgram => System.UsesBundledNode ? Spec.Get(Flags.NodeProgram) : null;
 
-    /// <summary>0 lets the operating system choose.</summary>
+    /// <summary>The first port for the nodes, or 0 to let the operating system choose.</summary>
     public int BasePort => Spec.Get(Flags.BasePort);
 
     public bool Tls => Spec.Get(Flags.Tls);

@@ -8,7 +8,9 @@ namespace Testbed.Harness.Runs;
 /// <summary>Handles the extra steps of a run whose load alternates with other runs in time slices.</summary>
 internal sealed class SlicedRun(RunOptions options, FaultPlan plan, SliceClock clock, ClusterWatch watch)
 {
-    /// <summary>A run keeps its turn from this long before a kill or restart until this long after a kill.</summary>
+    /// <summary>
+    /// The time before a kill or restart, and after a kill, during which a run does not yield its time slice.
+    /// </summary>
     private const long AroundFaultNanos = 100_000_000;
 
     private const long IdleNanos = 500_000_000;
@@ -16,7 +18,7 @@ internal sealed class SlicedRun(RunOptions options, FaultPlan plan, SliceClock c
 
     private long _joinedNanos;
 
-    /// <summary>Waits for the other runs, and for the first turn.</summary>
+    /// <summary>Waits until the other runs are ready and this run's first time slice begins.</summary>
     public Task JoinAsync()
     {
         _joinedNanos = clock.NowNanos;
@@ -43,8 +45,8 @@ internal sealed class SlicedRun(RunOptions options, FaultPlan plan, SliceClock c
     }
 
     /// <summary>
-    /// Returns true if the run must keep its turn. An election or rebuild that continued while the run's clock was
-    /// paused would not be measured.
+    /// Returns true if the run must not yield its time slice. An election or rebuild that continued while the run's
+    /// clock was paused would not be measured.
     /// </summary>
     private bool IsNearFault(long nowNanos)
     {

@@ -9,7 +9,7 @@ namespace Testbed.Harness.Series.Comparing;
 /// <summary>Implements <c>harness compare</c>.</summary>
 internal static class CompareExecutor
 {
-    /// <summary>The number of void runs after which a side is skipped in that cell.</summary>
+    /// <summary>The number of void runs after which a configuration is skipped in a sweep cell.</summary>
     private const int MaxVoid = 2;
 
     /// <summary>Compares finished runs, or executes the runs first. Returns the exit code.</summary>

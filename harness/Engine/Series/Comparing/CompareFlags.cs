@@ -97,7 +97,7 @@ internal static class CompareFlags
         var direction = MetricOptions.DirectionOf(rule) ?? throw new FormatException(
             $"there is no metric '{rule.Metric}'; the main ones are {string.Join(", ", MetricOptions.Deciding)}");
 
-        // An explicit sign shows that the user means to limit an improvement. Checks cannot do that.
+        // A rule that fails on an improvement needs an explicit sign, and is never allowed for a gate check.
         var limitsImprovement = rule.IsRise != (direction == Direction.LowerIsBetter);
         var isUnsigned = rule.IsRise && !text.Contains('+', StringComparison.Ordinal);
         if (limitsImprovement && (isUnsigned || GateChecks.Names.Contains(rule.Metric)))

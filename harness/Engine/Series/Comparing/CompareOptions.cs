@@ -26,10 +26,13 @@ internal sealed record CompareOptions
     /// </summary>
     public IReadOnlyList<IReadOnlyList<RunOptions>> Cells { get; init; } = [];
 
-    /// <summary>The sides and the varied options. Null when comparing finished runs.</summary>
+    /// <summary>The compared configurations and the varied options. Null when comparing finished runs.</summary>
     public SweepPlan? Plan { get; private init; }
 
-    /// <summary>Returns the run for a cell, a side and a seed. The seed also determines its random faults.</summary>
+    /// <summary>
+    /// Returns the run options for a sweep cell, a configuration and a seed. The seed also determines the random
+    /// faults.
+    /// </summary>
     public Func<int, int, ulong, RunOptions> RunOf { get; private init; } = null!;
 
     /// <summary>The options shared by all runs, such as thresholds and the results directory.</summary>
@@ -217,7 +220,7 @@ internal sealed record CompareOptions
         ThrowIf(twice is not null, $"{twice?.Name} is set in two places; keep one of them", CompareFlags.Vary);
     }
 
-    /// <summary>Returns the shortest labels that distinguish the sides.</summary>
+    /// <summary>Returns the shortest labels that distinguish the compared configurations.</summary>
     private static string[] LabelsOf(List<Variant> sides)
     {
         string[] Labels(Func<SystemDescription, string> name) =>

@@ -32,8 +32,8 @@ internal sealed class CompareSoaks(SweepPlan plan, RoundSeries rounds)
     private bool AreSlicesUnchecked => rounds is { IsSliced: true, Soaks: 0 };
 
     /// <summary>
-    /// Evaluates the latest soak round. Discards the sliced runs if two soak rounds in a row show that slicing favours
-    /// a side.
+    /// Evaluates the latest soak round. Discards the time-sliced runs if two consecutive soak rounds show that time
+    /// slicing biases the comparison.
     /// </summary>
     public void Judge(List<SweepRun> runs)
     {

@@ -74,7 +74,9 @@ internal static class GateExecutor
         Seconds = 0,
     };
 
-    /// <summary>Lists the code and files that both sides share, whose changes a gate cannot see.</summary>
+    /// <summary>
+    /// Lists the code and files shared by the baseline and the candidate. The gate cannot detect regressions in them.
+    /// </summary>
     private static IEnumerable<string> SharedParts(RunOptions run)
     {
         if (run.System is not ExternalSystem store)

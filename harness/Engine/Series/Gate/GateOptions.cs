@@ -20,7 +20,7 @@ internal sealed record GateOptions
     /// <summary>Path of a node program, <c>git:REF</c>, or null for the current work tree.</summary>
     public string? Candidate { get; init; }
 
-    /// <summary>Time for counters and runs, builds not included.</summary>
+    /// <summary>The time budget for comparing cost counters and executing runs. It excludes build time.</summary>
     public long BudgetNanos { get; init; }
 
     /// <summary>The tolerated change in the runs' metrics, as a fraction.</summary>
@@ -86,7 +86,8 @@ internal sealed record GateOptions
             UsageException.ThrowIf(spec.Has(GateFlags.Slow) || spec.Has(GateFlags.Chatter),
                 "--test-slow and --test-chatter are for the built-in stores");
 
-            // The program named in the description need not exist, because each run uses its side's build.
+            // The program in the store description need not exist, because each run uses the baseline or candidate
+            // build.
             spec = spec.Derive(Flags.NodeProgram, "{baseline or candidate}");
         }
 
@@ -144,7 +145,7 @@ internal sealed record GateOptions
             return 1;
         }
 
-        // Each connection of a client program is a process.
+        // An external client program needs a separate process for each connection.
         return Run.System is ExternalSystem { File.Client.Program.Length: > 0 } ? 4 : 16;
     }
 

@@ -61,8 +61,8 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     }
 
     /// <summary>
-    /// Returns true if the baseline cannot do this kind of round, as a store without failover or with a connection
-    /// limit may not. The gate then continues without it, unless a promise was broken.
+    /// Returns true if the baseline cannot complete this kind of round, for example because it has no failover or
+    /// limits connections. The gate then skips such rounds, unless the store violated a guarantee.
     /// </summary>
     private static bool IsTooHardForBaseline(RoundKind kind, IReadOnlyList<FinishedRun> runs) =>
         kind is RoundKind.LeaderKill or RoundKind.Connections

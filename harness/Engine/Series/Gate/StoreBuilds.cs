@@ -17,10 +17,12 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
 {
     private readonly List<(SourceTree Tree, string Path)> _checkouts = [];
 
-    /// <summary>Whether to build commits although a file that both sides share differs between them.</summary>
+    /// <summary>Whether to proceed even if a file shared by both builds differs between the two commits.</summary>
     public bool Force { get; init; }
 
-    /// <summary>Returns the paths below <c>{here}</c> with which nodes start, other than their program.</summary>
+    /// <summary>
+    /// Returns the paths under <c>{here}</c> that are used to start the nodes, excluding the node program.
+    /// </summary>
     public static IEnumerable<string> SharedPaths(ExternalSystem system)
     {
         var start = system.File.Start;
@@ -33,7 +35,9 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
         return texts.SelectMany(text => HerePath().Matches(text)).Select(match => match.Value).Distinct();
     }
 
-    /// <summary>Resolves a side given as a path, which is either the program or a directory that contains it.</summary>
+    /// <summary>
+    /// Resolves a baseline or candidate path, which names either the program or a directory that contains it.
+    /// </summary>
     public static string ProgramAt(ExternalSystem system, string text, string directory)
     {
         var path = Path.GetFullPath(text, directory);

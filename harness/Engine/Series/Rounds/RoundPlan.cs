@@ -8,8 +8,8 @@ namespace Testbed.Harness.Series.Rounds;
 /// Defines the kinds of rounds in a comparison or gate, and how each modifies the user's run. Performance varies
 /// between launches of a cluster, so many short rounds are more informative than a few long ones.
 /// </summary>
-/// <param name="Sides">The run of each side as the user specified it, baseline first.</param>
-/// <param name="Names">The names of the sides.</param>
+/// <param name="Sides">The user's run options for each compared configuration, baseline first.</param>
+/// <param name="Names">The names of the compared configurations.</param>
 internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<string> Names)
 {
     public const long ShortWarmupNanos = 300 * Milli;
@@ -26,13 +26,17 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
 
     private const int RoundsPerVictim = 4;
 
-    /// <summary>True for a gate, which also measures at saturation, and whose kill rounds spare the leader.</summary>
+    /// <summary>
+    /// True for a gate, which adds saturation rounds and kills only followers in its regular kill rounds.
+    /// </summary>
     public bool IsGate { get; init; }
 
     /// <summary>Whether separate rounds kill the leader, provided that there is one and kills are enabled.</summary>
     public bool HasLeaderRounds { get; init; }
 
-    /// <summary>The connections of a <see cref="RoundKind.Connections"/> round, or 1 for no such rounds.</summary>
+    /// <summary>
+    /// The number of connections in a <see cref="RoundKind.Connections"/> round. A value of 1 disables these rounds.
+    /// </summary>
     public int Connections { get; init; } = 1;
 
     /// <summary>
@@ -43,16 +47,18 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <summary>The warm-up of sliced rounds, unless the user gives one.</summary>
     public long WarmupNanos { get; init; } = ShortWarmupNanos;
 
-    /// <summary>The reason the sides run one after the other. Null if they alternate in time slices.</summary>
+    /// <summary>
+    /// The reason why the compared configurations run sequentially, or null if they alternate in time slices.
+    /// </summary>
     public string? WhyWhole { get; init; } = SliceRules.WhyNot(Sides, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
-    /// <summary>The default measured time of a main round that is not time-sliced.</summary>
+    /// <summary>The default length of the measurement phase in a main round that is not time-sliced.</summary>
     public long WholeRunNanos { get; init; } = WholeNanos;
 
     /// <summary>The plan for soak rounds, or null if disabled.</summary>
     public SoakPlan? Soak { get; init; }
 
-    /// <summary>The slower side's recovery time in the last kill round, or null if unknown.</summary>
+    /// <summary>The longest recovery time in the last kill round, or null if unknown.</summary>
     public long? RecoveryNanos { get; init; }
 
     /// <summary>
@@ -124,7 +130,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     public bool CanWarmUpLonger =>
         HasShortRounds && WhyWhole is null && WarmupNanos < LongWarmupNanos && !Sides[0].Spec.IsExplicit(Flags.Warmup);
 
-    /// <summary>Adapts one side's run to a kind of round.</summary>
+    /// <summary>Adapts a run's options to the given kind of round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>
     public RunOptions Shape(RunOptions run, RoundKind kind, int index)
     {

@@ -11,7 +11,7 @@ namespace Testbed.Harness.Series.Rounds;
 /// Runs the rounds of a comparison or gate. A round runs every side once, on a fresh cluster and with the same seed,
 /// and yields one sample. <see cref="SeriesJudge"/> chooses the rounds.
 /// </summary>
-/// <param name="runOf">Returns the run as the user specified it, for a side and a zero-based round number.</param>
+/// <param name="runOf">Returns the user's run options for a configuration index and a zero-based round number.</param>
 internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> runOf, RunSeries series)
 {
     private readonly OrderedDictionary<RoundKind, RoundShare> _shares =
@@ -25,7 +25,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
 
     public int MaxAttempts { get; init; } = SeriesStep.DefaultAttempts;
 
-    /// <summary>Called with the runs of each discarded attempt, by side.</summary>
+    /// <summary>Called with the runs of each discarded attempt, baseline first.</summary>
     public Action<IReadOnlyList<FinishedRun>>? BeforeRetry { get; init; }
 
     public bool IsSliced => _plan.WhyWhole is null;
@@ -49,7 +49,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         }
     }
 
-    /// <summary>Stops offering a kind of round to the judge.</summary>
+    /// <summary>Stops scheduling rounds of the given kind.</summary>
     public void Drop(RoundKind kind) => _shares.Remove(kind);
 
     /// <summary>
@@ -105,7 +105,8 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     }
 
     /// <summary>
-    /// Runs one round and returns its runs by side. Returns an empty list if it needs a retry and the budget is spent.
+    /// Executes one round and returns its runs, baseline first. Returns an empty list if a retry is needed but the time
+    /// budget is spent.
     /// </summary>
     public async Task<IReadOnlyList<FinishedRun>> MakeAsync(RoundKind kind)
     {
