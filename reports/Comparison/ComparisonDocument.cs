@@ -76,7 +76,7 @@ internal static class ComparisonDocument
         return $"{RunWords.Workload(m)}; {RunWords.Load(m)}; durability {m.Durability}; {m.Cluster} cluster";
     }
 
-    /// <summary>The columns that comparisons and gates begin with.</summary>
+    /// <summary>Builds the leading columns shared by the full and the short comparison table.</summary>
     public static Table<MetricOutcome> Ratios(ComparisonModel model, IEnumerable<MetricOutcome> outcomes) =>
         Table.Of(outcomes).Text("metric", o => o.Metric.Label)
             .Number(model.BaselineLabel, o => model.MetricOf(o).Format(o.BaselineMedian))
