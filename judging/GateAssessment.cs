@@ -20,6 +20,9 @@ public sealed class GateAssessment
     /// </summary>
     private const double OverloadRatio = 2;
 
+    /// <summary>A metric with few pairs forbids a pass if it is worse by this ratio plus its margin.</summary>
+    private const double UnconfirmedRatio = 1.4;
+
     private readonly SeriesState state;
     private readonly PairedSamples samples;
     private readonly IReadOnlyList<MetricOutcome> outcomes;
@@ -132,6 +135,12 @@ public sealed class GateAssessment
             return GateDoubt.TooFewRounds;
         }
 
+        // The budget may end before a kind of round has enough pairs to turn a large difference into evidence.
+        if (outcomes.Any(IsUnconfirmed))
+        {
+            return GateDoubt.TooFewRounds;
+        }
+
         if (discards != FailState.Kept)
         {
             return GateDoubt.LopsidedDiscards;
@@ -144,6 +153,10 @@ public sealed class GateAssessment
 
         return samples.HasIncompleteResources ? GateDoubt.IncompleteResources : null;
     }
+
+    private static bool IsUnconfirmed(MetricOutcome outcome) =>
+        outcome is { Metric.IsTail: false, Pairs: < SeriesJudge.MinGateRounds }
+        && outcome.Worsening >= UnconfirmedRatio + outcome.Margin;
 
     private static bool MayBeWorse(MetricOutcome outcome) =>
         outcome.Worsening >= 1 + outcome.Margin && (!outcome.Metric.IsTail || outcome.Change.Evidence >= 1);

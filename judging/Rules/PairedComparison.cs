@@ -34,7 +34,7 @@ public static class PairedComparison
         return
         [
             .. raw.Select(o => o.Metric.IsCounted ? o with { Verdict = JudgeCounted(o) }
-                : o.HasNoAnswer ? o with { Verdict = JudgeUnanswered(o) }
+                : o.HasNoAnswer ? o with { Verdict = JudgeUnanswered(o, rules) }
                 : Judge(o, o.Metric.AlphaWeight / weights[o.Metric.IsPrimary].Sum(), rules)),
         ];
     }
@@ -55,7 +55,7 @@ public static class PairedComparison
         return each.Length == 1 ? each[0] : MetricVerdict.Inconclusive;
     }
 
-    private static MetricVerdict JudgeUnanswered(MetricOutcome outcome)
+    private static MetricVerdict JudgeUnanswered(MetricOutcome outcome, ComparisonRules rules)
     {
         EventCount unanswered = EventCount.Unanswered(outcome.Metric);
         if (outcome.Pairs < MinPairs)
@@ -63,7 +63,8 @@ public static class PairedComparison
             return MetricVerdict.Inconclusive;
         }
 
-        if (unanswered.CandidateOnly == outcome.Pairs || unanswered.State == FailState.Failed)
+        // Three such pairs in a row can be chance, so a gate waits for the sign test.
+        if ((!rules.IsGate && unanswered.CandidateOnly == outcome.Pairs) || unanswered.State == FailState.Failed)
         {
             return MetricVerdict.Worse;
         }

@@ -41,7 +41,7 @@ public static class GateChecks
     internal static IReadOnlyList<Metric> All { get; } =
     [
         Event("wrong-answers", "wrong answers", run => run.Causes.Any(cause => cause.Kind == CauseKind.AllowedAnomaly)),
-        Event("lost-writes", "lost writes", run => Findings.LostWritesOf(run) > 0),
+        Event("lost-writes", "lost writes", run => Findings.LostWritesOf(run) is long lost ? lost > 0 : null),
         Memory("memory", "memory after loading", run => run.Footprint?.LoadedRssBytes,
             new(Margin: 0.2, Amount, LoadedFloor)),
         Memory("memory-growth", "memory growth under load", AtFixedRate(MemoryGrowth),
@@ -88,6 +88,9 @@ public static class GateChecks
     public static IReadOnlyList<string> OfRules { get; } =
         [.. All.Where(each => each.Check!.Scope is CheckScope.Soak or CheckScope.AllRounds).Select(each => each.Name)];
 
+    /// <summary>Adapts a check to <c>--fail-on</c>, where three pairs must be enough to break a rule.</summary>
+    internal static Metric AsRule(Metric check) => check with { Check = check.Check! with { Repeats = Amount } };
+
     private static Metric Check(
         string name, string label, string topic, Func<double?, string> format, Func<SoakRun, double?> value,
         CheckSpec spec) =>
@@ -97,8 +100,8 @@ public static class GateChecks
         Check(name, label, "memory", Units.Bytes, value, spec with { Curve = run => run.Memory })
             with { IsOfProcesses = true };
 
-    private static Metric Event(string name, string label, Func<Summary, bool> occurred) => Check(
-        name, label, label, Units.Percent, run => occurred(run.Run.Summary) ? 1 : 0,
+    private static Metric Event(string name, string label, Func<Summary, bool?> occurred) => Check(
+        name, label, label, Units.Percent, run => occurred(run.Run.Summary) switch { true => 1, false => 0, _ => null },
         new(Margin: 0, EventCount.Repeats, (_, _) => 0) { Scope = CheckScope.Event });
 
     private static string Count(double? value) => value is double count ? Units.Count((long)count) : Units.None;

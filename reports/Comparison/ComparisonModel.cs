@@ -241,7 +241,7 @@ internal sealed class ComparisonModel
     {
         Metric? metric = MetricOf(rule) ?? Reports.Metrics.Find(rule.Metric);
         FailFinding finding = metric?.Check is not null
-            ? FailFinding.Of(rule, FindingsOf(metric, Math.Abs(rule.Change)).Single())
+            ? FailFinding.Of(rule, FindingsOf(GateChecks.AsRule(metric), Math.Abs(rule.Change)).Single())
             : FailFinding.Of(rule, withMixtures.FirstOrDefault(o => o.Metric.FailOn.Contains(rule)), PairsNeeded);
         bool isOfProcesses = metric is { IsOfProcesses: true };
         return finding.State == FailState.Kept && isOfProcesses && IncompleteResources is { } why

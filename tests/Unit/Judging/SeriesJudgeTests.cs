@@ -53,6 +53,23 @@ public sealed class SeriesJudgeTests
         Assert.Equal(doubt, DecideAtEnd(candidate).Doubt);
 
     [Fact]
+    public void A_single_pair_that_is_twice_as_slow_forbids_a_pass()
+    {
+        RoundShare main = new(RoundKind.Main, Weight: 1) { Done = 4 };
+        PairedMetric[] metrics = [MetricOf([100, 101, 99, 100]), MetricOf([200]) with { Round = RoundKind.Kill }];
+
+        Decision decision = SeriesJudge.Decide(new(Rules, [main], [new(metrics, [])], SecondsLeft: 0));
+
+        Assert.Equal(GateVerdict.Undecided, decision.Verdict);
+    }
+
+    [Theory]
+    [InlineData(3, GateVerdict.Undecided)]
+    [InlineData(5, GateVerdict.Regression)]
+    public void Infinite_percentiles_fail_a_gate_after_five_pairs(int pairs, GateVerdict verdict) =>
+        Assert.Equal(verdict, DecideAtEnd([.. Enumerable.Repeat(double.PositiveInfinity, pairs)]).Verdict);
+
+    [Fact]
     public void The_side_that_hogs_the_CPUs_is_blamed_if_both_are_late() => Assert.Equal(
         new EventCount(CandidateOnly: 1, Baseline: 0, Pairs: 2),
         GateAssessment.BlameDiscards([new(new(true, 100), new(true, 900)), new(new(true, 100), new(true, 110))]));

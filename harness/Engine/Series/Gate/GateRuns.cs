@@ -40,7 +40,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
                 continue;
             }
 
-            if (IsTooHardForBaseline(kind, runs))
+            if (rounds.CountOf(kind) == 1 && IsTooHardForBaseline(kind, runs))
             {
                 rounds.Drop(kind);
                 var what = kind == RoundKind.LeaderKill ? "the leader's kill" : "many connections";

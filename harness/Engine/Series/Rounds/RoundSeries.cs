@@ -157,7 +157,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         }
     }
 
-    private int CountOf(RoundKind kind) => _shares.GetValueOrDefault(kind)?.Done ?? 0;
+    public int CountOf(RoundKind kind) => _shares.GetValueOrDefault(kind)?.Done ?? 0;
 
     private void NoteChange(string sentence)
     {
