@@ -301,7 +301,7 @@ public sealed class CommandTests
         var path = Path.Combine(cli.DirectoryPath, name);
         await File.WriteAllTextAsync(path, text, Cancel);
         Assert.Equal(exitCode, await cli.Run("run", flag, name, "--dry-run"));
-        Assert.Equal(exitCode != 0, cli.Error.Contains($"write ./{name}", StringComparison.Ordinal));
+        Assert.Equal(exitCode != 0, cli.Error.Contains($"use ./{name}", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -169,7 +169,7 @@ public sealed class RunOptionTests
         { "--strategy paxos", "--strategy: 'paxos' is not a known store; expected " + AnySystem },
         { "--system rafft", "--system: 'rafft' is not a known store; expected " + AnySystem + "; did you mean raft?" },
         { "--system etcd --durability memory", "--durability memory: etcd supports only fsync and os" },
-        { "--system etcd --reads lease", "--reads is for raft; etcd has no such option" },
+        { "--system etcd --reads lease", "--reads applies only to raft; etcd has no such option" },
         {
             "--system etcd --fault remove:n1@5s",
             "--fault \"remove:n1@5s\": remove is supported only for the built-in stores; "

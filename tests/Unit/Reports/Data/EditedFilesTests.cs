@@ -62,7 +62,7 @@ public sealed class EditedFilesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("\"run_id\"", "\"id\"", "line ", "lacks run_id")]
+    [InlineData("\"run_id\"", "\"id\"", "line ", "is missing run_id")]
     [InlineData("\"complete\": true", "\"complete\": 7", "complete has a value of the wrong type")]
     [InlineData("\"complete\": true,", "\"complete\": true", "line 5: ")]
     [InlineData("\"notes\": [", "\"notes\": [null,", "notes[0] is null")]
