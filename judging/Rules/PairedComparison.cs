@@ -63,8 +63,9 @@ public static class PairedComparison
             return MetricVerdict.Inconclusive;
         }
 
-        // Three such pairs in a row can be chance, so a gate waits for the sign test.
-        if ((!rules.IsGate && unanswered.CandidateOnly == outcome.Pairs) || unanswered.State == FailState.Failed)
+        // Three such pairs in a row occur by chance too often for a gate.
+        bool hasEnoughPairs = !rules.IsGate || outcome.Pairs > MinPairs;
+        if ((hasEnoughPairs && unanswered.CandidateOnly == outcome.Pairs) || unanswered.State == FailState.Failed)
         {
             return MetricVerdict.Worse;
         }

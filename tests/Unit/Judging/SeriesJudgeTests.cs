@@ -65,8 +65,8 @@ public sealed class SeriesJudgeTests
 
     [Theory]
     [InlineData(3, GateVerdict.Undecided)]
-    [InlineData(5, GateVerdict.Regression)]
-    public void Infinite_percentiles_fail_a_gate_after_five_pairs(int pairs, GateVerdict verdict) =>
+    [InlineData(4, GateVerdict.Regression)]
+    public void Infinite_percentiles_fail_a_gate_after_four_pairs(int pairs, GateVerdict verdict) =>
         Assert.Equal(verdict, DecideAtEnd([.. Enumerable.Repeat(double.PositiveInfinity, pairs)]).Verdict);
 
     [Fact]
