@@ -99,9 +99,9 @@ internal sealed class Findings
     /// The longest read stall between the first fault and five seconds after the last heal. Null if there were no
     /// faults or no reads.
     /// </summary>
-    public long? ReadStallNs => Stall(Reads, Run.Summary.KeyOutage?.ReadNs);
+    public long? ReadStallNs => Stall(Reads, Run.Summary.KeyOutage?.ReadNs, fault => fault.ReadStallNs);
 
-    public long? WriteStallNs => Stall(Writes, Run.Summary.KeyOutage?.WriteNs);
+    public long? WriteStallNs => Stall(Writes, Run.Summary.KeyOutage?.WriteNs, fault => fault.WriteStallNs);
 
     /// <summary>Computes <c>LostWrites</c> from a summary.</summary>
     internal static long? LostWritesOf(Summary s)
@@ -138,9 +138,18 @@ internal sealed class Findings
     public bool IsDisturbed(double from, double until) => Disturbed.Any(
         span => span.Start - AroundDisturbanceSeconds < until && span.End + AroundDisturbanceSeconds > from);
 
-    private long? Stall(WindowSeries series, long? ofOneKey) => Faults.Count > 0
-        && series.StallNs(Faults.Min(f => f.Start), Faults.Max(f => f.End) + AfterHealSeconds) is long ofAll
-            ? Math.Max(ofAll, ofOneKey ?? 0) : null;
+    private long? Stall(WindowSeries series, long? ofOneKey, Func<FaultMetrics, long?> ofFault)
+    {
+        if (Faults.Count == 0
+            || series.StallNs(Faults.Min(f => f.Start), Faults.Max(f => f.End) + AfterHealSeconds) is not long ofAll)
+        {
+            return null;
+        }
+
+        // The windows understate an outage whose first operations time out while its last ones wait until it ends.
+        long? atFault = Run.Summary.Faults.Where(fault => Faults.Any(shown => shown.Id == fault.Id)).Max(ofFault);
+        return new[] { ofAll, ofOneKey, atFault }.Max();
+    }
 
     private bool HasMetrics(string phase) => Ordered(phase).Any();
 }
