@@ -8,7 +8,7 @@ internal sealed class ClientRequests(
     Operators operators, Replies replies)
 {
     /// <summary>The reason that a LOST cluster gives to clients and operators for rejecting their requests.</summary>
-    private static readonly byte[] s_lost = [.. "LOST: a majority of nodes lost their data"u8];
+    private static readonly byte[] s_lost = [.. "LOST: most nodes have lost their memory"u8];
 
     /// <summary>Handles a client message. Returns false if it is malformed.</summary>
     public bool Receive(Endpoint from, ReadOnlyMemory<byte> message, ICoreOutput output)
