@@ -244,8 +244,8 @@ internal sealed partial class RecomputedSummary
             var deaf = asked.Select(first => asked.SkipWhile(w => w < first).TakeWhile(w => IsDeaf(w, isRead))
                 .Select(w => (w - first + 1) * Window).LastOrDefault()).Max();
             Values[$"key_outage.{name}_ns"] = ofOneKey;
-            LongestWaits[name] = Math.Max(Math.Max(ofOneKey, deaf),
-                near.SelectMany(w => windows[w]).Where(o => o.IsRead == isRead).Max(o => o.End - o.Start));
+            var slowest = near.SelectMany(w => windows[w]).Where(o => o.IsRead == isRead).Max(o => o.End - o.Start);
+            LongestWaits[name] = new[] { ofOneKey, deaf, slowest, Values[$"faults.0.{name}_stall_ns"]!.Value }.Max();
         }
 
         bool HasFailure(long w) => windows[w].Any(o => !o.IsOk);
