@@ -28,7 +28,6 @@ declare -A without=(
   [unary]=' 256  '
   [load]='^[ace] |open 20,000'
   [tls]='^(workload|goodput|stored)'
-  [leader]='^(workload|goodput)'
   [paused]='^(etcd |workload|(node )?CPU|goodput|memory|reads|updates)'
 )
 
@@ -147,8 +146,6 @@ take failover benchmark calibration failover
 take first-kill benchmark calibration first-kill
 take tls harness compare --systems ecc --side 'ecc tls=true' --workload a --budget 2m
 take unary benchmark unary
-take leader harness compare --systems raft,etcd --nodes 3 --durability fsync --workload a --rate 400 \
-  --kill 1 --kill-role leader --duration 15s --repeat 4
 take paused harness compare --systems raft,etcd --nodes 3 --durability fsync --workload a --rate 400 \
   --fault 'pause:leader@5s for 5s' --duration 15s --repeat 4
 take codec benchmark codec
