@@ -41,7 +41,8 @@ internal static class ShrinkExecutor
 
         var headline = Invariant($"{options.Symptom.Text}: seen with {best.Faults.Count} of {repeater.Whole.Count} ")
             + Invariant($"faults, in {best.Shown} of {best.Runs} runs");
-        series.View.Done(string.Join('\n', Details(options, shown, shrinker).Prepend(headline)), shown.DirectoryPath);
+        var details = Details(options, shown, shrinker, series.DirectoryPath);
+        series.View.Done(string.Join('\n', details.Prepend(headline)), shown.DirectoryPath);
         return ExitCodes.Ok;
     }
 
@@ -62,7 +63,8 @@ internal static class ShrinkExecutor
         return ExitCodes.Undecided;
     }
 
-    private static IEnumerable<string> Details(ShrinkOptions options, FinishedRun shown, PlanShrinker shrinker)
+    private static IEnumerable<string> Details(
+        ShrinkOptions options, FinishedRun shown, PlanShrinker shrinker, string seriesDirectory)
     {
         var plan = FaultPlan.FromJson(shown.Run.Manifest.FaultPlan ?? "");
         foreach (var fault in plan.Faults)
@@ -77,7 +79,8 @@ internal static class ShrinkExecutor
 
         if (shrinker.HasUntestedPlans)
         {
-            yield return $"this may not be minimal: some runs with fewer faults were inconclusive, see {RunSeries.VoidDirectory}/";
+            var voidRuns = Path.Combine(seriesDirectory, RunSeries.VoidDirectory);
+            yield return $"this may not be minimal: some runs with fewer faults were inconclusive; see {voidRuns}";
         }
 
         var path = ShellWord.Quote(shown.DirectoryPath);
