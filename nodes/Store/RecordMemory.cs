@@ -82,11 +82,11 @@ internal sealed class RecordMemory(int maxSegments)
     /// </summary>
     public ulong PackingOrder(uint reference)
     {
-        var place = reference % SlabAllocator.StretchReferences;
-        var turn = _allocator.IsInUnits(reference)
+        var offsetInGroup = reference % SlabAllocator.StretchReferences;
+        var orderInGroup = _allocator.IsInUnits(reference)
             ? (uint)(SpanMap.Units - SizeClasses.Units(Bytes(_allocator.Memory(reference), out _, out _)))
-            : SpanMap.Units + place;
-        return ((ulong)(reference - place) << 32) | turn;
+            : SpanMap.Units + offsetInGroup;
+        return ((ulong)(reference - offsetInGroup) << 32) | orderInGroup;
     }
 
     /// <inheritdoc cref="SlabAllocator.Forget"/>

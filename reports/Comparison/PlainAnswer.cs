@@ -22,7 +22,7 @@ internal static class PlainAnswer
         $"{model.MetricOf(outcome).Format(outcome.BaselineValue)} with {model.BaselineLabel} and "
         + $"{model.MetricOf(outcome).Format(outcome.CandidateValue)} with {model.CandidateLabel}";
 
-    /// <summary>Describes some of <see cref="ComparisonModel.Stalls"/>. Returns null if there are none.</summary>
+    /// <summary>Describes the given stalls in one sentence. Returns null if there are none.</summary>
     public static string? Stalls(ComparisonModel model, IReadOnlyList<MetricOutcome> stalls)
     {
         if (stalls is not [var first, ..])

@@ -67,8 +67,8 @@ internal sealed class DowntimeMeter
     private readonly record struct Silence(long FromNanos, long ToNanos);
 
     /// <summary>
-    /// Records responses and waits in two bits per time slot. That is at most 50 bytes per second, which suits runs of
-    /// any length.
+    /// Keeps two bits per time slot: whether a response arrived, and whether an operation was waiting. That is at most
+    /// 50 bytes per second, which suits runs of any length.
     /// </summary>
     private sealed class Answers
     {

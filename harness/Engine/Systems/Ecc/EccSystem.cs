@@ -62,8 +62,8 @@ internal sealed class EccSystem : OwnNodeSystem
         Math.Min(nodes - dataElements, base.Survives(nodes, dataElements));
 
     /// <summary>
-    /// Returns how many nodes can be down without loss of availability. With <c>--width fixed</c>, every write needs f
-    /// + k live nodes, where f is the result of <c>Survives</c> and k is the number of data elements.
+    /// Returns how many nodes can be down without loss of availability. With <c>--width fixed</c>, every write needs
+    /// f + k live nodes, where f is the tolerance without that option and k is the number of data elements.
     /// </summary>
     public override int Tolerates(ClusterLayout cluster) => IsFixed(cluster.Settings)
         ? cluster.Nodes - (base.Tolerates(cluster) + cluster.DataElements)
