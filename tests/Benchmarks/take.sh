@@ -27,7 +27,7 @@ declare -A without=(
   [checker]='^growing|,000 +5 '
   [unary]=' 256  '
   [load]='^[ace] |open 20,000'
-  [tls]='^(workload|goodput|stored)'
+  [tls]='^(workload|goodput|stored|ECC tls=true takes)'
   [paused]='^(etcd |workload|(node )?CPU|goodput|memory|reads|updates)'
 )
 

@@ -89,9 +89,9 @@ public sealed class StudyTests
     }
 
     [Theory]
-    [InlineData("they agree with it on CPU time and medians", Metrics.TotalCpu, true)]
-    [InlineData("they agree with it on CPU time and medians", ReadP50, true)]
-    [InlineData("they agree with it on CPU time and medians", UpdateP50, true)]
+    [InlineData("overlap with its intervals for CPU time and medians", Metrics.TotalCpu, true)]
+    [InlineData("overlap with its intervals for CPU time and medians", ReadP50, true)]
+    [InlineData("overlap with its intervals for CPU time and medians", UpdateP50, true)]
     [InlineData("They do not agree on memory", Metrics.Memory, false)]
     public void The_text_says_where_the_intervals_of_short_and_long_runs_overlap(
         string words, string metric, bool overlap)
