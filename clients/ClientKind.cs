@@ -40,7 +40,7 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
         NeedsNodes = true, ReadsSingleNodes = false, Multiplexes = true, Settings = NatsClient.Settings,
     };
 
-    public static ClientKind Postgres { get; } = OfSql("postgres", new PostgresDialect(), PostgresDialect.OptionsSetting);
+    public static ClientKind Postgres { get; } = OfSql("postgres", new PostgresDialect());
 
     public static ClientKind MySql { get; } = OfSql("mysql", new MySqlDialect());
 
@@ -101,10 +101,11 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
     /// <summary>Connects probes to the only node in the options. Null if this kind has no query language.</summary>
     internal Func<ExternalClientOptions, INodeQueries>? OpenQueries { get; init; }
 
-    private static ClientKind OfSql(string name, SqlDialect dialect, params string[] settings) =>
+    private static ClientKind OfSql(string name, SqlDialect dialect) =>
         new(name, options => new SqlClient(dialect, options))
         {
-            CanScan = true, CanTransact = true, NeedsNodes = true, Settings = [.. SqlClient.Settings, .. settings],
+            CanScan = true, CanTransact = true, NeedsNodes = true,
+            Settings = [.. SqlClient.Settings, .. dialect.Settings],
             OpenQueries = options => new SqlQueries(dialect, options),
         };
 }

@@ -17,11 +17,13 @@ public sealed class ClientSecurity
 
     private readonly X509Certificate2Collection? _authorities;
     private readonly SslStreamCertificateContext? _identity;
+    private readonly SslPolicyErrors _ignored;
 
     /// <summary>
     /// Reads the settings and loads the certificates. Throws <see cref="ExternalClientException"/> if they are invalid.
     /// </summary>
-    public ClientSecurity(ExternalClientOptions options)
+    /// <param name="canNegotiate">True if the protocol lets a client ask whether the server offers TLS.</param>
+    public ClientSecurity(ExternalClientOptions options, bool canNegotiate = false)
     {
         ArgumentNullException.ThrowIfNull(options);
         string? Setting(string name) =>
@@ -31,10 +33,26 @@ public sealed class ClientSecurity
 
         (User, Password) = (Setting("user"), Setting("password"));
         var (authority, certificate, key) = (FileOf("tls_ca"), FileOf("tls_cert"), FileOf("tls_key"));
-        UsesTls = Setting("tls") is not { } tls ? (authority ?? certificate ?? key) is not null
-            : bool.TryParse(tls, out var isOn) ? isOn
-            : throw new ExternalClientException($"the client setting 'tls' must be 'true' or 'false'; got '{tls}'");
-        if (!UsesTls)
+        var verify = Setting("tls_verify");
+        var tls = Setting("tls");
+        PrefersTls = canNegotiate && tls == "prefer";
+        var isOn = tls is null && (authority ?? certificate ?? key ?? verify) is not null;
+        if (tls is not null && !PrefersTls && !bool.TryParse(tls, out isOn))
+        {
+            throw new ExternalClientException(
+                $"the client setting 'tls' must be 'true', 'false' or, for SQL clients, 'prefer'; got '{tls}'");
+        }
+
+        UsesTls = isOn;
+        _ignored = (verify ?? (PrefersTls ? "none" : "full")) switch
+        {
+            "full" => SslPolicyErrors.None,
+            "ca" => SslPolicyErrors.RemoteCertificateNameMismatch,
+            "none" => SslPolicyErrors.RemoteCertificateNameMismatch | SslPolicyErrors.RemoteCertificateChainErrors,
+            _ => throw new ExternalClientException(
+                $"the client setting 'tls_verify' must be 'full', 'ca' or 'none'; got '{verify}'"),
+        };
+        if (!UsesTls && !PrefersTls)
         {
             return;
         }
@@ -44,7 +62,7 @@ public sealed class ClientSecurity
     }
 
     public static IReadOnlyList<string> Settings { get; } =
-        ["user", "password", "tls", "tls_ca", "tls_cert", "tls_key"];
+        ["user", "password", "tls", "tls_ca", "tls_cert", "tls_key", "tls_verify"];
 
     /// <summary>The user name, or null if it is not set.</summary>
     public string? User { get; }
@@ -52,8 +70,14 @@ public sealed class ClientSecurity
     /// <summary>The password, or null if it is not set.</summary>
     public string? Password { get; }
 
-    /// <summary>True if connections are encrypted and the server's certificate is verified.</summary>
+    /// <summary>True if connections must be encrypted.</summary>
     public bool UsesTls { get; }
+
+    /// <summary>True if connections are encrypted only if the server offers TLS.</summary>
+    public bool PrefersTls { get; }
+
+    /// <summary>True if TLS is required, and both the server's name and its certificate chain are verified.</summary>
+    internal bool VerifiesFully => UsesTls && _ignored == SslPolicyErrors.None;
 
     /// <summary>The client's certificate, if it has one.</summary>
     internal X509Certificate[] ClientCertificates => _identity is null ? [] : [_identity.TargetCertificate];
@@ -73,6 +97,11 @@ public sealed class ClientSecurity
     internal void Configure(SslClientAuthenticationOptions tls)
     {
         tls.ClientCertificateContext = _identity;
+        if (PrefersTls || _ignored != SslPolicyErrors.None)
+        {
+            tls.RemoteCertificateValidationCallback = Trusts;
+        }
+
         if (_authorities is not null)
         {
             tls.CertificateChainPolicy = new X509ChainPolicy
@@ -86,7 +115,9 @@ public sealed class ClientSecurity
     /// <summary>Verifies a server's certificate, for libraries that accept only a callback.</summary>
     internal bool Trusts(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        if (Tls().CertificateChainPolicy is not { } policy || certificate is not X509Certificate2 server)
+        errors &= ~_ignored;
+        if (_ignored.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)
+            || Tls().CertificateChainPolicy is not { } policy || certificate is not X509Certificate2 server)
         {
             return errors == SslPolicyErrors.None;
         }
@@ -113,7 +144,7 @@ public sealed class ClientSecurity
             // Try plain text first, because a handshake leaves a misleading error in the log of a server without TLS.
             if (await AnswersPlainTextAsync(server, timeout.Token).ConfigureAwait(false))
             {
-                return UsesTls ? $"{address} does not speak TLS; remove the tls settings from client.settings" : null;
+                return UsesTls ? $"{address} does not speak TLS; set the client setting 'tls' to 'false'" : null;
             }
 
             using var socket = new TcpClient();
@@ -143,11 +174,11 @@ public sealed class ClientSecurity
             var cause = e.GetBaseException().Message.TrimEnd('.');
             return e switch
             {
-                _ when hasCertificate => $"{address} expects TLS; set 'tls' or 'tls_ca' in client.settings",
+                _ when hasCertificate => $"{address} expects TLS; set the client setting 'tls' or 'tls_ca'",
                 AuthenticationException when UsesTls =>
-                    $"the TLS handshake with {address} failed: {cause}; check the tls settings in client.settings",
+                    $"the TLS handshake with {address} failed: {cause}; check the client settings 'tls_ca' and 'tls_verify'",
                 IOException { InnerException: not (null or SocketException) } when isAgreed =>
-                    $"{address} rejected the TLS client: {cause}; check tls_cert and tls_key in client.settings",
+                    $"{address} rejected the TLS client: {cause}; check the client settings 'tls_cert' and 'tls_key'",
                 _ => null,
             };
         }

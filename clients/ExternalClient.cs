@@ -12,6 +12,9 @@ public readonly record struct ClientAnswer(Outcome Outcome, string? Reason = nul
     /// <summary>The value of <c>Node</c> when the client cannot tell which node responded.</summary>
     public const int OtherNode = -1;
 
+    /// <summary>The server's or driver's own message, unredacted. Reports show it after the reason.</summary>
+    public string? Words { get; init; }
+
     /// <summary>The value of a successful get. Its buffer must not be modified afterwards.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
@@ -44,6 +47,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan TlsCheckPause = TimeSpan.FromMilliseconds(300);
 
+    private readonly ErrorPhrases _phrases = new(options.Redact);
     private int _outstanding;
     private int _closed;
     private string? _fault;
@@ -58,6 +62,9 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     /// if there is no such problem. Safe to read at any time, even after disposal.
     /// </summary>
     public string? Fault => Volatile.Read(ref _fault);
+
+    /// <summary>A note for the summary about a problem that the client worked around, or null.</summary>
+    public virtual string? Warning => null;
 
     public void Submit(KvOperation operation)
     {
@@ -114,13 +121,17 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
 
     /// <summary>Sets <see cref="Fault"/>, unless it is already set.</summary>
     protected void ReportFault(string line) =>
-        Interlocked.CompareExchange(ref _fault, options.Redact(line), null);
+        Interlocked.CompareExchange(ref _fault, ErrorPhrases.Printable(options.Redact(line)), null);
+
+    /// <summary>Returns a reason followed by the server's words, redacted and printable.</summary>
+    protected string Phrase(string reason, string? words) => _phrases.Of(reason, words);
 
     /// <summary>Completes an operation. Call it exactly once per operation.</summary>
     protected void End(KvOperation operation, in ClientAnswer answer)
     {
         ArgumentNullException.ThrowIfNull(operation);
         var isRead = operation.IsRead;
+        var reason = answer.Reason is null ? null : Phrase(answer.Reason, answer.Words);
 
         // Treat "access denied" as a configuration error only until the first success. After that, the credentials are
         // known to be valid, so it is an ordinary store error.
@@ -128,8 +139,8 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
         {
             if (answer.IsDenied)
             {
-                ReportFault($"the store denied a {(isRead ? "read" : "write")} ({answer.Reason}); "
-                    + "check user and password in client.settings");
+                ReportFault($"the store denied a {(isRead ? "read" : "write")} ({reason}); "
+                    + "check the client settings 'user' and 'password'");
             }
             else if (answer.Outcome is not (Outcome.Failed or Outcome.Unknown))
             {
@@ -147,7 +158,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
 
         operation.MayBeForwarded = answer.MayBeForwarded;
         operation.CompleteAs(
-            answer.Outcome, answer.Value, answer.Reason, answer.Entries, node == ClientAnswer.OtherNode ? null : node);
+            answer.Outcome, answer.Value, reason, answer.Entries, node == ClientAnswer.OtherNode ? null : node);
     }
 
     /// <summary>Checks periodically for a TLS mismatch until the first operation succeeds.</summary>

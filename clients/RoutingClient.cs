@@ -34,27 +34,6 @@ internal sealed class StoreCall(KvOperation operation)
     public bool IsWritten { get; set; }
 }
 
-/// <summary>The classification of a request's error.</summary>
-/// <param name="Reason">A short error message, used to group failures in reports.</param>
-/// <param name="NothingDone">True if the error proves that a write did not and will not take effect.</param>
-/// <param name="IsTransient">True if the error is transient, so a retry on this or another node may succeed.</param>
-internal sealed record StoreFault(string Reason, bool NothingDone = false, bool IsTransient = true)
-{
-    public static StoreFault Broken { get; } = new("the connection broke");
-
-    /// <summary>True if the client should look for another node. False if the node worked correctly.</summary>
-    public bool DoubtsNode { get; init; } = IsTransient;
-
-    /// <summary>A one-line message for the user if the client's settings caused the error. Otherwise null.</summary>
-    public string? Mistake { get; init; }
-
-    /// <summary>Classifies an error that the client's credentials or TLS settings caused.</summary>
-    public static StoreFault OfLogin(Exception error) => new("login failed")
-    {
-        Mistake = $"cannot be used: {error.GetBaseException().Message.TrimEnd('.')}; check client.settings",
-    };
-}
-
 /// <summary>
 /// The base class for clients that use one node until it fails, and then probe all nodes to find a healthy one. During
 /// an outage, operations wait for this shared search instead of each trying the nodes on its own. A write is retried
@@ -72,20 +51,31 @@ internal abstract class RoutingClient : ExternalClient
 
     private readonly CancellationTokenSource _stop = new();
     private readonly ExternalClientOptions _options;
+
+    // The reason why each node last failed a request or a probe. Null if it has not failed since it last served.
+    private readonly StoreFault?[] _lastFaults;
     private TaskCompletionSource<int> _server = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _hasServed;
+    private volatile bool _hasMetStandby;
     private uint _turn;
     private long _repeats;
 
     protected RoutingClient(ExternalClientOptions options)
-        : base(options) => _options = options.Nodes.Count > 0 ? options
+        : base(options)
+    {
+        _options = options.Nodes.Count > 0 ? options
             : throw new ExternalClientException("the client needs the address of at least one node");
+        _lastFaults = new StoreFault?[options.Nodes.Count];
+    }
 
     /// <summary>True once any node has passed a probe.</summary>
     protected bool HasServed => _hasServed;
 
-    /// <summary>The failure reason for an operation that found no healthy node.</summary>
+    /// <summary>The failure reason for an operation that found only standbys.</summary>
     protected abstract string NoServer { get; }
+
+    /// <summary>Describes a node for which <see cref="ServesAsync"/> returned false.</summary>
+    protected virtual string NotServing => "the node is a standby";
 
     /// <summary>True if every node forwards requests, so that a pinned client never needs another node.</summary>
     protected abstract bool NodesForward { get; }
@@ -99,8 +89,8 @@ internal abstract class RoutingClient : ExternalClient
     /// <summary>The use of the library's connection pools, if it has any.</summary>
     protected ConnectionUse Pooled { get; } = new();
 
-    /// <summary>The node that this client never leaves, or null if it fails over.</summary>
-    protected int? OnlyNode => NodesForward ? _options.PinnedNode : null;
+    /// <summary>The node that this client leaves only if it is a standby, or null if it fails over.</summary>
+    protected int? OnlyNode => NodesForward && !_hasMetStandby ? _options.PinnedNode : null;
 
     public override IReadOnlyDictionary<string, long> Counters()
     {
@@ -114,7 +104,8 @@ internal abstract class RoutingClient : ExternalClient
     }
 
     /// <summary>
-    /// Returns true if a node currently accepts writes. Creates the table or bucket if it is missing.
+    /// Returns true if a node currently accepts writes. Creates the table or bucket if it is missing. May throw
+    /// <see cref="StoreFaultException"/> to say why the node does not serve.
     /// </summary>
     protected abstract Task<bool> ServesAsync(int node, CancellationToken cancel);
 
@@ -136,7 +127,7 @@ internal abstract class RoutingClient : ExternalClient
     protected void Search()
     {
         var server = _server;
-        foreach (var node in OnlyNode is { } only ? [only] : Enumerable.Range(0, _options.Nodes.Count))
+        foreach (var node in Candidates())
         {
             _ = Task.Run(() => ProbeUntilFoundAsync(node, server));
         }
@@ -170,7 +161,7 @@ internal abstract class RoutingClient : ExternalClient
 
             if (deadline.IsCancellationRequested)
             {
-                return new ClientAnswer(Outcome.Failed, IsClosed ? "client closed" : NoServer);
+                return new ClientAnswer(Outcome.Failed, IsClosed ? "client closed" : WhyNoServer());
             }
 
             var node = !call.ReadsReplica ? await server.Task.ConfigureAwait(false)
@@ -181,10 +172,9 @@ internal abstract class RoutingClient : ExternalClient
                 return answer.GetValueOrDefault();
             }
 
-            if (fault.DoubtsNode && !call.ReadsReplica && OnlyNode is null && server == Interlocked.CompareExchange(
-                ref _server, new(TaskCreationOptions.RunContinuationsAsynchronously), server))
+            if (fault.DoubtsNode && !call.ReadsReplica)
             {
-                Search();
+                Doubt(node, fault, server);
             }
 
             call.IsWritten &= !fault.NothingDone;
@@ -196,7 +186,7 @@ internal abstract class RoutingClient : ExternalClient
                 var outcome = call.IsWritten ? Outcome.Unknown : Outcome.Failed;
                 return new ClientAnswer(outcome, IsClosed ? "client closed" : fault.Reason)
                 {
-                    IsDenied = fault.Mistake is not null,
+                    IsDenied = fault.Mistake is not null, Words = IsClosed ? null : fault.Words,
                 };
             }
 
@@ -213,9 +203,48 @@ internal abstract class RoutingClient : ExternalClient
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            return (null, e is OperationCanceledException ? Late : FaultOf(e));
+            return (null, Classify(e));
         }
     }
+
+    private StoreFault Classify(Exception exception) => exception switch
+    {
+        OperationCanceledException => Late,
+        StoreFaultException known => known.Fault,
+        _ => FaultOf(exception),
+    };
+
+    /// <summary>Starts a new search, unless the client is pinned or another operation has already done so.</summary>
+    private void Doubt(int node, StoreFault fault, TaskCompletionSource<int> server)
+    {
+        if (fault.IsStandby)
+        {
+            _hasMetStandby = true;
+        }
+
+        if (OnlyNode is null && server == Interlocked.CompareExchange(
+            ref _server, new(TaskCreationOptions.RunContinuationsAsynchronously), server))
+        {
+            _lastFaults[node] = fault;
+            Search();
+        }
+    }
+
+    /// <summary>Explains an unfinished search by the last error of each node.</summary>
+    private string WhyNoServer()
+    {
+        var faults = Candidates().Select(node => (Node: node, Fault: _lastFaults[node] ?? Late)).ToList();
+        if (faults.TrueForAll(each => each.Fault.IsStandby))
+        {
+            return Phrase(NoServer, faults.Select(each => each.Fault.Words).FirstOrDefault(words => words is not null));
+        }
+
+        var groups = faults.GroupBy(each => Phrase(each.Fault.Reason, each.Fault.Words), each => $"n{each.Node}").ToList();
+        return groups is [var all] ? all.Key
+            : string.Join("; ", groups.Select(nodes => $"{string.Join(", ", nodes)}: {nodes.Key}"));
+    }
+
+    private IEnumerable<int> Candidates() => OnlyNode is { } only ? [only] : Enumerable.Range(0, _options.Nodes.Count);
 
     private async Task ProbeUntilFoundAsync(int node, TaskCompletionSource<int> server)
     {
@@ -241,12 +270,19 @@ internal abstract class RoutingClient : ExternalClient
             if (await ServesAsync(node, timeout.Token).ConfigureAwait(false))
             {
                 _hasServed = true;
+                _lastFaults[node] = null;
                 server.TrySetResult(node);
+            }
+            else
+            {
+                _lastFaults[node] = new StoreFault(NotServing) { IsStandby = true };
             }
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            if (!_hasServed && FaultOf(e).Mistake is { } line)
+            var fault = Classify(e);
+            _lastFaults[node] = fault;
+            if (!_hasServed && fault.Mistake is { } line)
             {
                 ReportFault($"{_options.Nodes[node]} {line}");
             }

@@ -40,7 +40,7 @@ internal sealed class EtcdClient : ExternalClient
         var security = new ClientSecurity(options);
         if (security is { User: null, Password: not null })
         {
-            throw new ExternalClientException("an etcd password requires a user; add 'user' to client.settings");
+            throw new ExternalClientException("an etcd password requires a user; add the client setting 'user'");
         }
 
         _members =
@@ -128,6 +128,7 @@ internal sealed class EtcdClient : ExternalClient
                 return new ClientAnswer(isUndone ? Outcome.Failed : Outcome.Unknown, reason)
                 {
                     IsDenied = fault.IsDenied, Node = NodeOf(member),
+                    Words = reason == fault.Reason ? fault.Words : null,
                 };
             }
 

@@ -65,6 +65,9 @@ internal readonly record struct EtcdFault(
     /// <summary>True if authentication or authorization failed.</summary>
     public bool IsDenied { get; private init; }
 
+    /// <inheritdoc cref="ClientAnswer.Words"/>
+    public string? Words { get; private init; }
+
     /// <summary>True if the token is no longer valid.</summary>
     public bool NeedsLogin { get; private init; }
 
@@ -75,9 +78,10 @@ internal readonly record struct EtcdFault(
         { Detail: var text } when text.StartsWith("etcdserver: ", StringComparison.Ordinal) => new(
             text, NothingDone: false, status.StatusCode == StatusCode.Unavailable, EtcdMemberState.Doubtful),
         { Detail: var text } when text.StartsWith(TooLarge, StringComparison.Ordinal) =>
-            Final("request too large for the server"),
+            Final("request too large for the server") with { Words = text },
         { StatusCode: StatusCode.Unimplemented } => Final("the server does not support etcd's v3 API"),
-        _ => Of(status.StatusCode == StatusCode.DeadlineExceeded ? Delivery.Late : Delivery.Broken),
+        { StatusCode: StatusCode.DeadlineExceeded } => Of(Delivery.Late),
+        _ => Of(Delivery.Broken) with { Reason = $"gRPC status {status.StatusCode}", Words = status.Detail },
     };
 
     /// <summary>Classifies a call that ended without a gRPC status.</summary>

@@ -34,7 +34,7 @@ internal sealed class PoolWaits(int poolSize)
         }
 
         return FormattableString.Invariant($"WARNING: {waits:N0} requests waited in the harness for a connection, ")
-            + "which adds to their latency; raise pool_size in client.settings";
+            + "which adds to their latency; raise the client setting 'pool_size'";
     }
 
     public void Enter(string node)

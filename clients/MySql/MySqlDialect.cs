@@ -10,6 +10,8 @@ internal sealed class MySqlDialect : SqlDialect
 {
     private const string Upsert = "INSERT INTO testbed_kv VALUES (?, ?) ON DUPLICATE KEY UPDATE v = ";
 
+    public override IReadOnlyList<string> Settings => ["session"];
+
     public override bool IsMultiPrimary => true;
 
     // The variable is a number or a word, depending on the server's version.

@@ -14,6 +14,8 @@ internal sealed class PostgresDialect : SqlDialect
 
     private readonly ConcurrentDictionary<string, string> _numbered = new();
 
+    public override IReadOnlyList<string> Settings => [OptionsSetting, "schema", "application_name"];
+
     public override bool IsMultiPrimary => false;
 
     public override string IsStandby => "pg_is_in_recovery()";

@@ -29,7 +29,7 @@ internal sealed class SqlClient : RoutingClient
     public SqlClient(SqlDialect dialect, ExternalClientOptions options)
         : base(options)
     {
-        var security = new ClientSecurity(options);
+        var security = new ClientSecurity(options, canNegotiate: true);
         _dialect = dialect;
         _level = LevelOf(options);
         _get = $"SELECT {dialect.IsStandby}, ({Select})";
@@ -41,7 +41,7 @@ internal sealed class SqlClient : RoutingClient
 
     public static IReadOnlyList<string> Settings { get; } =
     [
-        DatabaseSetting, PoolSetting, IsolationSetting, ExternalClientOptions.ReplicaReadsSetting,
+        DatabaseSetting, PoolSetting, IsolationSetting, "prepare", ExternalClientOptions.ReplicaReadsSetting,
         .. ClientSecurity.Settings,
     ];
 

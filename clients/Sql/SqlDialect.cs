@@ -8,6 +8,9 @@ namespace Testbed.Clients.Sql;
 /// </summary>
 internal abstract class SqlDialect
 {
+    /// <summary>The client settings that only this dialect has.</summary>
+    public abstract IReadOnlyList<string> Settings { get; }
+
     /// <summary>True if several nodes may accept writes, so that a pinned client can stay with its node.</summary>
     public abstract bool IsMultiPrimary { get; }
 

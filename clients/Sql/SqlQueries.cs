@@ -6,7 +6,7 @@ namespace Testbed.Clients.Sql;
 /// <summary>Runs a probe's SQL. The response has one line per row, with a space between columns.</summary>
 internal sealed class SqlQueries(SqlDialect dialect, ExternalClientOptions options) : INodeQueries
 {
-    private readonly DbDataSource _pool = dialect.CreatePool(options.Nodes[0], options, new ClientSecurity(options));
+    private readonly DbDataSource _pool = dialect.CreatePool(options.Nodes[0], options, new ClientSecurity(options, true));
 
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
     {

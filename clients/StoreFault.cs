@@ -1,0 +1,42 @@
+namespace Testbed.Clients;
+
+/// <summary>The classification of a request's error.</summary>
+/// <param name="Reason">The error's code or a short fixed message, used to group failures in reports.</param>
+/// <param name="NothingDone">True if the error proves that a write did not and will not take effect.</param>
+/// <param name="IsTransient">True if the error is transient, so a retry on this or another node may succeed.</param>
+internal sealed record StoreFault(string Reason, bool NothingDone = false, bool IsTransient = true)
+{
+    public static StoreFault Broken { get; } = new("the connection broke");
+
+    /// <inheritdoc cref="ClientAnswer.Words"/>
+    public string? Words { get; init; }
+
+    /// <summary>True if the client should look for another node. False if the node worked correctly.</summary>
+    public bool DoubtsNode { get; init; } = IsTransient;
+
+    /// <summary>True if the node is healthy, but its role does not allow the request.</summary>
+    public bool IsStandby { get; init; }
+
+    /// <summary>True if the server refused a new connection because it has too many.</summary>
+    public bool IsFull { get; private init; }
+
+    /// <summary>A one-line message for the user if the client's settings caused the error. Otherwise null.</summary>
+    public string? Mistake { get; init; }
+
+    /// <summary>Classifies an error that the client's credentials or TLS settings caused.</summary>
+    public static StoreFault OfLogin(Exception error) => new("login failed")
+    {
+        Words = error.GetBaseException().Message,
+        Mistake = $"cannot be used: {error.GetBaseException().Message.TrimEnd('.')}; check the client settings",
+    };
+
+    /// <summary>Classifies a refusal by a server that is at its limit of connections.</summary>
+    public static StoreFault OfFullServer(string reason, string words) =>
+        new(reason, NothingDone: true) { Words = words, DoubtsNode = false, IsFull = true };
+}
+
+/// <summary>Carries an error that the client has already classified.</summary>
+internal sealed class StoreFaultException(StoreFault fault) : Exception(fault.Words ?? fault.Reason)
+{
+    public StoreFault Fault => fault;
+}
