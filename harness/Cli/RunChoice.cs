@@ -19,7 +19,8 @@ internal static class RunChoice
     /// Finds a run in the results directory by name, by label or as <c>latest</c>. Returns null if none matches, or if
     /// the text is an existing path.
     /// </summary>
-    public static string? Find(string text, CliContext context)
+    /// <param name="results">The command's <c>--results</c>, which is searched before the usual directory.</param>
+    public static string? Find(string text, CliContext context, string? results = null)
     {
         var path = Path.GetFullPath(text.Length == 0 ? "." : text, context.DirectoryPath);
         if (File.Exists(path) || Directory.Exists(path))
@@ -27,13 +28,22 @@ internal static class RunChoice
             return null;
         }
 
-        var root = ResultsRoot.Resolve(null, context);
+        var roots = Roots(context, results);
         if (text == RunDirectory.LatestName)
         {
-            return RunDirectory.Latest(root)?.FullPath
-                ?? throw new UsageException($"no runs found in {root}; start one with: harness run");
+            return roots.Select(RunDirectory.Latest).FirstOrDefault(run => run is not null)?.FullPath
+                ?? throw new UsageException($"no runs found in {string.Join(" or ", roots)}; start one with: harness run");
         }
 
+        return roots.Select(root => FindIn(root, text, context)).FirstOrDefault(run => run is not null);
+    }
+
+    /// <summary>Returns the directories in which names and labels are looked up, in order.</summary>
+    public static string[] Roots(CliContext context, string? results) =>
+        [.. new[] { results, null }.Select(given => ResultsRoot.Resolve(given, context)).Distinct()];
+
+    private static string? FindIn(string root, string text, CliContext context)
+    {
         var runs = RunDirectory.List(root);
         if (runs.FirstOrDefault(run => run.RunId == text) is { } named)
         {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
+using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli;
 
@@ -33,6 +34,11 @@ internal static class UsageErrors
             _ => false,
         }).SelectMany(child => child.Tokens).Select(token => token.Value).ToHashSet(StringComparer.Ordinal);
         var path = HelpText.Path(command);
+        if (YcsbAdvice(result, typed) is { Count: > 0 } advice)
+        {
+            return [.. advice, ReadOn(path)];
+        }
+
         return typed.TakeWhile(word => word != "--")
             .FirstOrDefault(word => word.StartsWith("--", StringComparison.Ordinal) && taken.Contains(word))
             is { } stray ? [Unmatched(stray, command, path), ReadOn(path)] : null;
@@ -44,6 +50,17 @@ internal static class UsageErrors
         var command = result.CommandResult.Command;
         var path = HelpText.Path(command);
         return [Problem(result, command, path), ReadOn(path)];
+    }
+
+    /// <summary>Returns a line for each of YCSB's options that was given to a command that takes a workload.</summary>
+    private static List<string> YcsbAdvice(ParseResult result, IReadOnlyList<string> typed)
+    {
+        bool Has(Flag flag) => result.CommandResult.Command.Options.Any(option => option.Name == flag.Name);
+        var arguments = result.CommandResult.Children.OfType<ArgumentResult>()
+            .SelectMany(argument => argument.Tokens).Select(token => token.Value);
+        var unknown = typed.TakeWhile(word => word != "--").Intersect(arguments.Concat(result.UnmatchedTokens));
+        return Has(Flags.Clients) && Has(Flags.Workload)
+            ? [.. unknown.Select(word => YcsbFlags.Advice(word, Has(Flags.Rate))).OfType<string>()] : [];
     }
 
     private static string ReadOn(string path) => $"try '{path} --help'";

@@ -205,7 +205,7 @@ public sealed class PromiseCheck
     }
 
     /// <summary>Describes the guarantee that a history without anomalies satisfies.</summary>
-    public string WhyValid(string store)
+    public string WhyValid(string store, bool hasScans)
     {
         if (check.AllowsMisses)
         {
@@ -213,7 +213,8 @@ public sealed class PromiseCheck
         }
 
         PromiseFinding strongest = Strongest;
-        string things = Isolation is null ? "operations" : "transactions";
+        string operations = hasScans ? "reads and writes" : "operations";
+        string things = Isolation is null ? operations : "transactions";
         return $"all {Units.Count(check.Result.Counts.Operations)} {things} are {PromiseText.Of(strongest)}"
             + (strongest.IsPromised ? "" : $", which {store} does not promise");
     }

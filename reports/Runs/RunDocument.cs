@@ -15,6 +15,12 @@ internal static class RunDocument
     private const string CountsNote =
         "The counts of checked operations and acknowledged writes include loading, warm-up and read-back.";
 
+    private static readonly LatencyPoint[] Percentiles =
+        [LatencyPoint.P50, LatencyPoint.P90, LatencyPoint.P99, LatencyPoint.P999];
+
+    /// <summary>The percentiles that fit into 80 columns.</summary>
+    private static readonly LatencyPoint[] ShortPercentiles = [LatencyPoint.P50, LatencyPoint.P99, LatencyPoint.P999];
+
     public static Document Of(RunData run, bool withCharts = true)
     {
         Findings findings = new(run);
@@ -49,7 +55,7 @@ internal static class RunDocument
                     In = Media.Page,
                 },
                 .. (withCharts ? Charts(findings) : []).Select(chart => new ChartBlock(chart)),
-                Operations(findings),
+                Operations(findings, Percentiles),
                 PromiseBlocks.Staleness(summary.Staleness),
                 new Section("Cache", new LabelledList(Cache(run, MaxSentences))),
                 Faults(findings),
@@ -84,7 +90,7 @@ internal static class RunDocument
             [
                 Setting(findings),
                 new Section("Thresholds", Limits(run.Summary)),
-                Operations(findings),
+                Operations(findings, ShortPercentiles),
                 new LabelledList(
                     Cache(run, MaxShortSentences),
                     new Labelled("faults", faults),
@@ -225,31 +231,32 @@ internal static class RunDocument
         }
     }
 
-    private static Section Operations(Findings findings)
+    private static Section Operations(Findings findings, LatencyPoint[] percentiles)
     {
         string[] phases = [.. findings.Phases.Where(PhaseNames.IsMeasured)];
+        OperationSummary[] byPhase = [.. LoadPhaseText.Rows(findings), .. findings.Phases.SelectMany(findings.Ordered)];
         return new Section("Operations",
             new Paragraphs(findings.Total.Count == 0 ? ["No operation was measured."] : []),
-            Outcomes(Table.Of(findings.Total)),
+            Outcomes(Table.Of(findings.Total), percentiles),
             Table.Of(phases.Length > 1 ? findings.Total : []).Text("p99 by phase", o => o.Operation)
                 .Each(phases, (table, phase) => table.Number(
                     phase + (findings.IsDisturbed(phase) ? "*" : ""), total => Units.Micros(
                         findings.Of(phase, total.Operation) is { } o ? LatencyPoint.P99.Of(o) : null))),
             new Paragraphs(phases.Length > 1 && phases.Any(findings.IsDisturbed)
                 ? ["* disturbed: these latencies may be caused by the machine, not by the store or a fault"] : []),
-            Section.Appendix("Details by phase",
-                Outcomes(
-                    Table.Of(findings.Phases.SelectMany(findings.Ordered)).Text("phase", o => o.Phase))));
+            new LabelledList(LoadPhaseText.Line(findings)),
+            Section.Appendix("Details by phase", Outcomes(Table.Of(byPhase).Text("phase", o => o.Phase), percentiles)));
     }
 
-    private static Table Outcomes(Table<OperationSummary> rows) => rows.Text("operation", o => o.Operation)
+    private static Table Outcomes(Table<OperationSummary> rows, LatencyPoint[] percentiles) => rows
+        .Text("operation", o => o.Operation)
         .Number("ok", o => Units.Count(o.Ok)).Number("not found", o => Rare(o.NotFound))
         .Number("aborted", o => Rare(o.Aborted))
         .Number("failed", o => Units.Count(o.Failed)).Number("unknown", o => Units.Count(o.Unknown))
         .Number("corrupt", o => Rare(o.Corrupt)).Number("shed", o => Rare(o.Shed))
         .Number("goodput", o => Units.Rate(o.GoodputPerSecond), Media.Page)
-        .Each([LatencyPoint.P50, LatencyPoint.P90, LatencyPoint.P99, LatencyPoint.P999],
-            (table, point) => table.Number(point.Name, o => Units.Micros(point.Of(o))))
+        .Number("mean ok", o => o.LatencyMeanUs is null ? "" : Units.Micros(o.LatencyMeanUs))
+        .Each(percentiles, (table, point) => table.Number(point.Name, o => Units.Micros(point.Of(o))))
         .Number("max ok", o => Units.Micros(o.LatencyMaxUs))
         .Number("service p99 ok", o => Units.Micros(o.ServiceP99Us), Media.Page)
         .Number("degraded", o => Rare(o.Degraded), Media.Page);

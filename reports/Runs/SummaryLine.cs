@@ -53,6 +53,11 @@ public static class SummaryLine
             yield return failures;
         }
 
+        if (findings.Standing.Look == Look.Good && VerdictText.UncheckedScans(findings.Total) is { } scans)
+        {
+            yield return scans;
+        }
+
         if (findings.Run.Summary.Instrument?.Warning is not null)
         {
             yield return "the load generator may be the bottleneck";

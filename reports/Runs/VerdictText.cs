@@ -1,4 +1,5 @@
 using Testbed.Checker;
+using Testbed.Operations;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -13,11 +14,12 @@ public static class VerdictText
         IEnumerable<string> Details(CauseKind kind) =>
             causes.Where(cause => cause.Kind == kind).Select(cause => cause.Detail);
 
+        string? scans = UncheckedScans(operations);
         List<string?> clauses = [];
         if (verdict == VerdictKind.Valid)
         {
             string[] allowed = [.. Details(CauseKind.AllowedDataLoss), .. Details(CauseKind.AllowedStop).Take(1)];
-            clauses.Add(promises.WhyValid(store));
+            clauses.Add(promises.WhyValid(store, hasScans: scans is not null));
 
             // Data loss or a stopped node already explains why some guarantees could not be checked.
             clauses.AddRange(allowed.Length > 0 ? allowed : Details(CauseKind.PartlyJudged));
@@ -41,6 +43,7 @@ public static class VerdictText
 
         if (verdict.Counts())
         {
+            clauses.Add(scans);
             clauses.AddRange(Details(CauseKind.EndedEarly));
             clauses.Add(SuccessRule.Failures(operations));
         }
@@ -50,5 +53,15 @@ public static class VerdictText
         }
 
         return string.Join("; ", clauses.OfType<string>());
+    }
+
+    /// <summary>Says that the measured scans are not in the checked history. Returns null if there were none.</summary>
+    internal static string? UncheckedScans(IEnumerable<OperationSummary> operations)
+    {
+        long scans = operations
+            .Where(o => o.Phase == PhaseNames.Measured && OperationNames.Find(o.Operation) == OperationType.Scan)
+            .Sum(o => o.Answered);
+        string verb = scans == 1 ? "was" : "were";
+        return scans == 0 ? null : $"{Units.Count(scans, "scan")} {verb} not checked for consistency";
     }
 }

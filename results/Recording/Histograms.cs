@@ -30,6 +30,10 @@ internal static class Histograms
     public static double? MaxMicros(LongHistogram? histogram) =>
         histogram is null || histogram.TotalCount == 0 ? null : Micros(histogram.GetMaxValue());
 
+    /// <summary>Returns the mean in microseconds, or null if nothing was recorded.</summary>
+    public static double? MeanMicros(LongHistogram? histogram) =>
+        histogram is null || histogram.TotalCount == 0 ? null : Micros((long)histogram.GetMean());
+
     public static double Micros(long nanos) => nanos / 1000.0;
 
     /// <summary>Adds <c>part</c> to <c>sum</c>, creating <c>sum</c> if it is null.</summary>

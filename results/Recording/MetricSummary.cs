@@ -128,7 +128,12 @@ internal sealed class MetricSummary(PhaseBook phases, long endNanos)
             Histograms.MicrosAt(latency, 99.9), Histograms.MaxMicros(latency),
             Histograms.MicrosAt(service, 50),
             Histograms.MicrosAt(service, 99), degraded, Offered(990), Offered(500), Offered(900),
-            Offered(999), Offered(950)) { Aborted = Count(Outcome.Aborted) };
+            Offered(999), Offered(950))
+        {
+            Aborted = Count(Outcome.Aborted),
+            LatencyMeanUs = Histograms.MeanMicros(latency),
+            ServiceMeanUs = Histograms.MeanMicros(service),
+        };
 
         // Unanswered operations count as infinitely slow. Null stands for an infinite percentile.
         double? Offered(int perMille) => Histograms.MicrosOfRank(latency, LatencyPoint.Rank(all, perMille));

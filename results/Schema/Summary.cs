@@ -112,6 +112,10 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SliceMetrics? Slices { get; init; }
 
+    /// <summary>The loading of the records. Null if the run loaded none, and in runs before 0.6.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LoadMetrics? Load { get; init; }
+
     /// <summary>Startup time and data size. Null if the run started no nodes, and in runs before 0.4.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Footprint? Footprint { get; init; }
@@ -200,6 +204,14 @@ public sealed record OperationSummary(
 {
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Aborted { get; init; }
+
+    /// <summary>The mean latency. Null if no operation was answered, and in runs before 0.6.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? LatencyMeanUs { get; init; }
+
+    /// <summary>The mean time from the actual start, which YCSB reports as <c>AverageLatency</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? ServiceMeanUs { get; init; }
 
     /// <summary>The number of scheduled operations, regardless of outcome.</summary>
     [JsonIgnore]

@@ -149,6 +149,11 @@ internal sealed class LiveView : IRunView
 
             if (status.Phase == _phase)
             {
+                if (StatusLine.Records(status) is { } records)
+                {
+                    yield return ("records", records);
+                }
+
                 yield return ("now", Metrics(status));
                 if (Latencies(status) is { Length: > 0 } latencies)
                 {

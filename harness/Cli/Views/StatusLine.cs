@@ -13,8 +13,9 @@ internal static class StatusLine
     /// </summary>
     public static string Of(LiveStatus status)
     {
-        List<string> parts =
-            [.. status.Seconds is null ? [] : (string[])[Time(status)], status.Phase, Goodput(status)];
+        List<string> parts = status.Seconds is null ? [status.Phase] : [Time(status), status.Phase];
+        parts.AddRange(Records(status) is { } records ? [records + " records"] : []);
+        parts.Add(Goodput(status));
         Add(parts, "read p99 ", status.ReadP99Micros);
         Add(parts, "write p99 ", status.WriteP99Micros);
         parts.Add(string.Create(CultureInfo.InvariantCulture, $"{status.Failures:N0} failed"));
@@ -30,6 +31,10 @@ internal static class StatusLine
         ? string.Create(CultureInfo.InvariantCulture,
             $"{Math.Round(Math.Min(seconds, status.TotalSeconds)) + 0.0,3:F0} s of {status.TotalSeconds:F0} s")
         : "";
+
+    /// <summary>Formats the progress of loading or reading back. Returns null in other phases.</summary>
+    public static string? Records(LiveStatus status) => status.Records is var (done, total)
+        ? string.Create(CultureInfo.InvariantCulture, $"{done:N0} of {total:N0}") : null;
 
     /// <summary>Formats the successful operations per second and the offered rate.</summary>
     public static string Goodput(LiveStatus status) =>

@@ -26,6 +26,7 @@ internal sealed class LoadGenerator
     private readonly int _clients;
     private readonly int _loadConcurrency;
     private readonly List<LoadedRecord> _firstRecords = [];
+    private volatile LoadPhase? _phase;
 
     /// <summary>Creates a generator. It does not take ownership of the client or the sink.</summary>
     public LoadGenerator(
@@ -48,6 +49,14 @@ internal sealed class LoadGenerator
 
     /// <summary>The maximum number of operations that this generator can have in flight at once.</summary>
     public int PeakInFlight => Math.Max(_loadConcurrency, IsOpenLoop ? _maxInFlight : _clients);
+
+    /// <summary>How many records are loaded or read back so far. Null in other phases.</summary>
+    public (long Done, long Total)? Progress => _phase switch
+    {
+        InsertPhase { Loaded: null } => (_firstRecords.Count + _engine.Counters.Ok, _spec.InsertCount),
+        FinalReadPhase read => (WrittenKeyCount - read.Unanswered, WrittenKeyCount),
+        _ => null,
+    };
 
     public WorkloadSpec Spec => _spec;
 
@@ -163,6 +172,7 @@ internal sealed class LoadGenerator
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var phase = create();
         _engine.Start(phase);
+        _phase = phase;
         await using var registration = cancel.Register(phase.Stop).ConfigureAwait(false);
 
         // The pacer works only with the system clock. With any other clock, the pump loop sends the due operations.
@@ -171,6 +181,7 @@ internal sealed class LoadGenerator
         await PumpAsync(phase, isPaced: pacer is not null).ConfigureAwait(false);
         await (pacer ?? Task.CompletedTask).ConfigureAwait(false);
         await WaitForTurnAsync().ConfigureAwait(false);
+        _phase = null;
         _engine.ThrowIfFailed();
         return _engine.Counters with { Interrupted = phase.IsStopping };
     }

@@ -94,7 +94,7 @@ internal sealed class ClusterWatch : IDisposable
 
         Task TickAsync()
         {
-            Tick(load.InFlight);
+            Tick(load);
             return Task.CompletedTask;
         }
     }
@@ -150,7 +150,7 @@ internal sealed class ClusterWatch : IDisposable
 
     private void Healed(int fault, int node) => CatchUp.Begin(fault, node, _catchUpEnd.Token);
 
-    private void Tick(int inFlight)
+    private void Tick(LoadSource load)
     {
         var now = _recording.Clock.NowNanos;
         Tracker.Tick(now);
@@ -169,7 +169,8 @@ internal sealed class ClusterWatch : IDisposable
             ReadP99Micros = live.ReadP99Us,
             WriteP99Micros = live.WriteP99Us,
             Failures = live.Failures + live.Shed,
-            InFlight = inFlight,
+            InFlight = load.InFlight,
+            Records = load.Own.Progress,
             NodeStates = [.. Sampler.Last.Select(r => r.State)],
             Budget = origin is null ? null : _budget.Last,
             Faults = [.. Tracker.Records.Where(fault => fault.TookEffect).Select(Live)],

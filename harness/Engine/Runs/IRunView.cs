@@ -74,6 +74,9 @@ internal sealed record LiveStatus
     /// <summary>Operations that succeeded since the run began.</summary>
     public long Ok { get; init; }
 
+    /// <summary>How many records are loaded or read back so far. Null in other phases.</summary>
+    public (long Done, long Total)? Records { get; init; }
+
     /// <summary>The offered load in operations per second, or null for a closed loop.</summary>
     public double? OfferedPerSecond { get; init; }
 

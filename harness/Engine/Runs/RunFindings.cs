@@ -35,6 +35,8 @@ internal sealed record RunFindings
 
     public Footprint? Footprint { get; init; }
 
+    public LoadMetrics? Loaded { get; init; }
+
     public RunMetrics? Metrics { get; init; }
 
     /// <summary>The violation that made <c>--fail-fast</c> stop the run, or null.</summary>

@@ -125,6 +125,7 @@ internal sealed class RunPhases(
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, crashes.TooMany);
         var report = await load.Own.LoadFirstRecordsAsync(FirstRecords.Count, end.Token).ConfigureAwait(false);
+        AddLoaded(report);
         cancel.ThrowIfCancellationRequested();
         if (end.IsCancellationRequested)
         {
@@ -156,6 +157,7 @@ internal sealed class RunPhases(
         await _traffic.BeginAsync(cancel).ConfigureAwait(false);
         var report = await watch.Faults.LoadAsync(() => load.Own.LoadRecordsAsync(end.Token), cancel)
             .ConfigureAwait(false);
+        AddLoaded(report);
         cancel.ThrowIfCancellationRequested();
         if (!watch.Faults.AreIn(FaultPhase.Load))
         {
@@ -170,6 +172,16 @@ internal sealed class RunPhases(
         await _footprint.AddLoadedAsync(cancel).ConfigureAwait(false);
         var loaded = load.Own.FirstRecords.Count + report.Ok;
         return loaded == records || VoidAfterLoading(loaded);
+    }
+
+    private void AddLoaded(LoadReport report)
+    {
+        if (report.Ok > 0)
+        {
+            var before = Found.Loaded ?? new LoadMetrics(0, 0);
+            var nanos = report.EndNanos - report.StartNanos;
+            Found = Found with { Loaded = new LoadMetrics(before.Records + report.Ok, before.DurationNs + nanos) };
+        }
     }
 
     private bool VoidAfterLoading(long loaded)

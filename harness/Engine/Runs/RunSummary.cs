@@ -64,6 +64,7 @@ internal static class RunSummary
             IncompleteResources = OsSupport.WhyIncomplete(options),
             Slices = found.Slices,
             Footprint = found.Footprint,
+            Load = found.Loaded,
             Memory = RunBytes.Memory(found),
             Traffic = found.Traffic.Count == 0 ? null : found.Traffic,
             Faults = faults,

@@ -396,15 +396,15 @@ public sealed partial class WholeRunTests : IDisposable
 
         public List<string> Phases { get; } = [];
 
+        public List<LiveStatus> Statuses { get; } = [];
+
         public void Phase(string name)
         {
             Phases.Add(name);
             Began?.Invoke(name);
         }
 
-        public void Status(LiveStatus status)
-        {
-        }
+        public void Status(LiveStatus status) => Statuses.Add(status);
 
         public void FaultEvent(double seconds, string text)
         {

@@ -40,6 +40,7 @@ public sealed class RunRecorderTests(ITestOutputHelper output)
         // Neither the unknown operation's 900 ms nor the load's insert is part of it.
         Assert.InRange(read.LatencyMaxUs!.Value, 5000, 5010);
         Assert.InRange(read.LatencyP50Us!.Value, 3000, 3005);
+        Assert.InRange(read.LatencyMeanUs!.Value, 2995, 3005);
         Assert.Equal([KeyValuePair.Create("timed out", 1L)], metrics.Reasons);
 
         Assert.Equal(

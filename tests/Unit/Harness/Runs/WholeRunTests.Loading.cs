@@ -1,0 +1,36 @@
+using Testbed.Harness.Cli.Views;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Tests.Unit.Runs;
+
+public sealed partial class WholeRunTests
+{
+    [Fact]
+    public void Loading_is_counted_while_it_lasts_and_its_time_excludes_preconditioning()
+    {
+        var spec = Options.Spec.With(Flags.Clients, 1).With(Flags.Precondition, 1000);
+
+        var (summary, directory) = Run(Options with { Spec = spec, Records = 500, DurationNanos = Second });
+
+        var phase = summary.Phases.Single(each => each.Name == PhaseNames.Load);
+        Assert.Equal(500, summary.Load!.Records);
+        Assert.InRange(summary.Load.DurationNs, 500 * Milli, phase.EndNs - phase.StartNs - Second);
+        var page = HtmlWriter.Write(RunDocument.Of(RunData.Load(directory.FullPath), withCharts: false));
+        Assert.Matches("500 records in .*/s; mean .*, p99 ", page);
+        Assert.Matches(@"load  [1-9]\d* of 500 records", string.Join('\n', _view.Statuses.Select(StatusLine.Of)));
+        Assert.DoesNotContain(_view.Statuses, status => status is { Phase: PhaseNames.Steady, Records: not null });
+    }
+
+    [Fact]
+    public void The_verdict_of_a_run_with_scans_says_that_they_were_not_checked()
+    {
+        var (summary, directory) = Run(Options with { Workload = "e", DurationNanos = Second });
+
+        var scans = summary.Operations.Single(row => row is { Phase: PhaseNames.Measured, Operation: "scan" });
+        var caveat = $"{scans.Ok} scans were not checked for consistency";
+        Assert.EndsWith("reads and writes are linearizable; " + caveat, summary.VerdictReason, StringComparison.Ordinal);
+        Assert.Contains(caveat, SummaryLine.Of(RunData.Load(directory.FullPath)), StringComparison.Ordinal);
+    }
+}
