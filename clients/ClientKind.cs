@@ -29,6 +29,7 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
     public static ClientKind Resp { get; } = new("resp", options => new RespClient(options))
     {
         NeedsNodes = true, Multiplexes = true, Settings = RespClient.Settings,
+        OpenQueries = options => new RespQueries(options), LoginText = RespLogin.TextOf,
     };
 
     /// <summary>
@@ -59,7 +60,7 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
     /// <summary>Runs a client program that reads requests as JSON lines. See docs/guides/write-a-client.md.</summary>
     public static ClientKind Exec { get; } = new("exec", options => new ExecClient(options))
     {
-        CanTransact = true, NeedsProgram = true, Settings = [ExecClient.LogSetting],
+        CanTransact = true, NeedsProgram = true, Settings = [ExecClient.LogSetting, "user", "password", "chroot"],
     };
 
     /// <summary>Sends requests as JSON lines directly to the store's only node. See docs/guides/embedded.md.</summary>
@@ -100,6 +101,11 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
 
     /// <summary>Connects probes to the only node in the options. Null if this kind has no query language.</summary>
     internal Func<ExternalClientOptions, INodeQueries>? OpenQueries { get; init; }
+
+    /// <summary>
+    /// Returns the text that logs in a probe with the given settings, or null. The server replies with one line.
+    /// </summary>
+    internal Func<IReadOnlyDictionary<string, string>, string?>? LoginText { get; init; }
 
     private static ClientKind OfSql(string name, SqlDialect dialect) =>
         new(name, options => new SqlClient(dialect, options))

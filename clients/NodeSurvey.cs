@@ -20,4 +20,10 @@ internal sealed record NodeSurvey(string? WriteGroup, IReadOnlyList<Caveat> Cave
 {
     /// <summary>The bundled description that fits the node, if the client serves several. Otherwise null.</summary>
     public string? System { get; init; }
+
+    /// <summary>The address of the primary, if the node is a standby that knows it. Otherwise null.</summary>
+    public string? Primary { get; init; }
+
+    /// <summary>True if the node only votes, and holds no data.</summary>
+    public bool IsArbiter { get; init; }
 }

@@ -22,6 +22,8 @@ internal sealed class StoreCall(KvOperation operation)
 
     public int ScanLimit { get; } = operation.ScanLimit;
 
+    public int TimeoutMillis { get; } = (int)Math.Clamp(operation.TimeoutMicros / 1000, 1, int.MaxValue);
+
     public IReadOnlyList<ListStep> Steps { get; } = operation.Steps;
 
     public bool IsRead { get; } = operation.IsRead;

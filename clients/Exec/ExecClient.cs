@@ -29,6 +29,7 @@ internal sealed class ExecClient : ExternalClient
     private readonly ExecProgram _program;
     private readonly IReadOnlyList<string> _nodes;
     private readonly IReadOnlyDictionary<string, IReadOnlyList<string>> _ports;
+    private readonly Dictionary<string, string> _settings;
     private readonly TimeSpan _initTimeout;
     private readonly ExecErrors _errors;
     private readonly ConcurrentDictionary<long, ExecCall> _calls = new();
@@ -56,6 +57,7 @@ internal sealed class ExecClient : ExternalClient
         _initTimeout = initTimeout;
         _nodes = options.OwnNodes;
         _ports = options.Ports;
+        _settings = options.Settings.Where(setting => setting.Key != LogSetting).ToDictionary();
         _errors = new ExecErrors(options.Redact);
         _program = ExecProgram.Start(options, options.Settings.GetValueOrDefault(LogSetting));
         _writer = new Thread(Write) { IsBackground = true, Name = "testbed exec writer" };
@@ -126,7 +128,7 @@ internal sealed class ExecClient : ExternalClient
         using var json = ExecMessages.Writer(text);
         try
         {
-            ExecMessages.WriteInit(json, _nodes, _ports);
+            ExecMessages.WriteInit(json, _nodes, _ports, _settings);
             EndLine(json, text);
             Flush(text);
             if (!_ready.Wait(_initTimeout))

@@ -50,7 +50,8 @@ internal static class ExecMessages
     /// <summary>Writes the init request, which gives the program its node id and the store's addresses.</summary>
     public static void WriteInit(
         Utf8JsonWriter json, IReadOnlyList<string> nodes,
-        IReadOnlyDictionary<string, IReadOnlyList<string>>? ports = null)
+        IReadOnlyDictionary<string, IReadOnlyList<string>>? ports = null,
+        IReadOnlyDictionary<string, string>? settings = null)
     {
         Begin(json, "init", Init);
         json.WriteString("node_id"u8, "n1"u8);
@@ -62,6 +63,17 @@ internal static class ExecMessages
             foreach (var (name, addresses) in ports)
             {
                 WriteList(json, name, addresses);
+            }
+
+            json.WriteEndObject();
+        }
+
+        if (settings is { Count: > 0 })
+        {
+            json.WriteStartObject("settings"u8);
+            foreach (var (name, value) in settings)
+            {
+                json.WriteString(name, value);
             }
 
             json.WriteEndObject();

@@ -1,4 +1,5 @@
 using System.Security.Authentication;
+using MongoDB.Bson;
 using MongoDB.Driver;
 
 namespace Testbed.Clients.Mongo;
@@ -17,22 +18,48 @@ internal static class MongoFaults
     private const int NotPrimaryNoSecondaryOk = 13435;
     private const int NotPrimaryOrSecondary = 13436;
 
-    public static StoreFault Unconfirmed { get; } = new("the write concern was not satisfied");
+    public static StoreFault NotPrimary { get; } =
+        new("the node is not the primary", NothingDone: true) { IsStandby = true };
 
     public static StoreFault Of(Exception exception) => exception switch
     {
-        MongoCommandException error when error is MongoWriteConcernException || error.Result?.Contains("writeConcernError") == true =>
-            Unconfirmed,
+        StoreFaultException known => known.Fault,
+        MongoCommandException error when error.Result?.GetValue("writeConcernError", null) is { } concern =>
+            Unconfirmed(concern),
+        MongoWriteConcernException error => Unconfirmed(error.Result),
         MongoAuthenticationException => StoreFault.OfLogin(exception),
-        MongoCommandException { Code: Unauthorized } =>
-            StoreFault.OfLogin(exception) with { Reason = "not authorized", NothingDone = true, IsTransient = false },
+        MongoCommandException { Code: Unauthorized } error => Denied(error),
         MongoCommandException { Code: NotWritablePrimary or NotPrimaryNoSecondaryOk or NotPrimaryOrSecondary } =>
-            new("the node is not the primary", NothingDone: true),
-        MongoCommandException error => Of(error.Code),
+            NotPrimary,
+        MongoCommandException { Result: { } result } => Of(result),
         MongoConnectionPoolPausedException => new("no connection", NothingDone: true),
         _ when exception.GetBaseException() is AuthenticationException => StoreFault.OfLogin(exception),
-        _ => StoreFault.Broken,
+        MongoConnectionException or IOException or TimeoutException or ObjectDisposedException => StoreFault.Broken,
+        _ => new($"driver error {exception.GetType().Name}") { Words = exception.Message },
     };
 
-    public static StoreFault Of(int code) => new($"MongoDB error {code}");
+    /// <summary>Classifies a failed command's response, or an entry of its <c>writeErrors</c>.</summary>
+    public static StoreFault Of(BsonValue error) =>
+        new($"MongoDB error {error.AsBsonDocument.GetValue("code", 0)}")
+        {
+            Words = error.AsBsonDocument.GetValue("errmsg", "").AsString,
+        };
+
+    public static StoreFault Unconfirmed(BsonValue error)
+    {
+        var fault = Of(error);
+        return fault with { Reason = $"the write concern was not satisfied ({fault.Reason})" };
+    }
+
+    private static StoreFault Denied(MongoCommandException error)
+    {
+        // The server goes on to quote the whole command.
+        var words = error.ErrorMessage.Split(" to execute command {")[0];
+        return new StoreFault($"MongoDB error {Unauthorized}", NothingDone: true, IsTransient: false)
+        {
+            Words = words,
+            Mistake = $"denied access ({words}); set the client settings 'user' and 'password', and a 'database' in "
+                + "which that user has the role readWrite",
+        };
+    }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using MongoDB.Bson;
 using Testbed.Client;
@@ -9,36 +8,34 @@ namespace Testbed.Clients.Mongo;
 /// <summary>A MongoDB client that stores each key as a document. Only replica reads go to secondaries.</summary>
 internal sealed class MongoStoreClient : RoutingClient
 {
-    private const string WriteSetting = "write_concern";
-    private const string ReadSetting = "read_concern";
     private const string Collection = "testbed_kv";
 
     private static readonly StoreFault Raced = new("the key was modified concurrently", NothingDone: true) { DoubtsNode = false };
 
     private readonly MongoNode[] _nodes;
     private readonly string _database;
-    private readonly BsonValue _writeConcern;
+    private readonly MongoConcerns _concerns;
     private string? _readConcern;
 
     public MongoStoreClient(ExternalClientOptions options)
         : base(options)
     {
         _database = options.Settings.GetValueOrDefault(DatabaseSetting, "test");
-        _writeConcern = WriteConcernOf(options.Settings.GetValueOrDefault(WriteSetting, "majority"));
-        _readConcern = options.Settings.GetValueOrDefault(ReadSetting);
-        if (_readConcern is not (null or "local" or "majority" or "linearizable"))
+        if (_database.Length == 0 || _database.AsSpan().ContainsAny("/\\. \"$\0"))
         {
-            throw new ExternalClientException(
-                $"the client setting '{ReadSetting}' must be 'local', 'majority' or 'linearizable'; got '{_readConcern}'");
+            throw new ExternalClientException($"'{_database}' is not a valid name for a MongoDB database; "
+                + $"choose a client setting '{DatabaseSetting}' without spaces and without any of /\\.\"$");
         }
 
+        _concerns = new MongoConcerns(options.Settings);
+        _readConcern = _concerns.Read;
         _nodes = [.. options.Nodes.Select(node => new MongoNode(node, options))];
         Search();
     }
 
     public static IReadOnlyList<string> Settings { get; } =
     [
-        DatabaseSetting, PoolSetting, WriteSetting, ReadSetting, MongoNode.LoginSetting,
+        DatabaseSetting, PoolSetting, .. MongoConcerns.Settings, .. MongoNode.Settings,
         ExternalClientOptions.ReplicaReadsSetting, .. ClientSecurity.Settings,
     ];
 
@@ -50,14 +47,28 @@ internal sealed class MongoStoreClient : RoutingClient
 
     protected override async Task<bool> ServesAsync(int node, CancellationToken cancel)
     {
-        var hello = await _nodes[node].RunAsync(MongoNode.Admin, new("hello", 1), cancel).ConfigureAwait(false);
-        if (!hello["isWritablePrimary"].AsBoolean)
+        var hello = await _nodes[node].HelloAsync(cancel).ConfigureAwait(false);
+        if (!hello.IsPrimary)
         {
-            return false;
+            // A single address may be a DNS name or a proxy that leads only new connections to the new primary.
+            if (_nodes.Length == 1 && HasServed && hello.Primary is not null)
+            {
+                _nodes[node].Redial();
+            }
+
+            var words = hello.Primary is { } primary ? $"a secondary reports {primary} as the primary" : null;
+            throw new StoreFaultException(MongoFaults.NotPrimary with { Words = words });
         }
 
-        // A standalone server rejects linearizable reads. Members have a "setName", and routers have a "msg".
-        _readConcern ??= hello.Contains("setName") || hello.Contains("msg") ? "linearizable" : "local";
+        if (!HasServed)
+        {
+            // Find out now whether the user may use the database.
+            var find = new BsonDocument { { "find", Collection }, { "filter", new BsonDocument("_id", "") } };
+            await _nodes[node].RunAsync(_database, find, cancel).ConfigureAwait(false);
+        }
+
+        // A standalone server rejects linearizable reads.
+        _readConcern ??= hello.IsStandalone ? "local" : "linearizable";
         return true;
     }
 
@@ -69,16 +80,16 @@ internal sealed class MongoStoreClient : RoutingClient
             return (await ReadAsync(node, call, cancel).ConfigureAwait(false), null);
         }
 
-        var command = WriteOf(call).Add("writeConcern", new BsonDocument("w", _writeConcern));
-        var response = await RunAsync(node, command, call, cancel).ConfigureAwait(false);
-        if (response.Contains("writeConcernError"))
+        var command = WriteOf(call).Add("writeConcern", _concerns.Write(call.TimeoutMillis));
+        var response = await RunAsync(node, command, call, isWrite: true, cancel).ConfigureAwait(false);
+        if (response.TryGetValue("writeConcernError", out var concern))
         {
-            return (null, MongoFaults.Unconfirmed);
+            return (null, MongoFaults.Unconfirmed(concern));
         }
 
-        if (response.TryGetValue("writeErrors", out var errors) && errors[0]["code"].ToInt32() is var code and not MongoFaults.DuplicateKey)
+        if (response.TryGetValue("writeErrors", out var errors) && errors[0]["code"].ToInt32() != MongoFaults.DuplicateKey)
         {
-            return (null, MongoFaults.Of(code));
+            return (null, MongoFaults.Of(errors[0]));
         }
 
         if (response["n"].ToInt32() > 0)
@@ -124,7 +135,7 @@ internal sealed class MongoStoreClient : RoutingClient
             command.Add("sort", new BsonDocument("_id", 1)).Add("limit", call.ScanLimit).Add("batchSize", call.ScanLimit + 1L);
         }
 
-        var response = await RunAsync(node, command, write: null, cancel).ConfigureAwait(false);
+        var response = await RunAsync(node, command, call, isWrite: false, cancel).ConfigureAwait(false);
         var found = response["cursor"]["firstBatch"].AsBsonArray;
         if (!isScan)
         {
@@ -142,14 +153,16 @@ internal sealed class MongoStoreClient : RoutingClient
     }
 
     /// <summary>
-    /// Runs a command, which continues after a timeout. Cancelling it would close its connection, and the reconnects
-    /// would add to the load of a server that is already slow.
+    /// Runs a command, and leaves it to the server to end it after a timeout. Cancelling it would close its connection,
+    /// and the reconnects would add to the load of a server that is already slow.
     /// </summary>
     private async Task<BsonDocument> RunAsync(
-        int node, BsonDocument command, StoreCall? write, CancellationToken cancel)
+        int node, BsonDocument command, StoreCall call, bool isWrite, CancellationToken cancel)
     {
-        await _nodes[node].FreeConnections.WaitAsync(cancel).ConfigureAwait(false);
-        write?.IsWritten = true;
+        var connections = isWrite ? _nodes[node].FreeForWrites : _nodes[node].FreeForReads;
+        await connections.WaitAsync(cancel).ConfigureAwait(false);
+        call.IsWritten = isWrite;
+        command.Add("maxTimeMS", call.TimeoutMillis);
         return await RunToEndAsync().WaitAsync(cancel).ConfigureAwait(false);
 
         async Task<BsonDocument> RunToEndAsync()
@@ -162,7 +175,7 @@ internal sealed class MongoStoreClient : RoutingClient
             finally
             {
                 Pooled.Leave();
-                _nodes[node].FreeConnections.Release();
+                connections.Release();
             }
         }
     }
@@ -185,15 +198,4 @@ internal sealed class MongoStoreClient : RoutingClient
 
     /// <summary>Returns the key with one character per byte, because MongoDB sorts binary data by length.</summary>
     private static BsonValue IdOf(StoreCall call) => Encoding.Latin1.GetString(call.Key);
-
-    private static BsonValue WriteConcernOf(string text)
-    {
-        if (int.TryParse(text, CultureInfo.InvariantCulture, out var nodes) && nodes > 0)
-        {
-            return nodes;
-        }
-
-        return text == "majority" ? text : throw new ExternalClientException(
-            $"the client setting '{WriteSetting}' must be 'majority' or a positive number of nodes; got '{text}'");
-    }
 }

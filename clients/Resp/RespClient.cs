@@ -13,8 +13,9 @@ namespace Testbed.Clients.Resp;
 /// </summary>
 internal sealed class RespClient : ExternalClient
 {
+    public const string SentinelsSetting = "sentinels";
+
     private const string WaitSetting = "wait";
-    private const string SentinelsSetting = "sentinels";
     private const string ServiceSetting = "service";
     private const string SentinelPasswordSetting = "sentinel_password";
 
@@ -27,7 +28,7 @@ internal sealed class RespClient : ExternalClient
     /// </summary>
     private const int MaxRedirects = 2;
 
-    private readonly ClientSecurity _security;
+    private readonly RespLogin _login;
     private readonly RespRoutes _routes;
     private readonly Sentinels? _sentinels;
     private readonly int _replicas;
@@ -40,7 +41,7 @@ internal sealed class RespClient : ExternalClient
         : base(options)
     {
         _replicas = Replicas(options.Settings.GetValueOrDefault(WaitSetting));
-        _security = new ClientSecurity(options);
+        _login = new RespLogin(options);
         var service = options.Settings.GetValueOrDefault(ServiceSetting);
         var listed = options.Settings.GetValueOrDefault(SentinelsSetting);
         if ((service is null) != (listed is null))
@@ -64,20 +65,20 @@ internal sealed class RespClient : ExternalClient
         _routes = new RespRoutes(
             watched.Length > 0 ? [] : nodes, Addresses(options.OwnNodes), options.PinnedNode is not null,
             (address, heard) => numbers.TryGetValue(address, out var number)
-                ? new RespNode(nodes[number], number, _security, heard, Denied, _stop.Token)
-                : new RespNode(address, ClientAnswer.OtherNode, _security, heard, Denied, _stop.Token),
+                ? new RespNode(nodes[number], number, _login, heard, Denied, _stop.Token)
+                : new RespNode(address, ClientAnswer.OtherNode, _login, heard, Denied, _stop.Token),
             IsUsable);
         _sentinels = watched.Length == 0 ? null : new Sentinels(
-            service!, options.Settings.GetValueOrDefault(SentinelPasswordSetting), _security, _routes.Follow,
-            reply => ReportFault($"a Sentinel replied {reply}; check {SentinelPasswordSetting} in client.settings"));
+            service!, options.Settings.GetValueOrDefault(SentinelPasswordSetting), _login.Security, _routes.Follow,
+            reply => ReportFault($"a Sentinel replied {reply}; check the client setting '{SentinelPasswordSetting}'"));
         _background = Task.WhenAll(watched.Distinct().Select(address => _sentinels!.WatchAsync(address, _stop.Token))
-            .Append(WatchTlsAsync(_security, [.. options.Nodes, .. sentinels], _stop.Token)));
+            .Append(WatchTlsAsync(_login.Security, [.. options.Nodes, .. sentinels], _stop.Token)));
     }
 
     /// <summary>The names of the settings that this client supports. See docs/guides/write-a-client.md.</summary>
     public static IReadOnlyList<string> Settings { get; } =
     [
-        WaitSetting, SentinelsSetting, ServiceSetting, SentinelPasswordSetting,
+        WaitSetting, SentinelsSetting, ServiceSetting, SentinelPasswordSetting, RoutingClient.DatabaseSetting,
         ExternalClientOptions.ReplicaReadsSetting, .. ClientSecurity.Settings,
     ];
 
@@ -108,7 +109,7 @@ internal sealed class RespClient : ExternalClient
         var (pause, redirects, isAsked) = (FirstPauseMillis, 0, false);
         for (var node = _routes.Choose(operation); ;)
         {
-            var fault = new RespFault(_sentinels?.WhyNone ?? "no connection", NothingDone: true, IsTransient: true);
+            RespFault fault;
             if (node?.Role is { } role)
             {
                 var writes = _replicas > 0 && !operation.IsRead ? node.Second(_replicas) : null;
@@ -135,13 +136,21 @@ internal sealed class RespClient : ExternalClient
                     continue;
                 }
             }
+            else
+            {
+                fault = new RespFault(_sentinels?.WhyNone ?? _routes.WhyNone(), NothingDone: true, IsTransient: true);
+                _routes.Redial();
+            }
 
             _routes.Doubt();
             var isUndone = fault.NothingDone || operation.IsRead;
             if (!isUndone || !fault.IsTransient || IsClosed || PendingCall.After(pause) >= deadline)
             {
                 var reason = IsClosed ? "client closed" : fault.Reason;
-                End(operation, new(isUndone ? Outcome.Failed : Outcome.Unknown, reason) { IsDenied = fault.IsDenied });
+                End(operation, new(isUndone ? Outcome.Failed : Outcome.Unknown, reason)
+                {
+                    IsDenied = fault.IsDenied, Words = IsClosed ? null : fault.Words,
+                });
                 return;
             }
 
@@ -189,18 +198,23 @@ internal sealed class RespClient : ExternalClient
 
     // Treat an authentication failure as a configuration error only until the first successful login. After that, it is
     // an ordinary store error.
-    private void Denied()
+    private void Denied(RespReply error)
     {
-        if (!_wasAdmitted)
+        if (_wasAdmitted || RespFault.Of(error).IsTransient)
         {
-            ReportFault(_security.Password is null
-                ? "the server requires a password (NOAUTH); set password in client.settings"
-                : "the server rejected the password (WRONGPASS); check user and password in client.settings");
+            return;
         }
+
+        var words = error.Text.Split(". ")[0].TrimEnd('.');
+        ReportFault(error.Error switch
+        {
+            "NOAUTH" => $"the server requires a password ({words}); set the client setting 'password'",
+            "WRONGPASS" => $"the server rejected the login ({words}); check the client settings 'user' and 'password'",
+            _ => $"the server refused the connection: {words}",
+        });
     }
 
-    private DnsEndPoint[] Addresses(IReadOnlyList<string> addresses) =>
-        [.. addresses.Select(address => HostAndPort.Parse(address, _security.UsesTls ? 6380 : 6379))];
+    private DnsEndPoint[] Addresses(IReadOnlyList<string> addresses) => [.. addresses.Select(_login.AddressOf)];
 
     private static int Replicas(string? setting) =>
         setting is null ? 0

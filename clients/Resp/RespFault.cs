@@ -34,6 +34,9 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
         ["NOPERM"] = false,
     };
 
+    /// <inheritdoc cref="ClientAnswer.Words"/>
+    public string? Words { get; private init; }
+
     /// <summary>True if authentication or authorization failed.</summary>
     public bool IsDenied { get; private init; }
 
@@ -49,7 +52,7 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
     public static RespFault Of(in RespReply reply) =>
         reply.Error is not { } word ? new RespFault("a reply of the wrong type", false, false)
         : Refusals.TryGetValue(word, out var passes)
-            ? new RespFault(word, true, passes) { IsDenied = word is "NOAUTH" or "NOPERM" }
+            ? new RespFault(word, true, passes) { IsDenied = word is "NOAUTH" or "NOPERM", Words = reply.Text[word.Length..] }
         : new RespFault("server error: " + Phrase(reply.Text), false, false);
 
     /// <summary>

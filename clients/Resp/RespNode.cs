@@ -3,10 +3,6 @@ using Testbed.Clients.Connections;
 
 namespace Testbed.Clients.Resp;
 
-/// <summary>The role that a node reported, and the connection on which it did so.</summary>
-/// <param name="Slots">The node's slot map, or null if it is not part of a Redis Cluster.</param>
-internal sealed record RespRole(RespConnection Connection, bool IsReplica, HashSlots[]? Slots);
-
 /// <summary>
 /// Maintains a connection to one Redis server. Queries the server's role once per second, and after a failed operation.
 /// </summary>
@@ -20,24 +16,28 @@ internal sealed class RespNode : IDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RolePeriod = TimeSpan.FromSeconds(1);
 
-    private readonly ClientSecurity _security;
+    private readonly RespLogin _login;
     private readonly CancellationTokenSource _stop;
     private readonly Lock _lock = new();
     private volatile TaskCompletionSource _doubted = NewSignal();
     private volatile RespRole? _role;
     private volatile bool _wasTried;
+    private volatile string? _refusal;
+    private int _isRedialing;
     private ReplicatedWrites? _second;
     private long _silentFrom = long.MaxValue;
 
     /// <param name="number">The node index to report in <see cref="ClientAnswer.Node"/>.</param>
     /// <param name="heard">Called whenever the node reports its role, before <c>Role</c> is updated. Returns true if
     /// the client may use the node.</param>
-    /// <param name="denied">Called when the password is missing or wrong.</param>
+    /// <param name="denied">Called with the server's error when it refuses a connection.</param>
     public RespNode(
-        DnsEndPoint address, int number, ClientSecurity security, Func<RespRole, bool> heard, Action denied,
+        DnsEndPoint address, int number, RespLogin login, Func<RespRole, bool> heard, Action<RespReply> denied,
         CancellationToken stop)
     {
-        (Address, Number, _security) = (address, number, security);
+        Address = address;
+        Number = number;
+        _login = login;
         _stop = CancellationTokenSource.CreateLinkedTokenSource(stop);
         _ = Task.Run(() => WatchAsync(heard, denied), CancellationToken.None);
     }
@@ -58,6 +58,35 @@ internal sealed class RespNode : IDisposable
     /// </summary>
     public bool IsPrimary => Role is { IsReplica: false } && Environment.TickCount64 < Volatile.Read(ref _silentFrom);
 
+    /// <summary>The error with which the server refused the last connection, or null.</summary>
+    public string? Refusal => _refusal;
+
+    /// <summary>
+    /// Reconnects if the address now leads to another primary. After a failover behind a DNS name or a proxy, only new
+    /// connections reach the new primary.
+    /// </summary>
+    public async Task RedialAsync()
+    {
+        if (Role is not { Slots: null } || Interlocked.Exchange(ref _isRedialing, 1) == 1)
+        {
+            return;
+        }
+
+        using (var trial = Connect(null))
+        {
+            var found = await RespRole.AskAsync(trial, Address, _login.SendAsync(trial), AnswerMillis)
+                .ConfigureAwait(false);
+            if (found is { IsReplica: false, Refusal: null } && Role is { } known
+                && (known.IsReplica || known.Identity != found.Identity))
+            {
+                known.Connection.Dispose();
+            }
+        }
+
+        await Task.Delay(Pause).ConfigureAwait(false);
+        Volatile.Write(ref _isRedialing, 0);
+    }
+
     public void Doubt()
     {
         Interlocked.CompareExchange(ref _silentFrom, PendingCall.After(AnswerMillis), long.MaxValue);
@@ -74,7 +103,8 @@ internal sealed class RespNode : IDisposable
         {
             if (_second is not { Connection.IsClosed: false })
             {
-                _second = new ReplicatedWrites(Connect(null).Connection, replicas);
+                _second = new ReplicatedWrites(Connect(null), replicas);
+                _ = LogInOrCloseAsync(_second.Connection);
                 if (replicas == 0)
                 {
                     _ = _second.Connection.AskAsync(long.MaxValue, "READONLY");
@@ -89,50 +119,28 @@ internal sealed class RespNode : IDisposable
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>
-    /// Returns true for a replica, or null if the server does not reply. A server that reports no role counts as a
-    /// standalone primary.
-    /// </summary>
-    private static async Task<bool?> IsReplicaAsync(RespConnection connection, RespReply info)
+    private RespConnection Connect(Action? closed) => new(Address, _login.Security, closed, _stop.Token);
+
+    private async Task LogInOrCloseAsync(RespConnection connection)
     {
-        if (!info.IsError)
+        if (await _login.SendAsync(connection).ConfigureAwait(false) is not null)
         {
-            return info.Text.Split("\r\n").Any(line => line is "role:slave" or "role:replica");
+            connection.Dispose();
         }
-
-        // INFO is in the ACL category @dangerous, which application users often lack. Every user may send HELLO.
-        var hello = await connection.AskAsync(PendingCall.After(MaxSilenceMillis), "HELLO", "2").ConfigureAwait(false);
-        if (hello is null)
-        {
-            return null;
-        }
-
-        return (hello.Value.Items ?? []).Chunk(2).Any(field => field is [{ Text: "role" }, { Text: "replica" }]);
     }
 
-    private (RespConnection Connection, Task<RespReply?>? Login) Connect(Action? closed)
-    {
-        var connection = new RespConnection(Address, _security, closed, _stop.Token);
-        return (connection, (_security.User, _security.Password) switch
-        {
-            (null, null) => null,
-            (null, var password) => connection.AskAsync(long.MaxValue, "AUTH", password),
-            var (user, password) => connection.AskAsync(long.MaxValue, "AUTH", user, password ?? ""),
-        });
-    }
-
-    private async Task WatchAsync(Func<RespRole, bool> heard, Action denied)
+    private async Task WatchAsync(Func<RespRole, bool> heard, Action<RespReply> denied)
     {
         while (!_stop.IsCancellationRequested)
         {
-            var (connection, login) = Connect(Doubt);
+            var connection = Connect(Doubt);
+            var login = _login.SendAsync(connection);
             for (var millis = AnswerMillis; ; millis = MaxSilenceMillis)
             {
                 _doubted = NewSignal();
-                var asking = connection.AskAsync(PendingCall.After(millis), "INFO", "replication");
-                var cluster = await connection.AskAsync(PendingCall.After(millis), "CLUSTER", "NODES")
-                    .ConfigureAwait(false);
-                if (await asking.ConfigureAwait(false) is not { } info || cluster is not { } nodes)
+                var role = await RespRole.AskAsync(connection, Address, login, millis).ConfigureAwait(false);
+                _refusal = role?.Refusal is { } error ? RespFault.Of(error).Reason : null;
+                if (role is null)
                 {
                     // Stop making operations wait for this slow node, but keep the connection: a new one would be no
                     // faster.
@@ -145,20 +153,12 @@ internal sealed class RespNode : IDisposable
                     continue;
                 }
 
-                if (info.Error == "NOAUTH"
-                    || (login is not null && await login.ConfigureAwait(false) is { Error: "WRONGPASS" }))
+                if (role.Refusal is { } refusal)
                 {
-                    denied();
+                    denied(refusal);
                     break;
                 }
 
-                if (await IsReplicaAsync(connection, info).ConfigureAwait(false) is not { } isReplica)
-                {
-                    break;
-                }
-
-                var slots = nodes.IsError ? null : HashSlots.Parse(nodes.Text, Address);
-                var role = new RespRole(connection, isReplica, slots);
                 _role = heard(role) ? role : null;
                 _wasTried = true;
                 Volatile.Write(ref _silentFrom, long.MaxValue);

@@ -55,6 +55,26 @@ internal sealed class RespRoutes
         }
     }
 
+    /// <summary>Looks for a primary through new connections, unless one is connected.</summary>
+    public void Redial()
+    {
+        if (!Array.Exists(_candidates, node => node.IsPrimary))
+        {
+            Array.ForEach(_candidates, node => _ = node.RedialAsync());
+        }
+    }
+
+    /// <summary>Explains why <see cref="Choose"/> found no node.</summary>
+    public string WhyNone()
+    {
+        if (Array.TrueForAll(_candidates, node => node.Role is { IsReplica: true }))
+        {
+            return "no primary";
+        }
+
+        return _candidates.Select(node => node.Refusal).FirstOrDefault(why => why is not null) ?? "no connection";
+    }
+
     /// <summary>Returns the node for an operation, or null if none is available.</summary>
     public RespNode? Choose(KvOperation operation)
     {

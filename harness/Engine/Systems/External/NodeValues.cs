@@ -67,6 +67,8 @@ internal sealed class NodeValues
     /// <summary>The client addresses of all nodes.</summary>
     public IReadOnlyList<string> Addresses => _lists["nodes"];
 
+    private Dictionary<string, string> ClientSettings => field ??= ExpandClientSettings();
+
     public string this[string name] { get => _values[name]; set => _values[name] = value; }
 
     public string Redact(string text) => _file.Secrets.Redact(text);
@@ -75,12 +77,15 @@ internal sealed class NodeValues
     public INodeQueries OpenQueries()
     {
         var open = _file.Client.Kind.OpenQueries
-            ?? throw new UsageException("'query' requires a client of kind postgres, mysql or mongodb; use 'command'");
+            ?? throw new UsageException("'query' requires a client of kind postgres, mysql, mongodb or resp; use 'command'");
         return open(new ExternalClientOptions
         {
-            Nodes = [Place!.Address], Seed = 0, Directory = _file.Here, Settings = _file.Client.Expand(this),
+            Nodes = [Place!.Address], Seed = 0, Directory = _file.Here, Settings = ClientSettings,
         });
     }
+
+    /// <inheritdoc cref="ClientKind.LoginText"/>
+    public string? LoginText() => _file.Client.Kind.LoginText?.Invoke(ClientSettings);
 
     public void NarrowNodesTo(string address) => (_values["nodes"], _lists["nodes"]) = (address, [address]);
 
@@ -115,6 +120,18 @@ internal sealed class NodeValues
         Expand(words) is [var name, ..] all ? [_file.Find(name, this["program"]) ?? name, .. all.Skip(1)] : [];
 
     private static string Text(IFormattable number) => number.ToString(null, CultureInfo.InvariantCulture);
+
+    /// <summary>Expands the client's settings for a probe, which needs no addresses of other nodes.</summary>
+    private Dictionary<string, string> ExpandClientSettings()
+    {
+        var values = new NodeValues(_file, this["program"], [Place!]);
+        foreach (var port in Placeholders.Ports(_file.Texts))
+        {
+            values[Placeholders.All + port] = "";
+        }
+
+        return _file.Client.Expand(values);
+    }
 
     private Dictionary<string, string> Common() => new(_file.Variables) { ["here"] = _file.Here };
 

@@ -189,6 +189,17 @@ internal record Probe : JsonSection
         }
     }
 
+    /// <summary>Skips the reply, because the client reports a failed login.</summary>
+    private static async Task LogInAsync(Stream stream, string login, CancellationToken cancel)
+    {
+        await stream.WriteAsync(Encoding.UTF8.GetBytes(login), cancel).ConfigureAwait(false);
+        var last = new byte[1];
+        while (last[0] != '\n')
+        {
+            await stream.ReadExactlyAsync(last, cancel).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>
     /// Sends the text over TCP, then reads until the pattern matches or the node closes the connection.
     /// </summary>
@@ -208,6 +219,12 @@ internal record Probe : JsonSection
         if (stream is SslStream tls)
         {
             await tls.AuthenticateAsClientAsync(security!.Tls(host), cancel).ConfigureAwait(false);
+        }
+
+        // Steps on nodes that the harness started may need more privileges than the client's user has.
+        if ((this is not ClusterStep || node.Place is { IsAddressOnly: true }) && node.LoginText() is { } login)
+        {
+            await LogInAsync(stream, login, cancel).ConfigureAwait(false);
         }
 
         await stream.WriteAsync(Encoding.UTF8.GetBytes(node.Expand(Send)), cancel).ConfigureAwait(false);

@@ -1,0 +1,50 @@
+using MongoDB.Bson;
+
+namespace Testbed.Clients.Mongo;
+
+/// <summary>A server's response to the command <c>hello</c>, which needs no privileges.</summary>
+internal sealed class MongoHello(BsonDocument response)
+{
+    public bool IsPrimary => response["isWritablePrimary"].ToBoolean();
+
+    public string? SetName => Text("setName");
+
+    /// <summary>The address of the replica set's primary, or null if this server knows none.</summary>
+    public string? Primary => Text("primary");
+
+    public bool IsStandalone => IsPrimary && SetName is null && !IsRouter;
+
+    /// <summary>True if the server waits to become a member of a replica set.</summary>
+    public bool IsUninitiated => response.Contains("isreplicaset");
+
+    private bool IsRouter => Text("msg") == "isdbgrid";
+
+    public NodeSurvey Survey(MongoConcerns concerns)
+    {
+        if (!IsPrimary)
+        {
+            var isArbiter = response.GetValue("arbiterOnly", false).ToBoolean();
+            return new NodeSurvey(null, []) { Primary = Primary, IsArbiter = isArbiter };
+        }
+
+        if (IsRouter)
+        {
+            return new NodeSurvey("router", [.. concerns.Caveats(members: null)]);
+        }
+
+        if (IsStandalone)
+        {
+            var process = response.GetValue("topologyVersion", null)?["processId"];
+            var reads = new Caveat(
+                Weakness.UnsafeReads, "a standalone MongoDB lets reads see writes that a crash can still undo");
+            return new NodeSurvey($"{process}", [.. concerns.Caveats(members: 1), reads]);
+        }
+
+        var members = Count("hosts") + Count("passives") + Count("arbiters");
+        return new NodeSurvey($"{SetName} {response["hosts"]}", [.. concerns.Caveats(members)]);
+    }
+
+    private string? Text(string name) => response.GetValue(name, null)?.AsString;
+
+    private int Count(string name) => response.GetValue(name, null)?.AsBsonArray.Count ?? 0;
+}

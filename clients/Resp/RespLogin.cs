@@ -1,0 +1,64 @@
+using System.Globalization;
+using System.Net;
+using System.Text;
+using Testbed.Clients.Connections;
+
+namespace Testbed.Clients.Resp;
+
+/// <summary>The commands with which every connection to a Redis server begins.</summary>
+internal sealed class RespLogin
+{
+    private readonly string[]? _select;
+
+    public RespLogin(ExternalClientOptions options)
+    {
+        Security = new ClientSecurity(options);
+        var text = options.Settings.GetValueOrDefault(RoutingClient.DatabaseSetting, "0");
+        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var database))
+        {
+            throw new ExternalClientException(
+                $"the client setting '{RoutingClient.DatabaseSetting}' must be a number, such as 0; got '{text}'");
+        }
+
+        // Some proxies and users cannot select even the default database.
+        _select = database == 0 ? null : ["SELECT", database.ToString(CultureInfo.InvariantCulture)];
+    }
+
+    public ClientSecurity Security { get; }
+
+    /// <summary>Returns the encoded AUTH command, or null if the settings contain no login.</summary>
+    public static string? TextOf(IReadOnlyDictionary<string, string> settings) =>
+        AuthCommand(settings.GetValueOrDefault("user"), settings.GetValueOrDefault("password")) is { } words
+            ? $"*{words.Length}\r\n" + string.Concat(words.Select(word => $"${Encoding.UTF8.GetByteCount(word)}\r\n{word}\r\n"))
+            : null;
+
+    public DnsEndPoint AddressOf(string text) => HostAndPort.Parse(text, Security.UsesTls ? 6380 : 6379);
+
+    /// <summary>
+    /// Queues the commands before it returns, so that the caller can pipeline its own. The result is the server's error
+    /// if it refused the user or the database, and otherwise null.
+    /// </summary>
+    public async Task<RespReply?> SendAsync(RespConnection connection)
+    {
+        var authenticating = AskAsync(AuthCommand(Security.User, Security.Password));
+        var selecting = AskAsync(_select);
+
+        // A server that needs no password replies with another error, and can be used.
+        if (await authenticating.ConfigureAwait(false) is { Error: "WRONGPASS" } refusal)
+        {
+            return refusal;
+        }
+
+        return await selecting.ConfigureAwait(false) is { IsError: true } error ? error : null;
+
+        Task<RespReply?> AskAsync(string[]? command) =>
+            command is null ? Task.FromResult<RespReply?>(null) : connection.AskAsync(long.MaxValue, command);
+    }
+
+    private static string[]? AuthCommand(string? user, string? password) => (user, password) switch
+    {
+        ([_, ..], _) => ["AUTH", user, password ?? ""],
+        (_, [_, ..]) => ["AUTH", password],
+        _ => null,
+    };
+}

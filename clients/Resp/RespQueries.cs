@@ -1,0 +1,63 @@
+using System.Globalization;
+using System.Net;
+
+namespace Testbed.Clients.Resp;
+
+/// <summary>Sends probes to a Redis server. Each uses a new connection, and so sees what a new client would.</summary>
+internal sealed class RespQueries : INodeQueries
+{
+    private readonly RespLogin _login;
+    private readonly DnsEndPoint _address;
+    private readonly bool _hasSentinels;
+
+    public RespQueries(ExternalClientOptions options)
+    {
+        _login = new RespLogin(options);
+        _address = _login.AddressOf(options.Nodes[0]);
+        _hasSentinels = options.Settings.GetValueOrDefault(RespClient.SentinelsSetting) is [_, ..];
+    }
+
+    /// <summary>Sends a command whose words are separated by spaces. Each item of the reply gets a line.</summary>
+    public async Task<string> QueryAsync(string query, CancellationToken cancel)
+    {
+        using var connection = new RespConnection(_address, _login.Security, null, cancel);
+        var reply = await _login.SendAsync(connection).ConfigureAwait(false)
+            ?? await connection.AskAsync(long.MaxValue, query.Split(' ')).ConfigureAwait(false)
+            ?? throw new IOException("no connection");
+        return reply.IsError ? throw new IOException(reply.Text) : TextOf(reply);
+    }
+
+    public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
+    {
+        // The Sentinels choose the primary, whatever the nodes say.
+        if (_hasSentinels)
+        {
+            return null;
+        }
+
+        using var connection = new RespConnection(_address, _login.Security, null, cancel);
+        var role = await RespRole.AskAsync(connection, _address, _login.SendAsync(connection), int.MaxValue)
+            .ConfigureAwait(false);
+        return role switch
+        {
+            // The client finds all shards of a Redis Cluster through any of its nodes.
+            { Slots: not null } => new NodeSurvey("cluster", []),
+            { IsReplica: true } => new NodeSurvey(null, []) { Primary = role.Primary },
+            { Identity: { } identity } => new NodeSurvey(identity, []),
+            _ => null,
+        };
+    }
+
+    public StoreFault FaultOf(Exception exception) => StoreFault.Broken;
+
+    public void Dispose()
+    {
+    }
+
+    private static string TextOf(RespReply reply) => reply switch
+    {
+        { Items: { } items } => string.Join('\n', items.Select(TextOf)),
+        { Type: ':' } => reply.Number.ToString(CultureInfo.InvariantCulture),
+        _ => reply.Text,
+    };
+}
