@@ -9,7 +9,7 @@ jobs:
       fail-fast: false
       matrix:
         part: [quick, unit, concurrent, serial]
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
@@ -30,7 +30,7 @@ jobs:
           if-no-files-found: ignore
   packages:
     if: github.event_name == 'push'
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7

@@ -14,7 +14,7 @@ jobs:
       fail-fast: false
       matrix:
         part: [quick, unit]
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
@@ -31,7 +31,7 @@ jobs:
           done | tee -a "$GITHUB_ENV" "$GITHUB_STEP_SUMMARY"
       - run: env -u TESTBED_TESTS bash .ci/run ${{ matrix.part }}
   docker:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
@@ -43,7 +43,7 @@ jobs:
         run: sudo ln -sf "$(docker info --format '{{range .ClientInfo.Plugins}}{{if eq .Name "compose"}}{{.Path}}{{end}}{{end}}')" /usr/local/bin/docker-compose
       - run: dotnet test -c Release --project tests/EndToEnd --filter-namespace '*.Docker' '*.Compose'
   kubernetes:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     env:
       TESTBED_KUBECONFIG: /tmp/kubeconfig
@@ -62,7 +62,7 @@ jobs:
       - run: kind load image-archive /tmp/testbed.tar
       - run: dotnet test -c Release --no-build --project tests/EndToEnd --filter-namespace '*.Kubernetes'
   upgrade:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
@@ -78,7 +78,7 @@ jobs:
           name: upgrade-runs
           path: artifacts/releases/runs
   findings:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The findings name the versions of Debian 12. The init process reaps the processes that killed nodes leave.
     container:
@@ -110,7 +110,7 @@ jobs:
           name: findings-runs
           path: artifacts/findings/results
   wine:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
@@ -150,7 +150,7 @@ jobs:
       - run: env -u CI dotnet test -c Release --max-parallel-test-modules 1
         if: ${{ !cancelled() }}
   advisories:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v7

@@ -31,11 +31,12 @@ internal static partial class HarnessContainer
 
     /// <summary>
     /// Reads the id from a mount table. Docker mounts /etc/hostname from the directory of the container that owns the
-    /// network namespace. The host name itself can be overridden, and cgroup v2 hides the id.
+    /// network namespace. The host name itself can be overridden, and cgroup v2 hides the id. Podman uses the
+    /// subdirectory userdata.
     /// </summary>
     internal static string? IdIn(string mounts) =>
         HostnameMount().Match(mounts) is { Success: true } mount ? mount.Groups[1].Value : null;
 
-    [GeneratedRegex("/([0-9a-f]{64})/hostname /etc/hostname ")]
+    [GeneratedRegex("/([0-9a-f]{64})/(?:userdata/)?hostname /etc/hostname ")]
     private static partial Regex HostnameMount();
 }

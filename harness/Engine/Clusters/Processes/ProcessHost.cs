@@ -49,6 +49,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     private IReadOnlyList<int> _ports = [];
     private NodeUser? _user;
     private string? _movedData;
+    private string? _whyMoved;
     private Cluster? _cluster;
     private LinkController? _links;
     private Dictionary<string, ConnectRedirect> _redirects = [];
@@ -66,7 +67,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
             List<string> notes = [];
             if (_movedData is not null)
             {
-                notes.Add($"the nodes' data was stored in {SharedTemporary}, because the user {_user!.Name} cannot access the run directory");
+                notes.Add($"the nodes' data was stored in {SharedTemporary}, because {_whyMoved}");
             }
 
             if (_redirects.Count > 0)
@@ -305,7 +306,8 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         {
             Directory.CreateDirectory(options.LogDirectory);
             DataDirectories.Make(DataDirectory);
-            if (_user is not null && !await _user.ReachesAsync(DataDirectory, cancel).ConfigureAwait(false))
+            _whyMoved = await WhyUnreachableAsync(cancel).ConfigureAwait(false);
+            if (_whyMoved is not null)
             {
                 DataDirectories.RemoveNodes(DataDirectory);
                 _movedData = Path.Combine(SharedTemporary, $"testbed-{Guid.NewGuid():N}"[..20]);
@@ -322,6 +324,19 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         {
             throw new ClusterStartException("cannot create the cluster's directories: " + e.Message);
         }
+    }
+
+    /// <summary>Explains why the nodes cannot use the data directory. Returns null if they can.</summary>
+    private async Task<string?> WhyUnreachableAsync(CancellationToken cancel)
+    {
+        if (_user is not null && !await _user.ReachesAsync(DataDirectory, cancel).ConfigureAwait(false))
+        {
+            return $"the user {_user.Name} cannot access the run directory";
+        }
+
+        // Debian's profile for MariaDB 11.8 allows only the server's own directories and temporary ones.
+        var profile = "/etc/apparmor.d/" + Path.GetFileName(options.System.Program);
+        return kept is null && File.Exists(profile) ? $"the AppArmor profile {profile} may confine the nodes" : null;
     }
 
     private async Task StartProxyAsync(LinkPlan plan, string control, CancellationToken cancel)

@@ -52,6 +52,7 @@ public sealed class EngineVariantTests
         var id = new string('a', 64);
 
         Assert.Equal(id, HarnessContainer.IdIn($"9 1 8:1 /docker/containers/{id}/hostname /etc/hostname rw - ext4"));
+        Assert.Equal(id, HarnessContainer.IdIn($"9 1 0:2 /overlay-containers/{id}/userdata/hostname /etc/hostname rw"));
         Assert.Null(HarnessContainer.IdIn($"9 1 0:5 / /var/lib/docker/containers/{id}/mounts/shm rw - tmpfs"));
     }
 
