@@ -209,9 +209,13 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
 
     private DiskEvent? Map()
     {
-        const int Writable = 0x2, Anonymous = 0x20;
+        const int Writable = 0x2, Anonymous = 0x20, ValidatedSync = 0x80003;
         var writesFile = (call[Parameter.Protection] & Writable) != 0 && (call[Parameter.Flags] & Anonymous) == 0;
-        return writesFile ? OnDescriptor(DiskAction.Map) : null;
+        var mapping = writesFile ? OnDescriptor(DiskAction.Map) : null;
+
+        // The kernel refuses MAP_SHARED_VALIDATE with MAP_SYNC except on persistent memory. InnoDB probes for it so.
+        var needsDax = (call[Parameter.Flags] & ValidatedSync) == ValidatedSync;
+        return needsDax && mapping is { File.IsDax: false } ? null : mapping;
     }
 
     private List<DiskEvent> SyncsOfMappings()

@@ -44,6 +44,9 @@ internal sealed record FileLoss(string Path, long UnsyncedBytes, NameFate Name, 
     /// <summary>True if the node wrote to the file but never started a sync of it.</summary>
     public bool WasNeverSynced => UnsyncedBytes > 0 && History is { WasEmpty: true, SyncedAt: null, IsSyncHeld: false };
 
+    /// <summary>True if the node syncs the file, but had not synced its latest writes.</summary>
+    public bool HasLostTail => UnsyncedBytes > 0 && Name == NameFate.Kept && !WasNeverSynced;
+
     /// <summary>Describes the losses in the first few files, followed by the number of remaining files.</summary>
     public static string Describe(IReadOnlyList<FileLoss> files, long? origin)
     {

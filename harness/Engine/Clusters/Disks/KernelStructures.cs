@@ -20,6 +20,7 @@ internal readonly record struct FileTime(long Seconds, long Nanoseconds);
 /// <summary><c>struct statx</c>.</summary>
 [StructLayout(LayoutKind.Explicit, Size = 256)]
 internal readonly record struct FileStat(
+    [field: FieldOffset(8)] ulong AttributeFlags,
     [field: FieldOffset(16)] uint Links,
     [field: FieldOffset(20)] uint User,
     [field: FieldOffset(24)] uint Group,
@@ -31,6 +32,9 @@ internal readonly record struct FileStat(
     [field: FieldOffset(136)] ulong Device)
 {
     public FileKind Kind => (FileKind)(Mode & 0xF000);
+
+    /// <summary>True if the file is in persistent memory that is mapped directly (STATX_ATTR_DAX).</summary>
+    public bool IsDax => (AttributeFlags & 0x200000) != 0;
 
     /// <summary>Identifies the file. Includes the birth time, because file systems reuse inode numbers.</summary>
     public (ulong, FileTime) Identity => (Inode, Born);

@@ -19,6 +19,7 @@ internal sealed partial class SyncTally
     private readonly Lock _lock = new();
     private readonly SortedSet<string> _notes = new(StringComparer.Ordinal);
     private string? _neverSynced;
+    private string? _lostTail;
     private string? _missingFileSync;
     private string? _missingDirectorySync;
     private long _count;
@@ -56,11 +57,11 @@ internal sealed partial class SyncTally
 
     /// <summary>
     /// Describes the syncs that the store omitted, for use in the verdict. Null unless a power failure rolled back
-    /// directory changes out of order.
+    /// a file's tail, or directory changes out of order.
     /// </summary>
-    public string? Reordering => _missingFileSync is not null && _missingDirectorySync is not null
-        ? $"{_missingFileSync}; {_missingDirectorySync}"
-        : _missingFileSync ?? _missingDirectorySync;
+    public string? Reordering =>
+        string.Join("; ", new[] { _lostTail, _missingFileSync, _missingDirectorySync }.OfType<string>()) is [_, ..] all
+            ? all : null;
 
     public void BeginMeasuring()
     {
@@ -80,13 +81,22 @@ internal sealed partial class SyncTally
 
     public void NoteLosses(string node, Rollback undone)
     {
-        var files = undone.Files.Where(file => file.WasNeverSynced).ToList();
+        var suspects = undone.Files;
+        if (suspects.MaxBy(file => file.UnsyncedBytes) is { HasLostTail: true } log)
+        {
+            // A log's lost tail explains lost writes better than a pid file or a temporary file does. A renamed file
+            // stays a suspect, because that is how stores replace their data.
+            _lostTail = $"{node} lost the most unsynced data in {log.Describe(MeasuredFrom)}";
+            suspects = [.. suspects.Where(file => file.History.RenamedFrom is not null)];
+        }
+
+        var files = suspects.Where(file => file.WasNeverSynced).ToList();
         if (files.Count > 0)
         {
             _neverSynced ??= $"{node} lost files that it had never synced ({FileLoss.Describe(files, MeasuredFrom)})";
         }
 
-        var reordered = undone.Files.Where(file => file.IsReordered).ToList();
+        var reordered = suspects.Where(file => file.IsReordered).ToList();
         var unsynced = files.FindAll(file => file is { IsReordered: true, Name: NameFate.Lost });
         if (unsynced.Count > 0)
         {

@@ -41,6 +41,9 @@ public sealed class DiskFaultTests
     [InlineData("f = os.open('log', os.O_WRONLY | os.O_APPEND | os.O_DSYNC)", "os.write(f, line)")]
     [InlineData("f = os.open('log', os.O_WRONLY | os.O_APPEND)", "os.pwritev(f, [line], 0, os.RWF_DSYNC)")]
     [InlineData("f = open('log', 'r+b'); f.truncate(1 << 20); m = mmap.mmap(f.fileno(), 0)", "m.write(line); m.flush()")]
+    [InlineData(
+        "f = os.open('log', os.O_RDWR); os.ftruncate(f, 32 << 20); ctypes.CDLL(None).mmap(None, 32 << 20, 3, 0x80003, f, None)",
+        "os.write(f, line); os.fsync(f)")]
     [Slow]
     public async Task Other_ways_to_make_a_write_durable_lose_nothing_either(string open, string write)
     {

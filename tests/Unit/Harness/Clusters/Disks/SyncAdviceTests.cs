@@ -5,6 +5,26 @@ namespace Testbed.Tests.Unit.Clusters;
 public sealed class SyncAdviceTests
 {
     [Theory]
+    [InlineData(null, false)]
+    [InlineData("other.tmp", true)]
+    public void A_logs_lost_tail_is_named_first_and_only_renamed_files_beside_it(string? renamedFrom, bool namesOther)
+    {
+        var created = new FileHistory { WasEmpty = true, RenamedFrom = renamedFrom };
+        FileLoss[] losses =
+        [
+            new("other", 6, NameFate.Lost, created) { IsReordered = true },
+            new("redo", 90_000, NameFate.Kept, new FileHistory { SyncedAt = 1 }),
+        ];
+
+        var tally = new SyncTally();
+        tally.NoteLosses("n0", new Rollback(losses, 0));
+
+        Assert.StartsWith("n0 lost the most unsynced data in redo", tally.Reordering, StringComparison.Ordinal);
+        Assert.Equal(namesOther, tally.Reordering!.Contains("other", StringComparison.Ordinal));
+        Assert.Equal(namesOther, tally.Notes.Count > 0);
+    }
+
+    [Theory]
     [InlineData(2, null, true, false)]
     [InlineData(2, "snapshot", true, false)]
     [InlineData(2, "old-log", true, true)]
