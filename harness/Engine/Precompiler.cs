@@ -64,30 +64,34 @@ internal static class Precompiler
 
         if (type.IsAssignableTo(typeof(IAsyncStateMachine)) && !type.ContainsGenericParameters)
         {
-            CompileSuspension(type);
+            _ = TryCompileSuspension(type);
         }
     }
 
     /// <summary>
     /// Compiles the runtime's code that suspends and resumes an async method, which is specialized for each state
-    /// machine. These members are private, so they are skipped if a later runtime renames them.
+    /// machine. Returns false if one of its private names has changed, which fails a test but never a run.
     /// </summary>
-    private static void CompileSuspension(Type stateMachine)
+    internal static bool TryCompileSuspension(Type stateMachine)
     {
         var builder = typeof(AsyncTaskMethodBuilder<>);
         var box = builder.GetNestedType("AsyncStateMachineBox`1", Declared);
-        var result = stateMachine.GetField("<>t__builder")?.FieldType.GenericTypeArguments.FirstOrDefault()
-            ?? Type.GetType("System.Threading.Tasks.VoidTaskResult");
-        if (box is null || result is null)
+        var ownBuilder = stateMachine.GetField("<>t__builder")?.FieldType;
+        var noResult = Type.GetType("System.Threading.Tasks.VoidTaskResult");
+        if (box is null || ownBuilder is null || noResult is null)
         {
-            return;
+            return false;
         }
 
+        var result = ownBuilder.GenericTypeArguments.FirstOrDefault(noResult);
         CompileMethods(box.MakeGenericType(result, stateMachine));
-        if (builder.MakeGenericType(result).GetMethod("GetStateMachineBox", Declared) is { } createBox)
+        if (builder.MakeGenericType(result).GetMethod("GetStateMachineBox", Declared) is not { } createBox)
         {
-            Prepare(createBox.MakeGenericMethod(stateMachine));
+            return false;
         }
+
+        Prepare(createBox.MakeGenericMethod(stateMachine));
+        return true;
     }
 
     private static void Prepare(MethodBase method)

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Runtime;
 using System.Runtime.CompilerServices;
 using Testbed.Harness;
@@ -15,6 +16,15 @@ public sealed class PrecompilerTests
         new Handler().Dispose();
 
         Assert.Equal(before, JitInfo.GetCompiledMethodCount(currentThread: true));
+    }
+
+    [Fact]
+    public void The_runtime_still_has_the_private_members_that_suspend_an_async_method()
+    {
+        var method = async () => await Task.Yield();
+        var stateMachine = method.Method.GetCustomAttribute<AsyncStateMachineAttribute>()!.StateMachineType;
+
+        Assert.True(Precompiler.TryCompileSuspension(stateMachine));
     }
 
     private sealed record Owner(List<Handler[]> Handlers);
