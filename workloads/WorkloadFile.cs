@@ -1,4 +1,5 @@
 using Testbed.Operations;
+using Testbed.Workloads.Properties;
 
 namespace Testbed.Workloads;
 
@@ -7,6 +8,18 @@ public sealed record WorkloadFile(string Name, string Text)
 {
     /// <summary>Short names of the workloads that come with this program.</summary>
     public static IReadOnlyList<string> ShippedNames { get; } = ["a", "b", "c", "d", "e", "f"];
+
+    /// <summary>The properties that the caller uses itself, so that no warning says they have no effect.</summary>
+    public IReadOnlyList<string> UsedElsewhere { get; init; } = [];
+
+    /// <summary>Returns the last value of each property, and one error for each invalid line.</summary>
+    public IReadOnlyDictionary<string, string> ReadProperties(out IReadOnlyList<string> errors)
+    {
+        List<string> found = [];
+        errors = found;
+        return PropertyFile.Read(this, found).GroupBy(line => line.Name)
+            .ToDictionary(lines => lines.Key, lines => lines.Last().Value);
+    }
 
     /// <summary>
     /// Returns a built-in workload by its case-insensitive name (<c>a</c> to <c>f</c>, or <c>workloada</c> and so on),

@@ -6,6 +6,8 @@ using System.Text;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Kubernetes;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems.External;
 using Testbed.Injectors;
 using Testbed.Results;
 
@@ -71,7 +73,7 @@ internal static class CliHost
         try
         {
             var root = CommandTree.Create(context);
-            var args = context.Argv.Count == 0 ? ["--help"] : context.Argv;
+            var args = context.Argv.Count == 0 ? ["--help"] : WithPropertyFiles(context.Argv);
             var parse = root.Parse(args, Parsing);
             if (UsageErrors.Stray(parse, args) is { } stray)
             {
@@ -96,6 +98,19 @@ internal static class CliHost
         {
             return Explain(context, e, cancel);
         }
+    }
+
+    /// <summary>YCSB takes several files with -P. The first is the workload, and the others add properties.</summary>
+    private static List<string> WithPropertyFiles(IReadOnlyList<string> args)
+    {
+        List<string> words = [.. args];
+        var options = args.TakeWhile(word => word != "--").Index();
+        foreach (var (index, _) in options.Where(word => word.Item == Flags.Workload.Alias).Skip(1))
+        {
+            words[index] = Flags.PropertyFiles.Name;
+        }
+
+        return words;
     }
 
     /// <summary>
@@ -137,7 +152,7 @@ internal static class CliHost
     {
         foreach (var line in lines.SelectMany(text => text.Split('\n')))
         {
-            context.Error.WriteLine(line);
+            context.Error.WriteLine(Passwords.HideIn(line, context.Argv));
         }
 
         return ExitCodes.Usage;
@@ -151,7 +166,7 @@ internal static class CliHost
         var path = Path.Combine(Path.GetTempPath(), name);
         try
         {
-            File.WriteAllText(path, $"harness {string.Join(' ', context.Argv)}\n{e}\n");
+            File.WriteAllText(path, $"harness {string.Join(' ', context.Argv.Select(Passwords.Hide))}\n{e}\n");
             return path;
         }
         catch (Exception io) when (io is IOException or UnauthorizedAccessException)

@@ -121,10 +121,15 @@ public sealed partial record RunSpec
     public override string ToString() => string.Join(' ', Arguments.Select(Reports.ShellWord.Quote));
 
     /// <summary>Returns true if both specs set the same options in the same order.</summary>
-    public bool Equals(RunSpec? other) => other is not null && Arguments.SequenceEqual(other.Arguments);
+    public bool Equals(RunSpec? other) => other is not null && WithPasswords().SequenceEqual(other.WithPasswords());
 
     /// <inheritdoc/>
     public override int GetHashCode() => ToString().GetHashCode(StringComparison.Ordinal);
+
+    private IEnumerable<(string Name, string Text)> WithPasswords() =>
+        from value in Said.Values
+        from text in value.Flag.Form.WriteBoxed(value.Value)
+        select (value.Flag.Name, text);
 
     private TimeSpan? Time(Flag<long> flag) =>
         Find(flag) is { } nanos ? TimeSpan.FromTicks(nanos / TimeSpan.NanosecondsPerTick) : null;

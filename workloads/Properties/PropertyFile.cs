@@ -76,15 +76,16 @@ internal static partial class PropertyFile
     private static void ReadLogical(
         string line, string where, List<PropertyLine> properties, List<string> errors)
     {
+        var parts = Property().Match(line).Groups;
         if (Escape().Matches(line).Any(escape => escape.Value == @"\u"))
         {
+            // Quote only the name, because the value may be a password.
             errors.Add(
-                $"{where}: invalid Unicode escape in '{Shorten(line)}'; expected four hexadecimal "
+                $"{where}: invalid Unicode escape in '{Shorten(parts["name"].Value)}'; expected four hexadecimal "
                 + "digits after \\u");
             return;
         }
 
-        var parts = Property().Match(line).Groups;
         var name = Unescape(parts["name"].Value);
         if (name.Length == 0)
         {

@@ -54,7 +54,7 @@ internal sealed class SpecReader(
                 _misspelt.Add(meant);
                 _bag.Errors.Add($"{line.Where}: unknown property '{line.Name}'; did you mean '{meant}'?");
             }
-            else
+            else if (!file.UsedElsewhere.Contains(line.Name))
             {
                 // Not an error: YCSB passes all properties to its database binding, which may define any name.
                 _bag.HasNoEffect(line.Name, PropertyNames.OptionFor(line.Name));

@@ -36,7 +36,7 @@ internal static class ClusterCommands
         + "cluster resumes with its data if its durability level is 'os' or 'fsync'.",
         "harness cluster up --strategy raft --nodes 3", "harness cluster up --code 5,3 --base-port 9000",
         "harness cluster up --durability os --data ./mine", "harness cluster up --system etcd --nodes 3")
-        .With([.. Flags.In(Flags.OfCluster).Except([Flags.Setting]), Flags.Seed])
+        .With([.. Flags.In(Flags.OfCluster).Except([Flags.Setting, Flags.ClientSetting]), Flags.Seed])
         .With([ClusterUp.Data, ClusterTarget.State]).Does(context, async (spec, parse, cancel) =>
         {
             var path = ClusterTarget.StatePath(spec);

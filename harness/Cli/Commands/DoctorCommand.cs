@@ -19,7 +19,7 @@ internal static class DoctorCommand
     private const long EnoughMemory = 2L << 30;
 
     private static readonly Flag[] OfStore =
-        [Flags.Nodes, Flags.Level, Flags.BasePort, Flags.NodeProgram, Flags.NodeImage];
+        [Flags.Nodes, Flags.ClientSetting, Flags.Level, Flags.BasePort, Flags.NodeProgram, Flags.NodeImage];
 
     public static CliCommand Create(CliContext context) => new CliCommand(
         "doctor",
@@ -33,6 +33,7 @@ internal static class DoctorCommand
         ])
         .Does(context, async (spec, parse, cancel) =>
         {
+            spec = Runs.Planning.ConnectionResolver.Resolve(spec, context.DirectoryPath);
             if (spec.Has(Flags.Strategy))
             {
                 return await StoreDoctor.TryAsync(spec, context.ForRuns(parse), context, cancel).ConfigureAwait(false);

@@ -3,6 +3,7 @@ using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Cli.Commands;
 
@@ -37,5 +38,7 @@ internal static class RunCommand
     public static Task<int> MakeAsync(
         RunOptions run, CliContext context, string? note, CancellationToken cancel) => context.MakeAsync(
         run, () => DryRun.ShowAsync(run, context, cancel),
-        view => context.Run(run.With(run.Context with { Argv = context.Argv }), view, cancel), note);
+        view => context.Run(
+            run.With(run.Context with { Argv = [.. context.Argv.Select(Passwords.Hide)] }), view, cancel),
+        note);
 }

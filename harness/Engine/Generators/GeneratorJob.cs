@@ -27,6 +27,9 @@ internal sealed record GeneratorJob
     /// <summary>The client's connection settings and identity.</summary>
     public required KvClientOptions Client { get; init; }
 
+    /// <summary>The settings of an external store's client that override its description.</summary>
+    public IReadOnlyDictionary<string, string> ClientSettings { get; init; } = new Dictionary<string, string>();
+
     public required IReadOnlyDictionary<string, IReadOnlyList<string>> Further { get; init; }
     public required WorkloadSpec Workload { get; init; }
 

@@ -142,6 +142,7 @@ internal class LoadSource : IAsyncDisposable
         Settings = KnownSystems.Options.Where(option => options.Settings.Said(option) is not null)
             .ToDictionary(option => option.Key, option => options.Settings.Said(option)!),
         Client = client,
+        ClientSettings = options.ClientSettings,
         Further = cluster.FurtherAddresses,
         Workload = workload,
         Load = load,

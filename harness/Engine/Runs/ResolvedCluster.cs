@@ -26,7 +26,7 @@ internal sealed record ResolvedCluster(
     public static ResolvedCluster Of(RunSpec spec)
     {
         var program = spec.Get(Flags.NodeProgram) ?? spec.Get(Flags.UpgradeFrom);
-        var system = spec.Get(Flags.Strategy).WithProgram(program);
+        var system = spec.Get(Flags.Strategy).WithProgram(program).WithClient(spec.Get(Flags.ClientSetting));
         var named = spec.Get(Flags.Nodes);
         var code = spec.Find(Flags.Code);
         var nodes = named?.Count ?? code?.Nodes ?? system.DefaultNodes;

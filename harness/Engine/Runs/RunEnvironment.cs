@@ -1,6 +1,7 @@
 using System.Collections;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Runs;
 
@@ -24,7 +25,7 @@ internal static class RunEnvironment
         foreach (DictionaryEntry variable in variables)
         {
             if (variable is { Key: string name, Value: string { Length: > 0 } value }
-                && Matters(name, options))
+                && Matters(name, options) && !IsSecret(name, value, options))
             {
                 found[name] = name == NodeProgramVariable ? options.NodeProgram ?? value : value;
             }
@@ -32,6 +33,11 @@ internal static class RunEnvironment
 
         return found;
     }
+
+    private static bool IsSecret(string name, string value, RunOptions options) => Secrets.IsSecretName(name)
+        || (Placeholders.Variable + name).StartsWith(Placeholders.Secret, StringComparison.Ordinal)
+        || value.Split('\n').Any(line => Passwords.Hide(line) != line)
+        || (options.System as ExternalSystem)?.File.Secrets.AreIn(value) == true;
 
     private static bool Matters(string name, RunOptions options) =>
         name == NodeProgramVariable

@@ -1,9 +1,11 @@
 using System.Globalization;
 using System.Reflection;
 using System.Runtime.InteropServices;
+using Testbed.Clients;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Workloads;
@@ -139,10 +141,12 @@ internal static class RunManifest
             yield return new(option.Key, options.System.Options.Contains(option) ? options.Settings[option] ?? "" : "");
         }
 
-        if (options.NamedSettings.Count > 0)
+        // The login does not change what a run measures.
+        var ofClient = options.ClientSettings.ExceptBy(ClientSecurity.Settings, each => each.Key);
+        var pairs = options.NamedSettings.Concat(ofClient).Select(each => Passwords.Hide($"{each.Key}={each.Value}"));
+        if (string.Join(", ", pairs.Order(StringComparer.Ordinal)) is { Length: > 0 } settings)
         {
-            var pairs = options.NamedSettings.Select(each => $"{each.Key}={each.Value}").Order(StringComparer.Ordinal);
-            yield return new("settings", string.Join(", ", pairs));
+            yield return new("settings", settings);
         }
     }
 

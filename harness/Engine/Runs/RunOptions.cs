@@ -52,7 +52,10 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public SystemSettings Settings => Cluster.Settings;
 
-    public IReadOnlyDictionary<string, string> NamedSettings => Spec.Get(Flags.Setting);
+    public IReadOnlyDictionary<string, string> NamedSettings =>
+        Spec.Get(Flags.Setting).ToDictionary(each => each.Key, each => Systems.External.Passwords.Expand(each.Value));
+
+    public IReadOnlyDictionary<string, string> ClientSettings => Spec.Get(Flags.ClientSetting);
 
     public int Nodes => Cluster.Nodes;
 

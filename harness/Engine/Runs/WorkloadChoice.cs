@@ -13,6 +13,10 @@ internal static class WorkloadChoice
     private static readonly string[] TypicalNames = ["recordcount", "operationcount", "proportion"];
     private static readonly string[] LengthNames = ["fieldcount", "fieldlength", "valuesize", "minvaluesize"];
 
+    /// <summary>An internal option that lists the properties from which the database login was taken.</summary>
+    public static Flag<IReadOnlyList<string>> OfLogin { get; } =
+        new("login-properties", Forms.Text("NAME").Many(), "") { Default = [] };
+
     public static string[] Names => [.. WorkloadFile.ShippedNames, .. KnownWorkloads.All.Select(known => known.Name)];
 
     /// <summary>The options that are shorthands for workload properties.</summary>
@@ -48,15 +52,42 @@ internal static class WorkloadChoice
             }
         }
 
-        var result = WorkloadSpec.Parse(
-            shipped ?? Read(options.Workload, directory), overrides, path => ReadText(path, directory),
-            KnownWorkloads.All);
+        var file = (shipped ?? Read(options.Workload, directory)) with { UsedElsewhere = options.Spec.Get(OfLogin) };
+        var result = WorkloadSpec.Parse(file, overrides, path => ReadText(path, directory), KnownWorkloads.All);
         return (result.Spec ?? throw new UsageException(string.Join('\n', result.Errors)), result.Warnings);
+    }
+
+    /// <summary>Merges the contents of <c>--property-file</c> below the properties and their shorthands.</summary>
+    public static RunSpec WithPropertyFiles(RunSpec spec, string directory)
+    {
+        if (!spec.Has(Flags.PropertyFiles))
+        {
+            return spec;
+        }
+
+        var overridden = Shorthands.Where(each => spec.Has(each.Flag)).Select(each => each.Property);
+        var ofFiles = spec.Get(Flags.PropertyFiles).Select(path => PropertiesOf(Read(path, directory)))
+            .Aggregate(Forms.Pairs.Join!).ExceptBy(overridden, each => each.Key).ToDictionary();
+        return spec.Derive(Flags.Properties, Forms.Pairs.Join!(ofFiles, spec.Said.Get(Flags.Properties)));
+    }
+
+    /// <summary>Returns the properties of the workload's file and of the options, whatever their names.</summary>
+    public static IReadOnlyDictionary<string, string> AllProperties(RunSpec spec, string directory)
+    {
+        var name = spec.Get(Flags.Workload);
+        var ofFile = PropertiesOf(WorkloadFile.Shipped(name) ?? Read(name, directory));
+        return Forms.Pairs.Join!(ofFile, spec.Get(Flags.Properties));
     }
 
     /// <summary>Returns true if the operation count comes from the user rather than from a bundled workload.</summary>
     public static bool SaysOperationCount(RunOptions options) =>
         options.Properties.ContainsKey("operationcount") || WorkloadFile.Shipped(options.Workload) is null;
+
+    private static IReadOnlyDictionary<string, string> PropertiesOf(WorkloadFile file)
+    {
+        var properties = file.ReadProperties(out var errors);
+        return errors.Count == 0 ? properties : throw new UsageException(string.Join('\n', errors));
+    }
 
     private static void RefuseIfAlsoFile(string name, WorkloadFile shipped, string directory)
     {

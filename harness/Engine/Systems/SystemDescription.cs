@@ -206,6 +206,9 @@ internal abstract class SystemDescription
     /// </summary>
     public virtual SystemDescription WithProgram(string? other) => this;
 
+    /// <summary>Returns a copy whose client and probes use these settings in place of the description's.</summary>
+    public virtual SystemDescription WithClient(IReadOnlyDictionary<string, string> settings) => this;
+
     public abstract IEnumerable<string> Arguments(NodeStart node);
 
     public virtual NodeRecipe RecipeOf(NodeStart node) => new();

@@ -31,6 +31,7 @@ internal static class RunResolver
     /// </summary>
     public static RunOptions ResolveSingle(RunSpec spec, RunContext context)
     {
+        spec = ConnectionResolver.Resolve(spec, context.DirectoryPath);
         if (!spec.Has(Flags.Rate) && spec.Has(Flags.Strategy) && spec.Get(Flags.Strategy).DefaultRate is { } rate)
         {
             spec = spec.Derive(Flags.Rate, (double)rate);
@@ -42,6 +43,7 @@ internal static class RunResolver
     /// <summary>Resolves and validates a spec. Throws <see cref="UsageException"/> with one line per error.</summary>
     public static RunOptions Resolve(RunSpec spec, RunContext context)
     {
+        spec = ConnectionResolver.Resolve(spec, context.DirectoryPath);
         var run = ResolveCluster(ThresholdFile.Load(spec, context.DirectoryPath), context);
         RunRules.CheckUpgrade(run);
         RunRules.CheckPlace(run);

@@ -20,6 +20,8 @@ internal static class RunRules
     {
         var (spec, system, name) = (run.Spec, run.System, run.Strategy);
         var isAttached = run.Kind == ClusterKind.Attach;
+        ThrowIf(!isAttached && spec.Get(Flags.Nodes) is { Url: not null },
+            "this command starts its own nodes, so --nodes takes their number and not a URL", Flags.Nodes);
         ThrowIf(!isAttached && run.AttachTo.Count > 0,
             "--nodes takes addresses only with --cluster attach; otherwise it takes the number of nodes to start",
             Flags.Nodes, Flags.Cluster);
@@ -45,6 +47,9 @@ internal static class RunRules
                 option.Refusal, flag);
         }
 
+        var clientSettings = (system as Systems.External.ExternalSystem)?.File.Client.Kind.Settings ?? [];
+        var misplaced = run.NamedSettings.Keys.Except(system.NamedSettings.Keys).FirstOrDefault(clientSettings.Contains);
+        ThrowIf(misplaced is not null, $"--setting {misplaced}: this is a setting of the client; use --client-setting", Flags.Setting);
         if (isAttached)
         {
             Refuse(spec, "applies only to nodes that the harness starts; omit it with --cluster attach",

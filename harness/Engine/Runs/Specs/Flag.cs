@@ -1,4 +1,5 @@
 using System.Collections;
+using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Runs.Specs;
 
@@ -56,7 +57,7 @@ internal abstract record Flag(string Name, string Help)
         }
         catch (FormatException e)
         {
-            throw new UsageException($"{name ?? Name}: {e.Message}", this);
+            throw new UsageException($"{name ?? Name}: {Passwords.HideIn(e.Message, text)}", this);
         }
     }
 
@@ -80,8 +81,8 @@ internal sealed record FlagText(Flag Flag, string Text, Origin Origin, string? N
 /// <summary>The value of an option in a <see cref="RunSpec"/>.</summary>
 internal sealed record FlagValue(Flag Flag, object Value, Origin Origin)
 {
-    /// <summary>The value formatted as arguments, one for each occurrence of the option.</summary>
-    public IReadOnlyList<string> Texts => [.. Flag.Form.WriteBoxed(Value)];
+    /// <summary>The value formatted as arguments, one for each occurrence of the option, without passwords.</summary>
+    public IReadOnlyList<string> Texts => [.. Flag.Form.WriteBoxed(Value).Select(Passwords.Hide)];
 
     /// <summary>Appends a later value of the same repeatable option to this one.</summary>
     public FlagValue Join(FlagValue later) => new(

@@ -23,7 +23,7 @@ internal static class Flags
         OfWorkload = "Workload", OfLoad = "Load", OfFaults = "Faults", OfUpgrade = "Upgrade",
         OfResults = "Results", OfThresholds = "Thresholds", OfOutput = "Output";
 
-    private const int MaxNodes = 32;
+    private const int MaxNodes = NodeChoice.Max;
 
     private static readonly List<Flag> s_all = [];
 
@@ -33,8 +33,9 @@ internal static class Flags
         + "store listed by 'harness systems', or the path of a store description file.")
     { Alias = "--system", Default = KnownSystems.Default });
 
-    public static readonly Flag<NodeChoice?> Nodes = Maybe(OfCluster, "--nodes", Forms.Nodes(MaxNodes),
-        "Number of nodes to start, or the node addresses for 'run --cluster attach'.", text: "5, or n from --code");
+    public static readonly Flag<NodeChoice?> Nodes = Maybe(OfCluster, "--nodes", NodeChoice.Form,
+        "Number of nodes to start; the URL of a running store, such as postgres://user@host/db; or the node addresses "
+        + "for --cluster attach.", text: "5, or n from --code");
 
     public static readonly Flag<(int Nodes, int DataElements)> Code = Add(OfCluster, "--code", Forms.Code,
         "Erasure code of the ecc strategy: n nodes, k data elements.",
@@ -61,6 +62,12 @@ internal static class Flags
         OfCluster, new Flag<IReadOnlyDictionary<string, string>>(
             "--setting", Forms.Pairs,
             "Overrides a setting defined in the store description, such as snapshot-count=100; repeatable.")
+        { AddsUp = true, Default = new Dictionary<string, string>() });
+
+    public static readonly Flag<IReadOnlyDictionary<string, string>> ClientSetting = Add(
+        OfCluster, new Flag<IReadOnlyDictionary<string, string>>(
+            "--client-setting", Forms.Pairs,
+            "Sets a setting of an external store's client, such as write_concern=1 or password={env:NAME}; repeatable.")
         { AddsUp = true, Default = new Dictionary<string, string>() });
 
     public static readonly Flag<int> BasePort = Add(OfCluster, "--base-port", Forms.Number(1024, 65_000),
@@ -135,6 +142,10 @@ internal static class Flags
         OfWorkload, new Flag<IReadOnlyDictionary<string, string>>(
             "--property", Forms.Pairs, "Sets one property of the workload; repeatable.")
         { Alias = "-p", AddsUp = true, Default = new Dictionary<string, string>() });
+
+    public static readonly Flag<IReadOnlyList<string>> PropertyFiles = Add(OfWorkload, "--property-file",
+        Forms.AbsolutePath("FILE").Many(),
+        "File with more properties, such as a database login; repeatable. A second -P means the same.", []);
 
     public static readonly Flag<long> Records = Add(OfWorkload, "--records", Forms.Count(1, 1_000_000_000),
         "Records to load.", 10_000, "10000; 10 for cas and append, 100 for set");
@@ -241,7 +252,7 @@ internal static class Flags
         "Directory where run results are stored.", text: "results/runs in the repository or current directory");
 
     public static readonly Flag<IReadOnlyList<string>> Label = Add(OfResults, "--label",
-        Forms.Text("TEXT").Many(),
+        Forms.Of("TEXT", Systems.External.Passwords.Hide).Many(),
         "Label that identifies the run in the list, report, check, compare and rerun commands; repeatable.", []);
 
     public static readonly Flag<bool> FailFast = Add(OfResults, "--fail-fast", Forms.Switch,

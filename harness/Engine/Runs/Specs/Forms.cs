@@ -1,14 +1,12 @@
 using System.Globalization;
 using Testbed.Checker;
+using Testbed.Clients.Urls;
 using Testbed.Faults;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Runs.Specs;
-
-/// <summary>The value of <c>--nodes</c>: the node count and, for a running cluster, the addresses.</summary>
-internal sealed record NodeChoice(int Count, IReadOnlyList<string> Addresses);
 
 internal static class Forms
 {
@@ -143,17 +141,6 @@ internal static class Forms
                 + "such as 1KiB,16K"),
         sizes => string.Join(',', sizes));
 
-    /// <summary>The number of nodes to start, or the addresses of running nodes.</summary>
-    public static ValueForm<NodeChoice> Nodes(int max) => Of("N|host:port,...", text =>
-        int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var count)
-            && count >= 1 && count <= max ? new NodeChoice(count, [])
-        : text.Split(',', StringSplitOptions.TrimEntries) is var all && all.Length <= max
-            && all.All(IsAddress)
-            && all.Distinct().Count() == all.Length ? new NodeChoice(all.Length, all)
-        : throw Wrong(text, $"is not a whole number from 1 to {max}"
-            + (text.Contains(':') ? " or a comma-separated list of distinct host:port addresses" : "")),
-        nodes => nodes.Addresses.Count > 0 ? string.Join(',', nodes.Addresses) : $"{nodes.Count}");
-
     /// <summary>Returns true if the text is a valid host:port address.</summary>
     public static bool IsAddress(string text) =>
         text.LastIndexOf(':') is > 0 and var colon
@@ -172,7 +159,8 @@ internal static class Forms
 
     private static SystemDescription ReadStore(string text, string directory)
     {
-        if (KnownSystems.Find(text.ToLowerInvariant()) is { } known)
+        var name = text.ToLowerInvariant();
+        if (KnownSystems.Find(name) is { } known)
         {
             return IsDescription(Path.Combine(directory, text))
                 ? throw Wrong(text, $"matches both a local file and a bundled store; use ./{text}, or rename the file")
@@ -183,7 +171,7 @@ internal static class Forms
         return File.Exists(path) ? ExternalSystems.Load(path) : throw Wrong(
             text, $"is not a known store; expected {string.Join(", ", StoreNames)}, or a store description file"
                     + " (see docs/guides/test-your-store.md)"
-                + Suggestions.Hint(text.ToLowerInvariant(), StoreNames));
+                + Suggestions.Hint(UrlScheme.Find(name)?.Store ?? name, StoreNames));
     }
 
     /// <summary>

@@ -1,5 +1,7 @@
 using System.Text.RegularExpressions;
+using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Systems.External;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Hunting;
 
@@ -102,7 +104,8 @@ internal sealed partial class StoreFiles(string directory, SystemFile? descripti
 
         // Search only text files. A binary may contain a PEM marker or a short password without holding a secret.
         return SecretName().IsMatch(Path.GetFileName(path)) || (!text.Contains('\0', StringComparison.Ordinal)
-            && (text.Contains("PRIVATE KEY-----", StringComparison.Ordinal) || description?.Secrets.AreIn(text) == true));
+            && (text.Contains("PRIVATE KEY-----", StringComparison.Ordinal) || description?.Secrets.AreIn(text) == true
+                || YcsbLogin.HasPassword(new WorkloadFile(path, text).ReadProperties(out _))));
     }
 
     [GeneratedRegex(@"^/([^/]*/?$|(usr|s?bin|lib\w*|etc|dev|proc|sys)/)")]

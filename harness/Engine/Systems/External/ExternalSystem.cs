@@ -190,6 +190,9 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     public override SystemDescription WithProgram(string? other) =>
         other is null ? this : new ExternalSystem(file, other);
 
+    public override SystemDescription WithClient(IReadOnlyDictionary<string, string> settings) =>
+        settings.Count == 0 ? this : new ExternalSystem(file.WithClient(settings), program);
+
     public override IEnumerable<string> Arguments(NodeStart node) => Values(node).Expand(
     [
         .. Start.Arguments,
@@ -315,7 +318,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         : AsUsage(() => new ClientSecurity(new ExternalClientOptions
         {
             Nodes = [], Seed = 0, Directory = file.Here, Settings = file.Client.Expand(Values([]), "tls"),
-        }));
+        }, canNegotiate: true));
 
     private bool IsAbsent(string needed) =>
         Values([]).Command([needed]) is [var path] && !(Path.IsPathRooted(path) && Path.Exists(path));

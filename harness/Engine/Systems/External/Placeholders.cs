@@ -56,6 +56,9 @@ internal static partial class Placeholders
                     ? "extra ports, for example, are known only for nodes that the harness starts. Use a literal value"
                     : "'...' is allowed only in arguments, with one list per argument. Remove the '...'")));
 
+    /// <summary>Returns a template that expands to exactly this text.</summary>
+    public static string Escape(string text) => Pattern().Replace(text, "{$0}");
+
     /// <summary>Splits a template into literals and placeholders, to be filled in for each request.</summary>
     public static IEnumerable<TemplatePart> Parts(string text)
     {

@@ -13,7 +13,8 @@ namespace Testbed.Harness.Systems.External;
 /// </summary>
 internal sealed partial class Secrets
 {
-    private const string Name =
+    /// <summary>The pattern for the end of a secret's name.</summary>
+    public const string Name =
         "(?:(?<!by)pass|password|passwd|passphrase|[-_]pwd?|secret|token|masterauth|(?:api|access|secret)[-_]?key)";
 
     // Shorter values are probably counts or flags, and redacting every "3" would garble messages and logs.
@@ -36,9 +37,13 @@ internal sealed partial class Secrets
     private readonly Redactor _literals;
     private readonly Redactor _all;
     private readonly Redactor _likely;
+    private readonly JsonPart _description;
+    private readonly IReadOnlyDictionary<string, string> _variables;
 
     public Secrets(JsonPart description, IReadOnlyDictionary<string, string> variables)
     {
+        _description = description;
+        _variables = variables;
         var passwords = In("", description).Where(text => text.Length > 0).Distinct().ToList();
         var literals = passwords.FindAll(text => !Placeholders.Names(text).Any());
         foreach (var (index, value) in literals.Index())
@@ -75,6 +80,24 @@ internal sealed partial class Secrets
 
     /// <summary>True if the store description contains any secrets.</summary>
     public bool Exist => !_all.IsEmpty;
+
+    public static bool IsSecretName(string name) => EndsWithName().IsMatch(name);
+
+    /// <summary>Adds the password among the client settings that a run's options give.</summary>
+    public Secrets With(IReadOnlyDictionary<string, string> settings)
+    {
+        // Redacting a password that equals the user's name would reveal it, and garble the server's messages.
+        var user = settings.GetValueOrDefault("user");
+        if (settings.GetValueOrDefault("password") is not { Length: > 0 } password || password == user)
+        {
+            return this;
+        }
+
+        return new Secrets(_description, new Dictionary<string, string>(_variables)
+        {
+            [Passwords.Placeholder] = password, ["login_token"] = ClientSecurity.BasicLogin(user, password),
+        });
+    }
 
     /// <summary>Redacts secrets from a message or log line.</summary>
     public string Redact(string text) => _all.Redact(text);

@@ -93,6 +93,9 @@ internal sealed record SystemFile : JsonSection
     [Key("The operations per second of 'harness run' without --rate.", Min = 1)]
     public int? DefaultRate { get; init; }
 
+    [Key("The port of a host that --nodes names without one.", Min = 1, Max = 65_535)]
+    public int? DefaultPort { get; init; }
+
     [Key("The timeout in milliseconds of the leader and readiness probes during a run. Default: 250, or 2000 if either is a command.", Min = 1, Max = 60_000)]
     public int? ProbeTimeoutMs { get; init; }
 
@@ -181,6 +184,14 @@ internal sealed record SystemFile : JsonSection
             UsesReach = whole.All.Any(part => Placeholders.SaysReach(part.Text)
                 || Placeholders.Names(part.Text).Any(name => name.TrimEnd('.') is "peers" or "others")),
         };
+    }
+
+    /// <summary>Returns a copy with the client settings from a run's options, which have no placeholders.</summary>
+    public SystemFile WithClient(IReadOnlyDictionary<string, string> settings)
+    {
+        var literal = settings.ToDictionary(each => each.Key, each => Placeholders.Escape(each.Value));
+        var merged = literal.UnionBy(Client.Settings, each => JsonPart.Plain(each.Key)).ToDictionary();
+        return this with { Client = Client with { Settings = merged }, Secrets = Secrets.With(settings) };
     }
 
     public override void Check(JsonPart part)

@@ -17,7 +17,8 @@ public sealed class ExternalStoreTests : IDisposable
     /// <summary>A value for each option, and what it needs beside it. A new option needs its row.</summary>
     private static readonly Dictionary<string, (string Value, string Beside)> Samples = new()
     {
-        ["--setting"] = ("snapshot-count=5", ""),
+        ["--setting"] = ("snapshot-count=5", ""), ["--client-setting"] = ("user=u", ""),
+        ["--property-file"] = ("properties", ""),
         ["--nodes"] = ("3", ""), ["--code"] = ("3,2", ""),
         ["--durability"] = ("os", "--durability=fsync"),
         ["--base-port"] = ("9000", ""), ["--node-program"] = ("new", ""), ["--cluster"] = ("docker", ""),
@@ -59,6 +60,7 @@ public sealed class ExternalStoreTests : IDisposable
         File.WriteAllText(Path.Combine(_cli.DirectoryPath, "new"), "");
         File.WriteAllText(Path.Combine(_cli.DirectoryPath, "limits"), "failed < 2%");
         File.WriteAllText(Path.Combine(_cli.DirectoryPath, "options"), "clients=7");
+        File.WriteAllText(Path.Combine(_cli.DirectoryPath, "properties"), "zeropadding=9");
         var run = RunDirectory.Create(
             Path.Combine(_cli.DirectoryPath, "results", "runs"), DateTimeOffset.UnixEpoch, "etcd", "b", "kill1");
         run.Write(Sample.Manifest(run.RunId) with

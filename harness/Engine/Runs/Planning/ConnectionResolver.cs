@@ -1,0 +1,141 @@
+using Testbed.Clients.Urls;
+using Testbed.Faults;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.External;
+using static Testbed.Harness.UsageException;
+
+namespace Testbed.Harness.Runs.Planning;
+
+/// <summary>
+/// Derives the store, the addresses and the client's settings from a URL, YCSB's properties and
+/// <c>--client-setting</c>. Only the user's own options are saved, so a rerun derives them again.
+/// </summary>
+internal static class ConnectionResolver
+{
+    /// <summary>Returns the spec with the derived values. It may be applied again to its own result.</summary>
+    public static RunSpec Resolve(RunSpec spec, string directory)
+    {
+        spec = WorkloadChoice.WithPropertyFiles(spec, directory);
+        var nodes = spec.Said.Get(Flags.Nodes);
+        if (nodes?.Url is not null && spec.Get(Flags.Cluster) != ClusterKind.Attach)
+        {
+            ThrowIf(spec.IsMeant(Flags.Cluster), "a URL in --nodes names a running store; omit --cluster", Flags.Cluster);
+            spec = spec.Derive(Flags.Cluster, ClusterKind.Attach);
+        }
+
+        // A property file alone must never make the harness contact a server.
+        if (spec.Get(Flags.Cluster) != ClusterKind.Attach)
+        {
+            return WithSettings(spec, [], null, directory);
+        }
+
+        spec = WithStore(spec, nodes?.Url);
+        var login = LoginOf(spec, needsServer: nodes is null, directory);
+        List<string> used = [.. login?.SettingProperties ?? []];
+        if (nodes is null && login is not null)
+        {
+            nodes = login.Server();
+            spec = WithStore(spec, nodes.Url);
+            used.AddRange(login.ServerProperties);
+        }
+
+        if (nodes is { Addresses.Count: > 0 })
+        {
+            spec = spec.Derive(Flags.Nodes, WithPorts(nodes, spec.Get(Flags.Strategy)));
+        }
+
+        return WithSettings(spec.Derive(WorkloadChoice.OfLogin, used), login?.Settings ?? [], nodes?.Url, directory);
+    }
+
+    private static RunSpec WithStore(RunSpec spec, StoreUrl? url)
+    {
+        if (url is null || Speaks(spec.Get(Flags.Strategy), url.Scheme))
+        {
+            return spec;
+        }
+
+        ThrowIf(spec.IsMeant(Flags.Strategy),
+            $"the URL is for {url.Scheme.Store}, but {spec.Get(Flags.Strategy).Name} has another client; omit --system",
+            Flags.Strategy, Flags.Nodes);
+        return spec.Derive(Flags.Strategy, KnownSystems.Of(url.Scheme.Store));
+    }
+
+    private static bool Speaks(SystemDescription system, UrlScheme scheme) => system is ExternalSystem external
+        && external.File.Client.Kind == ExternalSystems.Find(scheme.Store)!.File.Client.Kind;
+
+    /// <summary>Returns the YCSB binding whose properties apply to the store, or null if there is none.</summary>
+    private static YcsbLogin? LoginOf(RunSpec spec, bool needsServer, string directory)
+    {
+        var acceptsAny = needsServer && !spec.IsMeant(Flags.Strategy);
+        var logins = YcsbLogin.AllIn(WorkloadChoice.AllProperties(spec, directory))
+            .Where(login => login.NamesServer || !needsServer)
+            .Where(login => acceptsAny || login.Schemes.Any(scheme => Speaks(spec.Get(Flags.Strategy), scheme)))
+            .ToList();
+        ThrowIf(logins.Count > 1,
+            $"the properties have several logins ({string.Join(", ", logins.Select(login => login.Prefix + ".*"))}); "
+            + (acceptsAny ? "choose a store with --system" : "keep only one"), Flags.Workload, Flags.Properties);
+        return logins.FirstOrDefault();
+    }
+
+    private static NodeChoice WithPorts(NodeChoice nodes, SystemDescription system)
+    {
+        var port = (system as ExternalSystem)?.File.DefaultPort;
+        if (nodes.Url is { } url)
+        {
+            port ??= ExternalSystems.Find(url.Scheme.Store)!.File.DefaultPort;
+        }
+
+        var bare = nodes.Addresses.FirstOrDefault(host => !Forms.IsAddress(host));
+        ThrowIf(bare is not null && port is null,
+            $"--nodes: '{bare}' has no port, and {system.Name} has no usual one; use host:port", Flags.Nodes);
+        var addresses = nodes.Addresses.Select(host => Forms.IsAddress(host) ? host : $"{host}:{port}");
+        return (NodeChoice)Flags.Nodes.Read(string.Join(',', addresses), "");
+    }
+
+    /// <summary>Merges the settings: the URL overrides YCSB's login, and the option overrides both.</summary>
+    private static RunSpec WithSettings(
+        RunSpec spec, IEnumerable<KeyValuePair<string, string>> login, StoreUrl? url, string directory)
+    {
+        var system = spec.Get(Flags.Strategy);
+        var client = (system as ExternalSystem)?.File.Client;
+        var known = client?.Kind.Settings ?? [];
+        Dictionary<string, string> settings = [];
+        var given = login.Concat(url?.Settings.AsEnumerable() ?? []).Concat(spec.Said.Get(Flags.ClientSetting));
+        foreach (var (name, value) in given)
+        {
+            var setting = known.FirstOrDefault(each => JsonPart.Plain(each) == JsonPart.Plain(name));
+            ThrowIf(setting is null, $"the client of {system.Name} has no setting '{name}'{Advice(name, known)}",
+                Flags.ClientSetting);
+            settings[setting!] = value;
+        }
+
+        settings = settings.ToDictionary(each => each.Key, each => ValueOf(each.Key, each.Value, directory));
+        if (url is { Scheme.PrefersTls: true }
+            && !settings.Keys.Concat(client!.Settings.Keys).Any(name => name.StartsWith("tls", StringComparison.OrdinalIgnoreCase)))
+        {
+            settings["tls"] = "prefer";
+        }
+
+        return settings.Count == 0 ? spec : spec.Derive(Flags.ClientSetting, settings);
+    }
+
+    private static string ValueOf(string setting, string text, string directory)
+    {
+        var value = Passwords.Expand(text);
+        ThrowIf(setting == Clients.ExternalClientOptions.ReplicaReadsSetting && !bool.TryParse(value, out _),
+            $"the client setting '{setting}' must be true or false", Flags.ClientSetting);
+        var isFile = setting is "tls_ca" or "tls_cert" or "tls_key" && value.Length > 0;
+        return isFile ? Path.Combine(directory, value) : value;
+    }
+
+    private static string Advice(string name, IReadOnlyList<string> known)
+    {
+        if (known.Count == 0)
+        {
+            return "; omit --client-setting";
+        }
+
+        return Suggestions.Hint(name, known) is [_, ..] hint ? hint : "; use one of " + string.Join(", ", known);
+    }
+}
