@@ -13,6 +13,7 @@ internal sealed class TimeFrame
     public static readonly LegendEntry Disturbed = new("machine disturbed", Tone.Muted, LegendShape.Band);
 
     private static readonly LegendEntry Applied = new("fault", Tone.Vermilion, LegendShape.Band);
+    private static readonly LegendEntry Unserved = new("outage", Tone.Purple, LegendShape.Band);
     private static readonly LegendEntry Planned = new("as planned", Tone.Sky, LegendShape.Band);
 
     /// <summary>Phase boundaries are omitted above this many phases, because the lines would hide spikes.</summary>
@@ -95,6 +96,14 @@ internal sealed class TimeFrame
             }
         }
 
+        if (findings.Outages.Count > 0)
+        {
+            marks.AddRange(findings.Outages.OrderByDescending(outage => outage.LengthNs).Take(MaxApart)
+                .SelectMany(outage => Bar(outage, -rows)));
+            legend.Add(Unserved);
+            rows++;
+        }
+
         if (findings.Disturbed.Count > 0)
         {
             marks.AddRange(Disturbances(-rows - 0.2, -rows + 0.2));
@@ -121,6 +130,17 @@ internal sealed class TimeFrame
             legend.Add(kind);
             rows++;
         }
+    }
+
+    private IEnumerable<Mark> Bar(Outage outage, int row)
+    {
+        double start = findings.Clock.Seconds(outage.StartNs);
+        double end = Math.Max(findings.Clock.Seconds(outage.EndNs), start + (2 * (X.Max - X.Min) / Chart.Width));
+        yield return new BoxMark(start, end, row - 0.38, row + 0.38, Unserved.Tone) { Opacity = 0.4 };
+        yield return new TextMark(start, row, Units.Nanos(outage.LengthNs), Tone.Ink, Anchor.Left)
+        {
+            Until = end, NeedsRoom = true,
+        };
     }
 
     /// <summary>

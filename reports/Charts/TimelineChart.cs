@@ -63,6 +63,7 @@ internal static class TimelineChart
             : $"; the machine was disturbed for {Units.Seconds(findings.Disturbed.Sum(span => span.End - span.Start))}";
         if (findings.Deepest is not DownSpan down)
         {
+            rate += OutageText.Total(findings.Outages) is { } outages ? "; " + outages : "";
             return rate + (findings.Faults.Count == 0 ? "; no fault was applied" : "; no node was taken down") + disturbed;
         }
 

@@ -76,6 +76,10 @@ public static class Downtime
             : null;
     }
 
+    /// <summary>Adds the lost writes to a summary's outages, if the run could count them.</summary>
+    public static IReadOnlyList<Outage> WithLosses(Summary summary, IReadOnlyList<AnomalyRow> anomalies) =>
+        OutageCauses.WithLosses(summary.Outages ?? [], anomalies, Findings.LostWritesOf(summary));
+
     private static List<FaultSpan> Spans(IReadOnlyList<FaultRow> faults, int nodes, ReportClock clock)
     {
         double end = clock.Phases.Count == 0 ? 0 : clock.Phases.Max(p => p.End);

@@ -6,11 +6,7 @@ namespace Testbed.Reports;
 /// <summary>Values derived from a run. They are computed once so that text, charts and HTML agree.</summary>
 internal sealed class Findings
 {
-    /// <summary>
-    /// Stalls are attributed to faults for this long after the last fault is healed, because a rejoining node can also
-    /// cause them.
-    /// </summary>
-    private const double AfterHealSeconds = 5;
+    private const double AfterHealSeconds = OutageCauses.AfterHealNanos / 1e9;
 
     /// <summary>
     /// The margin added around a period of external CPU contention. The contention may extend into adjacent windows
@@ -57,6 +53,8 @@ internal sealed class Findings
     /// </summary>
     public long? LostWrites => LostWritesOf(Run.Summary);
 
+    public IReadOnlyList<Outage> Outages => Run.Summary.Outages ?? [];
+
     public ReportClock Clock { get; }
     public IReadOnlyList<FaultSpan> Faults { get; }
 
@@ -101,12 +99,12 @@ internal sealed class Findings
     public long Attempted => Total.Sum(o => o.Offered);
 
     /// <summary>
-    /// The longest read stall between the first fault and five seconds after the last heal. Null if there were no
-    /// faults or no reads.
+    /// The failover time of reads: the longest stall at a fault, or outage after one. Null if there were no faults or
+    /// no reads.
     /// </summary>
-    public long? ReadStallNs => Stall(Reads, Run.Summary.KeyOutage?.ReadNs, fault => fault.ReadStallNs);
+    public long? ReadStallNs => Stall(isRead: true);
 
-    public long? WriteStallNs => Stall(Writes, Run.Summary.KeyOutage?.WriteNs, fault => fault.WriteStallNs);
+    public long? WriteStallNs => Stall(isRead: false);
 
     /// <summary>Computes <c>LostWrites</c> from a summary.</summary>
     internal static long? LostWritesOf(Summary s)
@@ -143,17 +141,28 @@ internal sealed class Findings
     public bool IsDisturbed(double from, double until) => Disturbed.Any(
         span => span.Start - AroundDisturbanceSeconds < until && span.End + AroundDisturbanceSeconds > from);
 
-    private long? Stall(WindowSeries series, long? ofOneKey, Func<FaultMetrics, long?> ofFault)
+    private long? Stall(bool isRead)
     {
-        if (Faults.Count == 0
-            || series.StallNs(Faults.Min(f => f.Start), Faults.Max(f => f.End) + AfterHealSeconds) is not long ofAll)
+        if (Faults.Count == 0)
         {
             return null;
         }
 
-        // The windows understate an outage whose first operations time out while its last ones wait until it ends.
-        long? atFault = Run.Summary.Faults.Where(fault => Faults.Any(shown => shown.Id == fault.Id)).Max(ofFault);
-        return new[] { ofAll, ofOneKey, atFault }.Max();
+        long? stall = Run.Summary.Faults.Where(fault => Faults.Any(shown => shown.Id == fault.Id))
+            .Select(fault => isRead ? fault.ReadStallNs : fault.WriteStallNs)
+            .Concat(Outages.Where(outage => outage.FaultIds.Count > 0 && outage.LengthOf(isRead) > 0)
+                .Select(outage => (long?)outage.LengthOf(isRead)))
+            .Max();
+        if (Run.Summary.Outages is not null)
+        {
+            return stall;
+        }
+
+        // Runs before 0.6.0 recorded no outages, so their stall is estimated, and may include a timeout.
+        long? ofWindows = (isRead ? Reads : Writes)
+            .StallNs(Faults.Min(f => f.Start), Faults.Max(f => f.End) + AfterHealSeconds);
+        long? ofOneKey = isRead ? Run.Summary.KeyOutage?.ReadNs : Run.Summary.KeyOutage?.WriteNs;
+        return ofWindows is null ? null : new[] { stall, ofWindows, ofOneKey }.Max();
     }
 
     private bool HasMetrics(string phase) => Ordered(phase).Any();

@@ -64,10 +64,9 @@ internal static class Provenance
         + "counts when it was answered, so a store that clears a backlog exceeds 100 % of the offered load. Red strips "
         + "mark windows in which operations were scheduled and none succeeded.",
         "Shaded intervals run from when a fault was actually applied to when it was healed.",
-        "A stall is the longest time without a response after the first fault: the slowest operation "
-        + "(including timeouts), the longest series of windows without a success, or the longest time in which "
-        + "every operation on one key failed. \"Noticed\", \"first success\" and \"full service\" (five stable seconds) are measured "
-        + "from the fault, with a resolution of 100 ms.",
+        "An outage lasts from the first request without a prompt answer until the next success, whatever the timeout. "
+        + "A stall, or failover time, is the length of a fault's outage, or below 100 ms the longest wait at the fault. "
+        + "\"Noticed\" and \"full service\" (five stable seconds) are measured from the fault, with a resolution of 100 ms.",
         "Lost writes are a lower bound: a loss cannot be detected if the write was overwritten before being read.",
         .. runs.All(r => r.Run.Manifest.SystemFacts.HidesStored) ? Array.Empty<string>() :
         [

@@ -54,6 +54,7 @@ internal static class RunDocument
                 {
                     In = Media.Page,
                 },
+                OutageBlocks.Of(findings, MaxSentences),
                 .. (withCharts ? Charts(findings) : []).Select(chart => new ChartBlock(chart)),
                 Operations(findings, Percentiles),
                 PromiseBlocks.Staleness(summary.Staleness),
@@ -90,6 +91,7 @@ internal static class RunDocument
             [
                 Setting(findings),
                 new Section("Thresholds", Limits(run.Summary)),
+                OutageBlocks.Of(findings, MaxShortSentences),
                 Operations(findings, ShortPercentiles),
                 new LabelledList(
                     Cache(run, MaxShortSentences),
@@ -199,6 +201,10 @@ internal static class RunDocument
                 $"since faults began; {down.Nodes} of {m.Nodes} nodes {Downtime.Word(findings.DeepestFaults)}"
                 + FaultSentences.Doubt(findings.AreFaultsDisturbed));
         }
+        else if (findings.Outages.MaxBy(outage => outage.LengthNs) is { } longest)
+        {
+            yield return ("longest outage", Units.Nanos(longest.LengthNs), $"from {OutageText.TimeOfDay(longest)} UTC");
+        }
 
         if (summary.KeyAvailability is { } keys)
         {
@@ -273,7 +279,7 @@ internal static class RunDocument
             with { In = Media.Page };
         return new Section("Faults and availability",
             new LabelledList(
-                new Labelled("faults", faults.Count == 0 ? ["none"] :
+                new Labelled("faults", faults.Count == 0 ? [findings.Outages.Count == 0 ? "none" : "none injected"] :
                 [
                     .. FaultLines(findings, MaxSentences),
                     .. FaultSentences.Around(findings),
@@ -283,9 +289,8 @@ internal static class RunDocument
             Rows().Number("applied", f => f.AppliedNs is null ? "NOT applied" : At(f.AppliedNs))
                 .Number("healed", f => At(f.HealedNs))
                 .Number("noticed", f => FaultSentences.WithinWindow(Of(f)?.DetectNs))
-                .Number("no reads for", f => Units.Nanos(Of(f)?.UnavailableReadNs))
-                .Number("no writes for", f => Units.Nanos(Of(f)?.UnavailableWriteNs))
-                .Number("first success", f => FaultSentences.WithinWindow(Of(f)?.FirstSuccessNs))
+                .Number("no reads for", f => Units.Nanos(Of(f)?.ReadStallNs ?? Of(f)?.UnavailableReadNs))
+                .Number("no writes for", f => Units.Nanos(Of(f)?.WriteStallNs ?? Of(f)?.UnavailableWriteNs))
                 .Number("full service", f => FaultSentences.WithinWindow(Of(f)?.FullRecoveryNs))
                 .Number("caught up after", f => Units.Nanos(hidesCatchUp ? null : FaultSentences.CatchUpNs(Of(f))))
                 .Number("ok while down",
@@ -369,7 +374,9 @@ internal static class RunDocument
 
     private static Section Nodes(Summary summary, SystemFacts facts) => new("Nodes",
         Table.Of(summary.Nodes).Text("node", n => n.Node).Text("state", n => n.State)
-            .Number("restarts", n => Units.Count(n.Restarts))
+
+            // Only the harness's own restarts are counted, so 0 would mislead after an outage from outside.
+            .Number("restarts", n => summary is { Faults: [], Outages.Count: > 0 } ? "" : Units.Count(n.Restarts))
             .Number(facts.HidesCatchUp ? "accepts connections" : "caught up",
                 n => n.Restarts == 0 ? "" : n.CaughtUp ? "yes" : "NO")
             .Each(NodeMetric.All.Where(f => f.Header is not null && f.Over(summary.Nodes) is not null),

@@ -68,6 +68,11 @@ public static class SummaryLine
             yield return "the machine was disturbed";
         }
 
+        if (findings.Faults.Count == 0 && OutageText.Total(findings.Outages) is { } outages)
+        {
+            yield return outages;
+        }
+
         if (findings.Faults.Count > 0)
         {
             yield return $"faults {findings.Faults.Count}";

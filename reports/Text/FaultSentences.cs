@@ -32,7 +32,7 @@ internal static class FaultSentences
 
         if (metrics?.DetectNs is long detect)
         {
-            text += $" (noticed {WithinWindow(detect)}{ServedAgain(metrics)})";
+            text += $" (noticed {WithinWindow(detect)})";
         }
 
         if (row.HealedNs is not long healed)
@@ -56,12 +56,6 @@ internal static class FaultSentences
     public static string WrongLength(FaultMetrics fault) =>
         $"{fault.Kind} of {fault.Node} lasted {Units.Nanos(fault.Deviation?.ActualForNs)} "
         + $"instead of the planned {Units.Nanos(fault.Deviation?.PlannedForNs)}";
-
-    /// <summary>Describes when service resumed. Returns an empty string if it was never interrupted.</summary>
-    private static string ServedAgain(FaultMetrics metrics) =>
-        metrics.FirstSuccessNs is long first && first > WindowSeries.WindowNs
-            && metrics.UnavailableReadNs + metrics.UnavailableWriteNs > 0
-            ? $", service resumed {WithinWindow(first)}" : "";
 
     /// <summary>
     /// Describes the rolling upgrade, how many more nodes could have failed, and the impact of faults on clients.
@@ -93,12 +87,13 @@ internal static class FaultSentences
             string nodes = down.Nodes == 1 ? "1 node was" : $"{down.Nodes} nodes were";
             string P99(SpanMetrics o) => findings.Run.Summary.WhileDown is null ? ""
                 : $" (p99 {Units.Micros(o.OfferedP99Us ?? double.PositiveInfinity)})";
+            static string Later(SpanMetrics o) => o.OkLater == 0 ? "" : $" and {Units.Count(o.OkLater)} more afterwards";
             string ok = findings.Run.Summary.AbortRate is null ? "ok" : "answered";
             yield return $"while {nodes} {Downtime.Word(findings.DeepestFaults)} "
                 + $"({Culprits(findings)}{Units.Seconds((down.UntilNs - down.FromNs) / 1e9)}): "
                 + string.Join(
                     ", ", down.Operations.Select(o => $"{Units.Count(o.Ok)} of {Units.Count(o.Offered)} "
-                    + $"{OperationWords.Plural(o.Operation)} {ok}{P99(o)}"))
+                    + $"{OperationWords.Plural(o.Operation)} {ok}{Later(o)}{P99(o)}"))
                 + Doubt(findings.IsDisturbed(
                     findings.Clock.Seconds(down.FromNs), findings.Clock.Seconds(down.UntilNs)));
         }

@@ -58,9 +58,11 @@ public static class Availability
     /// fault was applied.</param>
     /// <param name="times">The timings of individual operations. If null, they are estimated from the windows.</param>
     /// <param name="caughtUp">Returns the time at which a fault's nodes caught up, if that was observed.</param>
+    /// <param name="outages">The outages of the run, which give the stalls of the faults that began them.</param>
     public static IReadOnlyList<FaultMetrics> Compute(
         IReadOnlyList<WindowRow> windows, IReadOnlyList<FaultRow> faults,
-        Func<FaultRow, long?>? awayFrom = null, OperationTimes? times = null, Func<FaultRow, long?>? caughtUp = null)
+        Func<FaultRow, long?>? awayFrom = null, OperationTimes? times = null, Func<FaultRow, long?>? caughtUp = null,
+        IReadOnlyList<Outage>? outages = null)
     {
         var slots = Gather(windows);
         var (begin, end) = (long.MaxValue, 0L);
@@ -102,11 +104,11 @@ public static class Availability
                 ?? faults.Where(next => next.Node == fault.Node && next.AppliedNs > fault.HealedNs)
                     .Min(next => next.AppliedNs - (RelapseWindows * Window));
             var lasting = AfterLastRelapse(slots, baseline, applied / Window, over / Window ?? end, end);
-            var struck = (fault.ObservedNs ?? applied) + StallNanos;
+            var struck = Math.Max(applied, fault.ObservedNs ?? 0) + StallNanos;
             return metrics with
             {
-                ReadStallNs = times.Stall(isRead: true, applied, struck, end * Window),
-                WriteStallNs = times.Stall(isRead: false, applied, struck, end * Window),
+                ReadStallNs = Stall(isRead: true),
+                WriteStallNs = Stall(isRead: false),
                 FirstSuccessNs = (success * Window) - applied,
                 FullRecoveryNs =
                     (calm.Where(window => window >= success && window >= lasting).Min(window => (long?)window) * Window)
@@ -114,6 +116,17 @@ public static class Availability
                 OkWhileDown = away is { } from
                     ? times.Within(Math.Max(from, begin * Window), back).Sum(kind => kind.Ok) : 0,
             };
+
+            // The stall is the length of the fault's outage. Only a stall too short to be one is a single wait.
+            long? Stall(bool isRead)
+            {
+                var wait = times.Stall(isRead, applied, struck, end * Window);
+                var outage = outages?.FirstOrDefault(each => each.LengthOf(isRead) > 0 && each.EndNs > applied
+                    && Math.Abs(each.StartNs - Math.Clamp(each.StartNs, applied, struck)) < Outage.CalmNanos);
+                var isUnrelated = outage is { IsPartial: false } && outage.StartNs > struck
+                    && wait < Silences.ShortestNanos;
+                return outage is null || isUnrelated ? wait : outage.LengthOf(isRead);
+            }
         }
     }
 

@@ -13,7 +13,7 @@ public static class KeyOutages
     private const long CalmNanos = 1_000_000_000;
 
     /// <summary>
-    /// Returns the longest time from the start of a failed operation to the end of a later failure on the same key,
+    /// Returns the longest time from the start of a failed operation to the start of a later failure on the same key,
     /// with no success in between. Only operations sent in the interval are considered.
     /// </summary>
     /// <param name="history">The operations of each key in the order of their completion.</param>
@@ -48,7 +48,7 @@ public static class KeyOutages
                 failing[operation.Key] = key;
             }
 
-            longest = Math.Max(longest, operation.CompleteNanos - key.SinceNanos);
+            longest = Math.Max(longest, operation.InvokeNanos - key.SinceNanos);
         }
 
         return longest;

@@ -83,17 +83,22 @@ public sealed class OperationTimes : IDisposable
             var operations = blocks.SelectMany(block => Due(block, fromNanos, untilNanos));
             var count = 0L;
             var answered = 0L;
+            var later = 0L;
             foreach (var (due, latency, _) in operations)
             {
                 count++;
                 answered += latency <= untilNanos - due ? 1 : 0;
+                later += latency > untilNanos - due && float.IsFinite(latency) ? 1 : 0;
             }
 
             if (count > 0)
             {
                 double p99 = AtRank(operations.Select(operation => operation.Latency), LatencyPoint.Rank(count, 990));
                 kinds.Add(new SpanMetrics(
-                    OperationNames.Of(blocks.Key), count, answered, double.IsFinite(p99) ? p99 / 1000 : null));
+                    OperationNames.Of(blocks.Key), count, answered, double.IsFinite(p99) ? p99 / 1000 : null)
+                {
+                    OkLater = later,
+                });
             }
         }
 
@@ -112,8 +117,8 @@ public sealed class OperationTimes : IDisposable
     }
 
     /// <summary>
-    /// Returns the longest wait of the reads or writes that were in flight or scheduled in a short interval. After a
-    /// failure, the wait continues until a later operation succeeds or until <paramref name="endNanos"/>. If no
+    /// Returns the longest wait of the reads or writes that were in flight or scheduled in a short interval. One that
+    /// failed waits until a later one succeeds or until <paramref name="endNanos"/>, whatever its timeout. If no
     /// operation was scheduled in the interval, the next one is used. Returns null if there is none.
     /// </summary>
     public long? Stall(bool isRead, long fromNanos, long untilNanos, long endNanos)
@@ -127,7 +132,7 @@ public sealed class OperationTimes : IDisposable
             return null;
         }
 
-        double stall = met.Max(each => each.Took);
+        double stall = met.Max(each => float.IsFinite(each.Latency) ? each.Took : 0);
         var failed = met.FindAll(each => float.IsInfinity(each.Latency)).ConvertAll(each => each.Due);
         if (failed.Count > 0)
         {

@@ -50,11 +50,11 @@ internal static class HistogramLines
         }
     }
 
-    private static string Tag(string line) => line.StartsWith('T') ? line.Split(',')[0] : "";
+    public static string Tag(string line) => line.StartsWith('T') ? line.Split(',')[0] : "";
 
-    private static string Encoded(string line) => line[(line.LastIndexOf(',') + 1)..];
+    public static string Encoded(string line) => line[(line.LastIndexOf(',') + 1)..];
 
     /// <summary>Returns the line's start time in seconds, or -1 for a header line.</summary>
-    private static double Start(string line) => line[0] is '#' or '"' ? -1
+    public static double Start(string line) => line[0] is '#' or '"' ? -1
         : double.Parse(line.Split(',')[^4], CultureInfo.InvariantCulture);
 }

@@ -48,14 +48,19 @@ internal sealed class HistogramText
         var sum = new IntervalHistogram();
         foreach (var text in texts)
         {
-            // The library decompresses with a single read, which returns too little for more than 8 KiB of input.
-            using var compressed = new MemoryStream(Convert.FromBase64String(text)) { Position = HeadBytes };
-            using var decompressor = new ZLibStream(compressed, CompressionMode.Decompress);
-            using var plain = new MemoryStream();
-            decompressor.CopyTo(plain);
-            sum.Add(HistogramEncoding.DecodeFromByteBuffer(ByteBuffer.Allocate(plain.ToArray()), 0));
+            sum.Add(Decode(text));
         }
 
         return sum;
+    }
+
+    public static HistogramBase Decode(string text)
+    {
+        // The library decompresses with a single read, which returns too little for more than 8 KiB of input.
+        using var compressed = new MemoryStream(Convert.FromBase64String(text)) { Position = HeadBytes };
+        using var decompressor = new ZLibStream(compressed, CompressionMode.Decompress);
+        using var plain = new MemoryStream();
+        decompressor.CopyTo(plain);
+        return HistogramEncoding.DecodeFromByteBuffer(ByteBuffer.Allocate(plain.ToArray()), 0);
     }
 }

@@ -4,7 +4,7 @@ namespace Testbed.Results;
 
 /// <summary>
 /// Detects harness pauses from operations that are sent late, whether the cause is the GC, the JIT or the scheduler. A
-/// watchdog thread is not used, because it would preempt the load a thousand times per second.
+/// <see cref="Heartbeat"/> of this resolution would preempt the load a thousand times per second.
 /// </summary>
 internal sealed class PauseMeter
 {

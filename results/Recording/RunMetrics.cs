@@ -15,6 +15,11 @@ public sealed record RunMetrics
     /// <summary>The downtime in each measured phase and in total.</summary>
     public IReadOnlyList<DowntimeMetrics> Downtime { get; init; } = [];
 
+    public IReadOnlyList<Outage> Outages { get; init; } = [];
+
+    /// <summary>The longest time of the measurement in which the harness did not run.</summary>
+    public long LongestPauseNs { get; init; }
+
     /// <summary>
     /// The timings of individual operations, valid until the recorder is disposed. Null if they were not kept.
     /// </summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Testbed.Operations;
 
 namespace Testbed.Results;
@@ -38,7 +39,8 @@ public sealed class RunRecorder : IDisposable
     private readonly long[] _failures = new long[OperationNames.Count];
     private readonly ManualResetEventSlim _stop = new(false, spinCount: 0);
     private readonly DiskGuard _disk = new();
-    private Thread? _thread;
+    private readonly List<Thread> _threads = [];
+    private readonly ConcurrentQueue<Period> _missedBeats = new();
     private LiveMetrics _live;
     private long[] _scratch = new long[1024];
     private long _clamped;
@@ -101,12 +103,21 @@ public sealed class RunRecorder : IDisposable
         }
     }
 
-    /// <summary>Starts the collector thread.</summary>
-    public void Start()
+    /// <summary>Returns the outages in an interval, as far as the operations completed so far show them.</summary>
+    public IReadOnlyList<Outage> Outages(long fromNanos, long untilNanos)
     {
-        _thread = new Thread(Run) { IsBackground = true, Name = "run recorder" };
-        _thread.Start();
+        lock (_gate)
+        {
+            return _downtime.Outages(new Period(fromNanos, untilNanos));
+        }
     }
+
+    /// <summary>Starts the collector thread.</summary>
+    public void Start() => StartThread("run recorder", Run);
+
+    /// <summary>Starts watching for pauses of this process. The clock must run in real time.</summary>
+    public void StartHeartbeat() =>
+        StartThread("heartbeat", () => Heartbeat.Run(_nowNanos, _missedBeats.Enqueue, _stop));
 
     /// <summary>
     /// Begins a phase. Operations belong to the phase of their intended start. Phases come in order; a phase
@@ -139,7 +150,7 @@ public sealed class RunRecorder : IDisposable
     /// </summary>
     public RunMetrics Finish(long endNanos)
     {
-        StopThread();
+        StopThreads();
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_finished, this);
@@ -156,9 +167,14 @@ public sealed class RunRecorder : IDisposable
                 CsvRows.Write(_directory.LatencyPath, summing.LatencyRows());
             });
             var problem = _disk.Problem is { } why ? "Metrics could not be written: " + why : null;
+            var spans = _phases.Spans(endNanos);
+            var measured = Period.Union(spans.Where(span => PhaseNames.IsMeasured(span.Name))
+                .Select(span => new Period(span.StartNs, span.EndNs))).FirstOrDefault();
             return summing.ToMetrics(_reasons, _clamped, problem) with
             {
-                Downtime = _downtime.Metrics(_phases.Spans(endNanos), endNanos),
+                Downtime = _downtime.Metrics(spans, endNanos),
+                Outages = _downtime.Outages(measured),
+                LongestPauseNs = _downtime.LongestPause(measured),
                 Times = KeepsOperations ? _times : null,
             };
         }
@@ -169,7 +185,7 @@ public sealed class RunRecorder : IDisposable
     /// </summary>
     public void Dispose()
     {
-        StopThread();
+        StopThreads();
         lock (_gate)
         {
             if (!_finished)
@@ -209,18 +225,30 @@ public sealed class RunRecorder : IDisposable
         }
     }
 
-    private void StopThread()
+    private void StartThread(string name, ThreadStart work)
     {
-        if (_thread is { } thread)
+        _threads.Add(new Thread(work) { IsBackground = true, Name = name });
+        _threads[^1].Start();
+    }
+
+    private void StopThreads()
+    {
+        foreach (var thread in _threads)
         {
             _stop.Set();
             thread.Join();
-            _thread = null;
         }
+
+        _threads.Clear();
     }
 
     private void Drain(long nowNanos)
     {
+        while (_missedBeats.TryDequeue(out var pause))
+        {
+            _downtime.AddPause(pause);
+        }
+
         foreach (var worker in _workers)
         {
             Take(worker.Drain());
@@ -245,7 +273,8 @@ public sealed class RunRecorder : IDisposable
                 _meter.Add(operation.Type, operation.Outcome, latency);
             }
 
-            _downtime.Add(operation.Type, operation.Outcome, operation.IntendedNanos, latency);
+            var lag = operation.StartNanos - operation.IntendedNanos;
+            _downtime.Add(operation.Type, operation.Outcome, operation.StartNanos, service, lag);
             if (KeepsOperations)
             {
                 _times.Add(operation.Type, operation.IntendedNanos, latency, operation.Outcome.IsAnswer());

@@ -12,7 +12,12 @@ public sealed record WhileDownMetrics(
 /// <param name="Ok">The number of operations that succeeded before the interval ended.</param>
 /// <param name="OfferedP99Us">The p99 latency over all the operations, or null if more than 1 % never
 /// succeeded.</param>
-public sealed record SpanMetrics(string Operation, long Offered, long Ok, double? OfferedP99Us);
+public sealed record SpanMetrics(string Operation, long Offered, long Ok, double? OfferedP99Us)
+{
+    /// <summary>The number of operations that succeeded after the interval ended.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long OkLater { get; init; }
+}
 
 /// <summary>The longest read outage and the longest write outage of any single key.</summary>
 public sealed record KeyOutageMetrics(long ReadNs, long WriteNs);

@@ -46,6 +46,14 @@ public sealed record Summary
     /// </summary>
     public IReadOnlyList<DowntimeMetrics>? Downtime { get; init; }
 
+    /// <summary>The outages of the measurement, in order. Null in runs before 0.6.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Outage>? Outages { get; init; }
+
+    /// <summary>The latency before, between and after the outages. Null if there was none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<CalmLatency>? OutsideOutages { get; init; }
+
     /// <summary>The p99 schedule lag in nanoseconds, or null for a closed-loop run.</summary>
     public long? ScheduleLagP99Ns { get; init; }
 
@@ -324,7 +332,8 @@ public sealed record FaultMetrics(
     long? CaughtUpNs, long OkWhileDown, bool BySnapshot = false)
 {
     /// <summary>
-    /// The longest wait of any read that overlapped the start of the fault. Null if none did, and in runs before 0.4.0.
+    /// The failover time of reads: the length of the outage that began with the fault, or else the longest wait of a
+    /// read that met the fault. Null if none did, and in runs before 0.4.0.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? ReadStallNs { get; init; }

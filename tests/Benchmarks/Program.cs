@@ -270,7 +270,7 @@ internal static class Program
                               time and memory of harness check on N operations of a workload, beside another HARNESS
               idle            CPU time of nodes that nobody asks
               stream [BYTES]  gets/s between one client and one node process, of values of 1,024 bytes or so many
-              calibration [faults|failover|first-kill] [NAMES]
+              calibration [faults|outages|failover|first-kill] [NAMES]
                               the reported cost of faults against known answers; NAMES selects clusters or stores
               links           what the link proxy costs a get: the same node with and without it
               syncs           what it costs etcd that its writes and syncs are watched for a power-off

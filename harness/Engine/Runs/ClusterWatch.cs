@@ -25,15 +25,18 @@ internal sealed class ClusterWatch : IDisposable
     private readonly RunRecording _recording;
     private readonly IRunView _view;
     private readonly BudgetWatch _budget;
+    private readonly OutageWatch _outages;
     private readonly CancellationTokenSource _catchUpEnd;
     private readonly CancellationTokenSource _samplingEnd = new();
     private Task _sampling = Task.CompletedTask;
 
     public ClusterWatch(
-        RunOptions options, FaultPlan plan, ICluster cluster, RunRecording recording, IRunView view)
+        RunOptions options, FaultPlan plan, ICluster cluster, RunRecording recording, OutageWatch outages,
+        IRunView view)
     {
         (_options, _recording, _view) = (options, recording, view);
         _plan = plan;
+        _outages = outages;
         _watchesPeaks = options.Thresholds.All.Any(SamplePace.IsOnPeak);
         var (clock, recorder) = (recording.Clock, recording.Recorder);
         _catchUpEnd = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock.Time);
@@ -55,6 +58,7 @@ internal sealed class ClusterWatch : IDisposable
         Sampler = new NodeSampler(cluster, clock, rows =>
         {
             _budget.Add(rows);
+            outages.Add(rows);
             recording.Add(rows);
         });
         Cpu = new CpuWatch(cluster.MeterCpu(), clock);
@@ -131,8 +135,8 @@ internal sealed class ClusterWatch : IDisposable
 
     private TimeSpan SampleInterval()
     {
-        // Sample frequently so that thresholds on a metric's peak catch brief spikes.
-        if (Upgrade is not null || _watchesPeaks)
+        // Sample frequently so that thresholds on a metric's peak catch brief spikes, and an outage its nodes.
+        if (Upgrade is not null || _watchesPeaks || _outages.IsSuspected)
         {
             return SamplePace.Frequent;
         }
@@ -157,6 +161,7 @@ internal sealed class ClusterWatch : IDisposable
         Cpu.Sample();
         var live = _recording.Recorder.Live;
         var origin = live.Phase == PhaseNames.Load ? null : MeasuredFromNanos;
+        _outages.Tick(live, load.InFlight, origin);
         _view.Status(new LiveStatus
         {
             Seconds = (now - origin) / 1e9,

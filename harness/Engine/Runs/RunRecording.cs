@@ -23,6 +23,10 @@ internal sealed class RunRecording : IDisposable
         _nodes = new CsvAppender<NodeRow>(directory.NodesPath);
         Recorder.SetPhase(PhaseNames.Load, 0);
         Recorder.Start();
+        if (clock.Time == TimeProvider.System)
+        {
+            Recorder.StartHeartbeat();
+        }
     }
 
     public RunDirectory DirectoryPath { get; }

@@ -24,14 +24,15 @@ internal sealed class RunSession(
     public async Task<Summary> RunAsync(CancellationToken cancel)
     {
         using var recording = new RunRecording(options, workload, plan, directory, clock, _disk);
-        var found = await DriveAsync(recording, cancel).ConfigureAwait(false);
+        var outages = new OutageWatch(options, recording, view);
+        var found = await DriveAsync(recording, outages, cancel).ConfigureAwait(false);
         var metrics = recording.Finish();
         view.Phase("check");
         using var history = _disk.Try(() => HistoryReader.Read(directory.HistoryPath));
         found = Check(found with
         {
             History = history,
-            Metrics = metrics,
+            Metrics = metrics with { Outages = [.. metrics.Outages.Select(outages.Describe)] },
             FillsMisses = workload.Spec.FillsMisses,
             Schedule = plan.Faults,
             Interrupted = cancel.IsCancellationRequested,
@@ -42,7 +43,7 @@ internal sealed class RunSession(
     }
 
     /// <summary>Starts the cluster, runs all phases and tears the cluster down.</summary>
-    private async Task<RunFindings> DriveAsync(RunRecording recording, CancellationToken cancel)
+    private async Task<RunFindings> DriveAsync(RunRecording recording, OutageWatch outages, CancellationToken cancel)
     {
         using var ownCertificates = options.Tls ? new CertificateDirectory() : null;
         var certificates = options.Certificates ?? ownCertificates?.Path;
@@ -53,7 +54,7 @@ internal sealed class RunSession(
             await using var cluster = await StartClusterAsync(certificates, cancel).ConfigureAwait(false);
             await DescribeAsync(cluster, cancel).ConfigureAwait(false);
             await using var load = LoadSource.Of(options, workload, cluster, certificates, recording);
-            using var watch = new ClusterWatch(options, plan, cluster, recording, view);
+            using var watch = new ClusterWatch(options, plan, cluster, recording, outages, view);
             phases = new RunPhases(options, cluster, load, watch, recording, _crashes, view);
             await phases.RunAsync(cancel).ConfigureAwait(false);
         }

@@ -13,6 +13,8 @@ namespace Testbed.Harness.Runs;
 /// <summary>Turns the findings of a run into <c>summary.json</c>.</summary>
 internal static class RunSummary
 {
+    private const long NotablePauseNanos = 1_000_000_000;
+
     /// <summary>Builds the summary of a complete or aborted run.</summary>
     public static Summary Build(RunOptions options, RunDirectory directory, RunFindings found, DiskGuard disk)
     {
@@ -21,6 +23,7 @@ internal static class RunSummary
         var rows = found.FaultRows ?? [];
         var faults = found.FaultRows is null ? [] : Faults(options, directory, disk, found, rows);
         var keyOutage = KeyOutage(disk, found, metrics, rows);
+        var outsideOutages = OutsideOutages(directory, disk, found, metrics);
         var budget = Budget(directory, disk, found, metrics);
         disk.Try(() => CsvRows.Write(directory.CpuPath, found.CpuRows));
         var syncs = Syncs(found, metrics);
@@ -46,6 +49,8 @@ internal static class RunSummary
             Causes = judged.Causes,
             MeasuredNs = metrics.MeasuredNs,
             Downtime = metrics.Downtime,
+            Outages = [.. metrics.Outages.Select(each => each with { FaultIds = OutageCauses.FaultIds(each, rows) })],
+            OutsideOutages = outsideOutages,
             Phases = metrics.Phases,
             Operations = metrics.Operations,
             ScheduleLagP99Ns = options.RatePerSecond is null ? null : metrics.ScheduleLagP99Ns,
@@ -86,6 +91,7 @@ internal static class RunSummary
         {
             Judgements = [.. RunJudgements.Of(summary, found.PlannedFaults, options.Nodes)
                 .Select(judgement => judgement with { Because = options.System.Redact(judgement.Because) })],
+            Outages = Downtime.WithLosses(summary, check.Anomalies),
             WhileDown = metrics.Times is { } times
                 ? Downtime.WhileDown(summary, [.. rows.Where(TakesAway)], options.Nodes, () => times) : null,
         }, options.Thresholds.All);
@@ -93,6 +99,13 @@ internal static class RunSummary
         bool TakesAway(FaultRow row) => !options.System.Actions.ContainsKey(row.Kind)
             && options.System.FaultCommands.GetValueOrDefault(row.Kind)?.Away != false;
     }
+
+    private static IReadOnlyList<CalmLatency>? OutsideOutages(
+        RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics) =>
+        metrics is { Outages.Count: > 0, Problem: null } && found.MeasuredFromNanos is { } from
+            ? disk.Try(() => CalmLatencies.Of(
+                File.ReadLines(directory.HistogramsPath), metrics.Outages, from, from + metrics.MeasuredNs))
+            : null;
 
     private static CacheMetrics Cache(RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
     {
@@ -124,7 +137,7 @@ internal static class RunSummary
         return [.. Availability.Compute(
             disk.Try(directory.ReadWindows) ?? [], rows,
             row => FaultKinds.AwayFrom(row.Kind, row.AppliedNs, row.ObservedNs), found.Metrics?.Times,
-            row => found.CatchUps.GetValueOrDefault(row.Id).AtNanos)
+            row => found.CatchUps.GetValueOrDefault(row.Id).AtNanos, found.Metrics?.Outages)
             .Select(f => f with
             {
                 // Attribute the snapshot to this fault only if the node restarted. Otherwise it may predate the fault.
@@ -243,6 +256,12 @@ internal static class RunSummary
         if (PoolWaits.Warning(found.ClientCounters, metrics.Attempted) is { } waits)
         {
             notes.Add(waits);
+        }
+
+        if (metrics.LongestPauseNs >= NotablePauseNanos)
+        {
+            notes.Add($"the harness or its machine paused for {Units.Nanos(metrics.LongestPauseNs)}, which is not "
+                + "counted as an outage");
         }
 
         if (metrics.Clamped > 0)

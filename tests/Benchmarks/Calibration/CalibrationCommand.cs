@@ -20,18 +20,19 @@ internal static class CalibrationCommand
         ("nats", "nats", 10, 13), ("raft", "raft", 1, 2),
     ];
 
-    /// <param name="part">The table to measure, or null for all three.</param>
+    /// <param name="part">The table to measure, or null for all.</param>
     /// <param name="only">The clusters or stores of that table, separated by commas. Null selects the default.</param>
     public static async Task RunAsync(TextWriter output, string? part, string? only, CancellationToken cancel)
     {
-        foreach (var each in part is null ? ["faults", "failover", "first-kill"] : new[] { part })
+        foreach (var each in part is null ? ["faults", "outages", "failover", "first-kill"] : new[] { part })
         {
             await (each switch
             {
                 "faults" => KnownFaults.RunAsync(output, only, cancel),
+                "outages" => DroppedRequests.RunAsync(output, cancel),
                 "failover" => FailoverAsync(output, only, cancel),
                 "first-kill" => FirstKillAsync(output, only ?? "ecc,raft", cancel),
-                _ => throw new ArgumentException($"there is no part '{part}'; use faults, failover or first-kill"),
+                _ => throw new ArgumentException($"there is no part '{part}'; use faults, outages, failover or first-kill"),
             });
             output.WriteLine();
         }

@@ -12,15 +12,14 @@ internal static class CalibrationRuns
     // The copy next to the benchmarks lacks a library that gRPC, NATS and Docker need.
     private const string HarnessDirectory = "harness/bin/Release/net10.0";
 
-    private const string Common = $"run --workload a --records 100 --max-lag 5s --no-report --quiet --results {Output}";
+    private const string Common = $"run --workload a --records 100 --max-lag 5s --no-report --results {Output}";
+
+    public static string[] Command(string options) =>
+        [.. NodeProgram.In(Path.GetFullPath(HarnessDirectory), "harness"), .. $"{Common} {options}".Split(' ')];
 
     public static async Task<RunDirectory> RunAsync(string options, string[] faults, CancellationToken cancel)
     {
-        string[] command =
-        [
-            .. NodeProgram.In(Path.GetFullPath(HarnessDirectory), "harness"), .. $"{Common} {options}".Split(' '),
-            .. faults.SelectMany(fault => new[] { "--fault", fault }),
-        ];
+        string[] command = [.. Command(options), "--quiet", .. faults.SelectMany(fault => new[] { "--fault", fault })];
         await ExecuteAsync(command, cancel);
         return RunDirectory.Latest(Output)!;
     }

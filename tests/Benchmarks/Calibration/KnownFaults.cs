@@ -7,7 +7,7 @@ namespace Testbed.Benchmarks.Calibration;
 /// <summary>Compares the reported cost of faults with the reference store's own record.</summary>
 internal static class KnownFaults
 {
-    private const string Source = "tests/Benchmarks/Calibration/reference";
+    public const string Source = "tests/Benchmarks/Calibration/reference";
     private const string Program = CalibrationRuns.Output + "/reference";
     private const int Repeats = 3;
 
@@ -39,10 +39,10 @@ internal static class KnownFaults
 
     private static string[] Compare(RunDirectory run)
     {
-        var cuts = Gaps(run, "cut").OrderByDescending(cut => cut.Until - cut.From).Take(Repeats).ToList();
+        var cuts = Gaps(LogOf(run), "cut").OrderByDescending(cut => cut.Until - cut.From).Take(Repeats).ToList();
 
         // The store also sees a gap between loading and the warm-up, when no client sends anything.
-        var gaps = Gaps(run, "outage").ToList();
+        var gaps = Gaps(LogOf(run), "outage").ToList();
         var outages = cuts.ConvertAll(cut =>
             gaps.Where(gap => gap.From < cut.Until && cut.From < gap.Until).Select(gap => gap.Until - gap.From));
         var trueDuration = PerFault(cuts.Sum(cut => cut.Until - cut.From));
@@ -62,8 +62,10 @@ internal static class KnownFaults
 
     private static double PerFault(long nanos) => nanos / 1e6 / Repeats;
 
-    private static IEnumerable<(long From, long Until)> Gaps(RunDirectory run, string name) =>
-        from line in File.ReadLines(Path.Combine(run.LogDirectory, "n0.log"))
+    public static string[] LogOf(RunDirectory run) => File.ReadAllLines(Path.Combine(run.LogDirectory, "n0.log"));
+
+    public static IEnumerable<(long From, long Until)> Gaps(string[] log, string name) =>
+        from line in log
         let words = line.Split(' ')
         where words[0] == name
         select (long.Parse(words[1], CultureInfo.InvariantCulture), long.Parse(words[2], CultureInfo.InvariantCulture));

@@ -3,6 +3,7 @@
 //
 // n0 holds the data and serves the clients. n1 is the leader: n0 replies to a request only after n1 has echoed a later
 // timestamp. When n1 has been silent for FAILOVER_MS, n0 takes over until n1 is back.
+// Compiled with -DDROPS, it never replies to the requests that arrived before it took over.
 // n0 logs the true effect of each fault, in nanoseconds of its own clock:
 //   cut FROM UNTIL       the nodes could not exchange a prompt heartbeat
 //   outage FROM UNTIL    no client got a reply
@@ -155,6 +156,10 @@ int main(int count, char **args) {
 
         for (int fd = 0; fd < socket_count; fd++) {
             long since = connections[fd].waiting_since;
+#ifdef DROPS
+            if (since > confirmed_until && since < last_echo + failover && time - last_echo >= failover)
+                since = connections[fd].waiting_since = 0;
+#endif
             if (since && (since <= confirmed_until || time - last_echo >= failover)) serve(fd);
         }
     }

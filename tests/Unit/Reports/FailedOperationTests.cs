@@ -95,7 +95,7 @@ public sealed class FailedOperationTests
             history.Add(Read(at / 100 % 2, at, at % 200 > 0 || at is < 1_000 or >= 11_000));
         }
 
-        Assert.Equal(new KeyOutageMetrics(9_950 * Ms, 0), KeyOutages.Longest(history, 0, 60_000 * Ms));
+        Assert.Equal(new KeyOutageMetrics(9_800 * Ms, 0), KeyOutages.Longest(history, 0, 60_000 * Ms));
 
         static HistoryOperation Read(long key, long at, bool isOk) => new(
             1, HistoryKind.Read, key, 0, at * Ms, (at + (isOk ? 1 : 150)) * Ms,

@@ -59,6 +59,7 @@ internal sealed partial class RecomputedSummary
             Staleness($"staleness.{i}.", (string)row!["phase"]!);
         }
 
+        Outage();
         var fault = File.ReadLines(Path.Combine(directory, "faults.csv")).Last().Split(',')[4..8]
             .Select(field => long.Parse(field, CultureInfo.InvariantCulture)).ToArray();
         Fault(applied: fault[0], gone: fault[1], back: fault[2], healed: fault[3]);
@@ -66,9 +67,6 @@ internal sealed partial class RecomputedSummary
 
     /// <summary>By path, such as <c>check.keys</c>; null where the summary has to have none.</summary>
     public Dictionary<string, double?> Values { get; } = [];
-
-    /// <summary>The longest time that a client got no answer, as the text has it.</summary>
-    public Dictionary<string, double> LongestWaits { get; } = [];
 
     /// <summary>
     /// A number that is added to the summary is among them until it is recomputed, or said not to follow from
@@ -97,7 +95,7 @@ internal sealed partial class RecomputedSummary
     };
 
     /// <summary>What nodes, the schedule or the harness's own clock tell.</summary>
-    [GeneratedRegex(@"^(exit_code|phases|bytes|memory|traffic|budget|nodes|client_counters|declared_lost|replicas|promises"
+    [GeneratedRegex(@"^(exit_code|load|phases|bytes|memory|traffic|budget|nodes|client_counters|declared_lost|replicas|promises"
         + @"|read_back\.from_ns|instrument|footprint|disturbance|schedule_lag_p99_ns|attempted_share|check\.(check_seconds|counterexample)|faults\.0\.(id|caught_up_ns))\b")]
     private static partial Regex NotOfAHistory();
 
@@ -161,6 +159,7 @@ internal sealed partial class RecomputedSummary
         Values[path + "unknown"] = due.Count(o => o.Type == "info");
         Values[path + "corrupt"] = Values[path + "shed"] = Values[path + "degraded"] = 0;
         Values[path + "goodput_per_second"] = good.Count / (spans.Sum(span => span.Until - span.From) / 1e9);
+        Values[path + "latency_mean_us"] = Values[path + "service_mean_us"] = good.Average(ns => (double?)ns) / 1000;
         Values[path + "latency_max_us"] = Micros(good, 1);
         foreach (var (name, share) in new[] { ("50", 0.5), ("90", 0.9), ("95", 0.95), ("99", 0.99),
             ("999", 0.999) })
@@ -170,32 +169,65 @@ internal sealed partial class RecomputedSummary
         }
     }
 
-    /// <summary>Slots of 10 ms from the first that somebody waits in to the next with an answer.</summary>
+    /// <summary>The times of at least 100 ms from a request until the next answer of its kind.</summary>
+    private List<(long From, long Until)> Silent(bool isRead)
+    {
+        var kind = _all.FindAll(o => o.IsRead == isRead);
+        long[] answers = [.. kind.Where(o => o.IsOk).Select(o => o.End).Order()];
+        return [.. answers.Zip(answers.Skip(1)).Where(gap => gap.Second - gap.First >= Window)
+            .Select(gap => (From: kind.Where(o => o.End > gap.First && o.Start / Window >= (gap.First / Window) - 1)
+                .Min(o => Math.Max(o.Start, gap.First)), Until: gap.Second))
+            .Where(gap => gap.Until - gap.From >= Window)];
+    }
+
     private void Downtime(string path, string phase)
     {
-        const long Slot = 10_000_000;
-        var (reads, writes) = (Silent(true), Silent(false));
-        Values[path + "read_ns"] = Within(reads);
-        Values[path + "write_ns"] = Within(writes);
-        Values[path + "either_ns"] = Within(reads.Union(writes));
+        Values[path + "read_ns"] = Within(Silent(true));
+        Values[path + "write_ns"] = Within(Silent(false));
+        Values[path + "either_ns"] = Within([.. Silent(true), .. Silent(false)]);
 
-        double Within(IEnumerable<long> slots) => slots.Sum(slot => Spans(phase).Sum(span =>
-            Math.Max(0, Math.Min(span.Until, (slot + 1) * Slot) - Math.Max(span.From, slot * Slot))));
-
-        List<long> Silent(bool isRead)
+        double Within(List<(long From, long Until)> gaps)
         {
-            var kind = _all.FindAll(o => o.IsRead == isRead);
-            long[] answers = [.. kind.Where(o => o.IsOk).Select(o => o.End / Slot).Distinct().Order()];
-            return [.. answers.Zip(answers.Skip(1)).Where(gap => gap.Second - gap.First > 10)
-                .SelectMany(gap =>
-            {
-                var first = kind.Where(o => o.Start / Slot < gap.Second
-                        && (o.IsOk ? (o.End / Slot) - 1
-                            : Math.Max(o.Start / Slot, (o.End / Slot) - 1)) > gap.First)
-                    .Min(o => (long?)Math.Max(o.Start / Slot, gap.First + 1)) ?? gap.Second;
-                return Enumerable.Range(0, gap.Second - first >= 10 ? (int)(gap.Second - first) : 0)
-                    .Select(i => first + i);
-            })];
+            long[] edges = [.. gaps.Concat(Spans(phase)).SelectMany(gap => new[] { gap.From, gap.Until }).Order()];
+            return edges.Zip(edges.Skip(1)).Where(part => Has(gaps, part.First) && Has(Spans(phase), part.First))
+                .Sum(part => part.Second - part.First);
+        }
+
+        static bool Has(List<(long From, long Until)> spans, long at) =>
+            spans.Exists(s => s.From <= at && at < s.Until);
+    }
+
+    /// <summary>The only outage: one long silence, or else the time in which requests were sent in vain.</summary>
+    private void Outage()
+    {
+        var kinds = ((bool[])[true, false]).Select(isRead =>
+        {
+            var failed = _all.Where(o => o.IsRead == isRead && !o.IsOk).Select(o => o.Start).ToList();
+            var unserved = _all.Where(o => o.IsRead == isRead && o.IsOk && o.Latency >= Window
+                && o.Start / Window <= failed.Max() / Window).Select(o => o.End).Concat(failed).Max();
+            var (from, until) = Silent(isRead)
+                .FirstOrDefault(gap => gap.Until - gap.From > 10 * Window, (From: failed.Min(), Until: unserved));
+            var next = _all.Find(o => o.IsRead == isRead && o.IsOk && o.End == until)?.Start ?? 0;
+            Values[isRead ? "outages.0.read_ns" : "outages.0.write_ns"] = until - from;
+            return (From: from, Until: until, Unobserved: Math.Max(0, next - failed.Max()));
+        }).ToList();
+        var start = kinds.Min(kind => kind.From);
+        var end = kinds.Max(kind => kind.Until);
+        Values["outages.0.start_ns"] = start;
+        Values["outages.0.end_ns"] = end;
+        Values["outages.0.length_ns"] = kinds.Max(kind => kind.Until - kind.From);
+        Values["outages.0.unobserved_ns"] = kinds.MaxBy(kind => kind.Until - kind.From).Unobserved;
+        Values["outages.0.failed"] = _all.Count(o => !o.IsOk);
+        Values["outages.0.lost_writes"] = Values["check.lost_writes"];
+        Values["outages.0.fault_ids.0"] = (double)_summary["faults"]![0]!["id"]!;
+        foreach (var (i, row) in _summary["outside_outages"]!.AsArray().Index())
+        {
+            const long Second = 10 * Window;
+            var (from, until) = (string)row!["when"]! == "before" ? (_from, start - Window) : (end, _until);
+            var due = Due((string)row["operation"]! == "read", (from + Second - 1) / Second * Second, until / Second * Second);
+            Values[$"outside_outages.{i}.sent"] = due.Count;
+            Values[$"outside_outages.{i}.p50_us"] = Micros(due.Select(o => o.Latency), 0.5);
+            Values[$"outside_outages.{i}.p99_us"] = Micros(due.Select(o => o.Latency), 0.99);
         }
     }
 
@@ -229,23 +261,16 @@ internal sealed partial class RecomputedSummary
             Values[$"while_down.operations.{i}.offered_p99_us"] = Micros(down.Select(o => o.Latency), 0.99);
             Values[$"faults.0.unavailable_{name}_ns"] = near.Count(w => IsDeaf(w, isRead)) * Window;
 
-            var met = Due(isRead, applied - Window, gone + (Window / 2) + 1).FindAll(o => o.End >= applied);
-            var untilSuccess = met.Where(o => !o.IsOk)
-                .Select(o => Due(isRead, o.Start, _until).Where(next => next.IsOk).Min(next => next.End) - o.Start);
-            Values[$"faults.0.{name}_stall_ns"] = met.Select(o => o.End - o.Start).Concat(untilSuccess).Max();
+            Values[$"while_down.operations.{i}.ok_later"] = down.Count(o => o.IsOk && o.End > back);
+            Values[$"faults.0.{name}_stall_ns"] = Values[$"outages.0.{name}_ns"];
 
             var since = Due(isRead, applied, _until);
             var failed = since.FindAll(o => !o.IsOk);
-            var ofOneKey = failed.Select(end => end.End - failed.Where(first => first.Key == end.Key
+            var ofOneKey = failed.Select(end => end.Start - failed.Where(first => first.Key == end.Key
                 && first.End <= end.End
                 && !since.Exists(o => o.IsOk && o.Key == end.Key && o.End > first.End && o.End < end.End))
                 .Min(first => first.Start)).DefaultIfEmpty().Max();
-            long[] asked = [.. near.Where(w => windows[w].Any(o => o.IsRead == isRead))];
-            var deaf = asked.Select(first => asked.SkipWhile(w => w < first).TakeWhile(w => IsDeaf(w, isRead))
-                .Select(w => (w - first + 1) * Window).LastOrDefault()).Max();
             Values[$"key_outage.{name}_ns"] = ofOneKey;
-            var slowest = near.SelectMany(w => windows[w]).Where(o => o.IsRead == isRead).Max(o => o.End - o.Start);
-            LongestWaits[name] = new[] { ofOneKey, deaf, slowest, Values[$"faults.0.{name}_stall_ns"]!.Value }.Max();
         }
 
         bool HasFailure(long w) => windows[w].Any(o => !o.IsOk);

@@ -141,8 +141,8 @@ public sealed partial class WholeRunTests : IDisposable
 
         Assert.Equal(VerdictKind.Valid, summary.Verdict);
         Assert.False(recomputed.Disagreements().Any(), string.Join('\n', recomputed.Disagreements()));
-        Assert.Equal(recomputed.LongestWaits["read"], findings.ReadStallNs!.Value);
-        Assert.Equal(recomputed.LongestWaits["write"], findings.WriteStallNs!.Value);
+        Assert.Equal(recomputed.Values["outages.0.read_ns"], findings.ReadStallNs!.Value);
+        Assert.Equal(recomputed.Values["outages.0.write_ns"], findings.WriteStallNs!.Value);
         Assert.InRange(findings.ReadStallNs.Value / Milli, awayMillis - 500, awayMillis + 700);
         Assert.True(summary.Faults[0].FullRecoveryNs >= awayMillis * Milli * 0.8);
     }

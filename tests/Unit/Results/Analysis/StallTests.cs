@@ -20,9 +20,11 @@ public sealed class StallTests
     public void Operations_that_fail_at_once_stall_until_one_succeeds() =>
         Assert.Equal(2001, StallMillis(_ => 1, fails: due => due is >= 1000 and < 3000));
 
-    [Fact]
-    public void A_timeout_counts_although_other_operations_succeed() =>
-        Assert.Equal(1000, StallMillis(due => due == 1010 ? 1000 : 1, fails: due => due == 1010));
+    [Theory]
+    [InlineData(1000)]
+    [InlineData(5000)]
+    public void A_dropped_request_stalls_until_another_succeeds_whatever_the_timeout(int timeout) =>
+        Assert.Equal(11, StallMillis(due => due == 1010 ? timeout : 1, fails: due => due == 1010));
 
     [Fact]
     public void A_store_that_never_answers_again_stalls_to_the_end() =>

@@ -24,7 +24,7 @@ public sealed class DowntimeTests
         {
             var isOut = at is >= 1000 and < 1800;
             meter.Add(OperationType.Update, isOut && !wait ? Outcome.Failed : Outcome.Ok, at * Ms,
-                (isOut && wait ? 1800 - at : 1) * Ms);
+                (isOut && wait ? 1800 - at : 0) * Ms);
             meter.Add(OperationType.Read, Outcome.NotFound, at * Ms, 90 * Ms);
         }
 
@@ -49,7 +49,7 @@ public sealed class DowntimeTests
         void Fail(OperationType type, int from, int to)
         {
             meter.Add(type, Outcome.Unknown, from * Ms, 300 * Ms);
-            meter.Add(type, Outcome.Ok, to * Ms, Ms);
+            meter.Add(type, Outcome.Ok, to * Ms, 0);
         }
     }
 

@@ -1,0 +1,107 @@
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>Remembers when nodes did not answer, and shows each outage once it has ended.</summary>
+internal sealed class OutageWatch(RunOptions options, RunRecording recording, IRunView view)
+{
+    private const long SecondNanos = 1_000_000_000;
+
+    /// <summary>The time that a completed operation or a node's sample may take to be recorded.</summary>
+    private const long RecordingNanos = 300_000_000;
+
+    /// <summary>How far back to search, unless an outage is under way.</summary>
+    private const long LookBackNanos = 60 * SecondNanos;
+
+    private readonly Lock _gate = new();
+
+    // A node is added when it first answers, because some stores have nodes that cannot be probed.
+    private readonly OrderedDictionary<string, List<(long From, long Until)>> _absences = [];
+    private long _lastSampleNanos;
+    private LiveMetrics? _before;
+    private long _searchedUntil;
+    private long _searchFrom;
+
+    /// <summary>True if operations failed or only waited since the last tick.</summary>
+    public bool IsSuspected { get; private set; }
+
+    public void Add(IReadOnlyList<NodeRow> sample)
+    {
+        lock (_gate)
+        {
+            foreach (var row in sample)
+            {
+                if (row.State == "up")
+                {
+                    _absences.TryAdd(row.Node, []);
+                }
+                else if (_absences.TryGetValue(row.Node, out var absences))
+                {
+                    Extend(absences, row.TNs);
+                }
+            }
+
+            _lastSampleNanos = sample is [var first, ..] ? first.TNs : 0;
+        }
+    }
+
+    public void Tick(LiveMetrics live, int inFlight, long? measuredFrom)
+    {
+        var isMeasuring = PhaseNames.IsMeasured(live.Phase);
+        IsSuspected = isMeasuring && (live.Failures > _before?.Failures || (live.Ok == _before?.Ok && inFlight > 0));
+        _before = live;
+
+        // A request that the store has dropped is recorded only when it times out.
+        var knownUntil = recording.Clock.NowNanos - RecordingNanos - (inFlight == 0 ? 0 : options.TimeoutNanos);
+        var isWatched = options.Context.Argv is not null;
+        if (isWatched && isMeasuring && measuredFrom is { } origin && knownUntil >= _searchedUntil + (SecondNanos / 2))
+        {
+            _searchedUntil = knownUntil;
+            ShowEnded(origin, knownUntil);
+        }
+    }
+
+    /// <summary>Adds the time of day and the nodes that did not answer.</summary>
+    public Outage Describe(Outage outage)
+    {
+        lock (_gate)
+        {
+            var absent = _absences.Where(node => node.Value.Exists(
+                absence => absence.Until >= outage.StartNs && absence.From <= outage.EndNs + (2 * RecordingNanos)));
+            return outage with
+            {
+                StartUtc = recording.Clock.StartedUtc.UtcDateTime.AddMilliseconds(outage.StartNs / 1e6),
+                Nodes = [.. absent.Select(node => node.Key)],
+            };
+        }
+    }
+
+    private void Extend(List<(long From, long Until)> absences, long nanos)
+    {
+        if (absences is [.., var last] && last.Until == _lastSampleNanos)
+        {
+            absences[^1] = (last.From, nanos);
+        }
+        else
+        {
+            absences.Add((nanos, nanos));
+        }
+    }
+
+    private void ShowEnded(long origin, long knownUntil)
+    {
+        foreach (var outage in recording.Recorder.Outages(Math.Max(origin, _searchFrom), knownUntil))
+        {
+            if (outage.EndNs + Outage.CalmNanos > knownUntil)
+            {
+                return;
+            }
+
+            view.Note("outage: " + OutageText.Sentence(Describe(outage), origin, []));
+            _searchFrom = outage.EndNs;
+        }
+
+        _searchFrom = Math.Max(_searchFrom, knownUntil - LookBackNanos);
+    }
+}

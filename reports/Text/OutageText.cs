@@ -1,0 +1,73 @@
+using System.Globalization;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>Describes outages, both during a run and in its reports.</summary>
+public static class OutageText
+{
+    /// <summary>A length is reported as uncertain if more than this share of it was not observed.</summary>
+    private const double NotableDoubt = 0.1;
+
+    /// <param name="originNanos">The start of the measurement.</param>
+    public static string Sentence(Outage outage, long originNanos, IReadOnlyList<FaultRow> faults)
+    {
+        List<string> clauses =
+        [
+            $"{TimeOfDay(outage)} UTC (at {Units.Seconds((outage.StartNs - originNanos) / 1e9)}): "
+                + $"{Affected(outage)} unavailable for {Length(outage)}",
+        ];
+        if (outage.FaultIds.Count > 0)
+        {
+            clauses.Add("after " + Causes(outage, faults));
+        }
+
+        if (outage.Nodes.Count > 0)
+        {
+            clauses.Add(string.Join(", ", outage.Nodes) + " not answering");
+        }
+
+        clauses.Add(Units.Count(outage.Failed, "operation") + " failed or unknown");
+        if (outage.LostWrites is long lost)
+        {
+            clauses.Add(lost == 0 ? "no lost write seen" : $"at least {Units.Count(lost, "write")} LOST");
+        }
+
+        return string.Join("; ", clauses);
+    }
+
+    /// <summary>Returns text such as "2 outages, the longest 1.60 s", or null if there was none.</summary>
+    internal static string? Total(IReadOnlyList<Outage> outages) => outages.Count switch
+    {
+        0 => null,
+        1 => $"1 outage of {Length(outages[0])}",
+        _ => $"{Units.Count(outages.Count, "outage")}, the longest {Length(outages.MaxBy(each => each.LengthNs)!)}",
+    };
+
+    internal static string TimeOfDay(Outage outage) =>
+        outage.StartUtc.ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture);
+
+    internal static string Affected(Outage outage) => (outage.IsPartial ? "some " : "") + outage switch
+    {
+        { ReadNs: 0 } => "writes",
+        { WriteNs: 0 } => "reads",
+        _ => "reads and writes",
+    };
+
+    internal static string Length(Outage outage)
+    {
+        string length = Units.Nanos(outage.LengthNs);
+        if (IsUncertain(outage))
+        {
+            length = "at most " + length;
+        }
+
+        return outage.HasEnded ? length : length + " (until the end of the run)";
+    }
+
+    internal static bool IsUncertain(Outage outage) =>
+        outage.UnobservedNs > Math.Max(WindowSeries.WindowNs, NotableDoubt * outage.LengthNs);
+
+    internal static string Causes(Outage outage, IReadOnlyList<FaultRow> faults) => string.Join(
+        ", ", faults.Where(f => outage.FaultIds.Contains(f.Id)).Select(f => $"{f.Kind} {f.Node}".TrimEnd()).Distinct());
+}

@@ -1,0 +1,39 @@
+namespace Testbed.Results;
+
+/// <summary>Relates outages to the faults and the lost writes of their run.</summary>
+public static class OutageCauses
+{
+    /// <summary>A node that rejoins can cause an outage for this long after its fault was healed.</summary>
+    public const long AfterHealNanos = 5_000_000_000;
+
+    /// <summary>
+    /// Returns the faults that were active during an outage. If there is none, it returns the fault that was healed
+    /// last, provided that this was shortly before.
+    /// </summary>
+    public static IReadOnlyList<int> FaultIds(Outage outage, IReadOnlyList<FaultRow> faults)
+    {
+        var near = faults
+            .Where(fault => fault.AppliedNs < outage.EndNs && !(fault.HealedNs + AfterHealNanos < outage.StartNs))
+            .ToList();
+        var active = near.FindAll(fault => !(fault.HealedNs < outage.StartNs));
+        var causes = active.Count > 0 ? active : near.OrderBy(fault => fault.HealedNs).TakeLast(1);
+        return [.. causes.Select(fault => fault.Id)];
+    }
+
+    /// <summary>Attributes each lost write to the first outage that ended after the write was acknowledged.</summary>
+    /// <param name="lostWrites">The run's total, or null if it is not known.</param>
+    public static IReadOnlyList<Outage> WithLosses(
+        IReadOnlyList<Outage> outages, IReadOnlyList<AnomalyRow> anomalies, long? lostWrites)
+    {
+        // The checker does not date the losses of transactions, or those that a cluster declares.
+        var losses = anomalies.Where(row => row.LostWrites > 0).ToList();
+        if (losses.Sum(row => row.LostWrites) != lostWrites)
+        {
+            return outages;
+        }
+
+        return [.. outages.Select((outage, i) => outage with { LostWrites = LostUntil(i) - LostUntil(i - 1) })];
+
+        long LostUntil(int i) => i < 0 ? 0 : losses.Where(row => row.TNs < outages[i].EndNs).Sum(row => row.LostWrites);
+    }
+}
