@@ -3,6 +3,12 @@ using System.Globalization;
 namespace Testbed.Workloads;
 
 /// <summary>
+/// The records that a run inserts into a data set, numbered from <paramref name="First"/>. Their names end with the
+/// run's writer ID. They therefore sort as in YCSB, but never collide with the inserts of another run.
+/// </summary>
+public sealed record OwnInserts(long First, uint Writer);
+
+/// <summary>
 /// Converts record numbers to key names exactly as YCSB does: <c>user</c> followed by the zero-padded number (ordered)
 /// or its FNV-1a hash (hashed). An optional prefix, which YCSB does not have, separates a run's keys from other keys in
 /// the same cluster.
@@ -16,6 +22,7 @@ public sealed class KeyFormat
     public const int MaxPrefixBytes = 20;
 
     private const int MaxDigits = 20;
+    private const int SuffixBytes = 7;
     private readonly bool _ordered;
     private readonly int _zeroPadding;
     private readonly byte[] _head;
@@ -37,12 +44,28 @@ public sealed class KeyFormat
         _prefixBytes = prefix.Length;
     }
 
-    public int MaxKeyBytes => _head.Length + Math.Max(MaxDigits, _zeroPadding);
+    /// <summary>The records whose names end with a suffix, or null if there are none.</summary>
+    public OwnInserts? Inserts { get; init; }
+
+    public int MaxKeyBytes => _head.Length + Math.Max(MaxDigits, _zeroPadding) + (Inserts is null ? 0 : SuffixBytes);
 
     /// <summary>Returns true if the name starts with this format's prefix.</summary>
     public bool IsOwn(ReadOnlySpan<byte> name) => name.StartsWith(_head.AsSpan(0, _prefixBytes));
 
     public int Write(long key, Span<byte> destination)
+    {
+        var length = WriteAsYcsb(key, destination);
+        if (Inserts is not { } own || key < own.First)
+        {
+            return length;
+        }
+
+        destination[length] = (byte)'-';
+        own.Writer.TryFormat(destination[(length + 1)..], out _, "x6", CultureInfo.InvariantCulture);
+        return length + SuffixBytes;
+    }
+
+    private int WriteAsYcsb(long key, Span<byte> destination)
     {
         var number = _ordered ? key : Fnv.HashNumber(key);
         _head.CopyTo(destination);
@@ -61,7 +84,7 @@ public sealed class KeyFormat
 
     public string Text(long key)
     {
-        Span<byte> buffer = stackalloc byte[MaxPrefixBytes + 4 + MaxZeroPadding];
+        Span<byte> buffer = stackalloc byte[MaxKeyBytes];
         return System.Text.Encoding.ASCII.GetString(buffer[..Write(key, buffer)]);
     }
 }

@@ -34,6 +34,8 @@ public static class RecordValue
     /// <summary>The maximum number of writes per writer.</summary>
     public const long MaxSequence = (1L << 40) - 1;
 
+    public const long SequencesPerShare = 10_000_000_000;
+
     private const uint Magic = 0x31564254;
     private const int IdentityAt = 8;
     private const int KeyHashAt = 16;
@@ -45,6 +47,13 @@ public static class RecordValue
     /// Returns the unique ID of a write, combining its writer and sequence number. The ID is 0 only if both are 0.
     /// </summary>
     public static ulong Identity(uint writer, long sequence) => ((ulong)writer << 40) | (ulong)sequence;
+
+    /// <summary>
+    /// Returns the ID that precedes those of a writer's values. In a data set, the harness and its generators share the
+    /// run's writer ID, and each uses <see cref="SequencesPerShare"/> of its sequence numbers.
+    /// </summary>
+    public static ulong BaseIdentity(uint writer, uint? dataSetWriter) =>
+        dataSetWriter is { } shared ? Identity(shared, (writer - 1) * SequencesPerShare) : Identity(writer, 0);
 
     public static ulong HashKey(ReadOnlySpan<byte> key)
     {

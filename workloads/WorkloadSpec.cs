@@ -85,6 +85,9 @@ public sealed record WorkloadSpec
     /// <summary>The prefix of every key. Empty unless the run shares its cluster with other data.</summary>
     public string KeyPrefix { get; init; } = "";
 
+    /// <summary>The run's writer ID in a data set, or null if the run loads its own records.</summary>
+    public uint? DataSetWriter { get; init; }
+
     public required int FieldCount { get; init; }
 
     /// <summary>
@@ -160,7 +163,10 @@ public sealed record WorkloadSpec
     /// </summary>
     public long ExpectedInserts => (long)(OperationCount * Weights[(int)OperationType.Insert] * 2.0);
 
-    public KeyFormat CreateKeyFormat() => new(OrderedKeys, ZeroPadding, KeyPrefix);
+    public KeyFormat CreateKeyFormat() => new(OrderedKeys, ZeroPadding, KeyPrefix)
+    {
+        Inserts = DataSetWriter is { } writer ? new OwnInserts(RecordCount, writer) : null,
+    };
 
     /// <summary>
     /// Parses a workload file and applies <c>name=value</c> overrides. If a property is set more than once, the last

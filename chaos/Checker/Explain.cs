@@ -201,6 +201,16 @@ internal sealed class Explain(HistoryTexts? texts)
 
     private string Clause(in HistoryOperation operation)
     {
+        if (operation.Process == SharedRecords.OtherProcess)
+        {
+            return operation switch
+            {
+                { Value: SharedRecords.LoadedValue } => "the record was loaded with the data set",
+                { Outcome: Outcome.Ok } => $"the load or an earlier run wrote {Value(operation.Value)}",
+                _ => $"another load or run wrote {Value(operation.Value)} at an unknown time",
+            };
+        }
+
         var what = operation.Kind switch
         {
             HistoryKind.Read when operation.IsCorrupt => "read",

@@ -46,8 +46,9 @@ public sealed class HistoryTexts
         ?? key.ToString(CultureInfo.InvariantCulture) + (texts?.StoredKey is { } name ? $" ({name(key)})" : "");
 
     /// <summary>Names the client that issued an operation: its session if it has one, otherwise its process.</summary>
-    public static string Client(HistoryTexts? texts, in HistoryOperation operation) => Printable(
-        (operation.Session is null ? "process " : "session ") + Process(texts, operation.Session ?? operation.Process));
+    public static string Client(HistoryTexts? texts, in HistoryOperation operation) =>
+        operation.Process == SharedRecords.OtherProcess ? "load or other run" : Printable(
+            (operation.Session is null ? "process " : "session ") + Process(texts, operation.Session ?? operation.Process));
 
     /// <summary>
     /// Returns a suffix such as " at n2" for the operation's node, or an empty string if the node is unknown.

@@ -83,7 +83,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         {
             var check = history.Transactions is { } transactions
                 ? IsolationCheck.Run(transactions, history.Texts, corruptReads, cancel)
-                : Run(history.Operations, corruptReads, options, history.Phases, history.Limits);
+                : Run(history.Operations, corruptReads, options, history.Phases, history.Limits, history.DataSet);
             return check with
             {
                 Truncated = history.Truncated,
@@ -108,12 +108,12 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
 
     public static HistoryCheck Run(
         IEnumerable<HistoryOperation> operations, long corruptReads = 0, CheckOptions? options = null,
-        IReadOnlyList<PhaseSpan>? phases = null, HistoryLimits? limits = null)
+        IReadOnlyList<PhaseSpan>? phases = null, HistoryLimits? limits = null, SharedRecords? dataSet = null)
     {
         var clock = Stopwatch.StartNew();
         options ??= CheckOptions.Default;
         limits ??= HistoryLimits.Default;
-        var checks = new KeyChecks(options, phases ?? []);
+        var checks = new KeyChecks(options, phases ?? [], dataSet);
         Func<long, IEnumerable<HistoryOperation>> ofKey;
         switch (operations)
         {
@@ -125,7 +125,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
                 break;
             case OperationStore store:
                 checks.CheckInParts(store, limits);
-                ofKey = store.Of;
+                ofKey = key => checks.OperationsOf(store, key);
                 break;
             default:
                 using (var copy = new OperationStore(limits))
@@ -135,12 +135,13 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
                         copy.Add(operation);
                     }
 
-                    return Run(copy, corruptReads, options, phases, limits);
+                    return Run(copy, corruptReads, options, phases, limits, dataSet);
                 }
         }
 
         var breaches = checks.Breaches;
         var result = LinearizabilityChecker.Combine(operations, checks.Tallies, options) with { Breaches = breaches };
+        result = result with { Counts = checks.WithoutInferred(result.Counts) };
         var corrupt = checks.FirstCorruptReads.Select(read => Violation.OfCorrupt(read, options.Texts));
         var wrongData = corrupt.Concat(result.Violations.Where(violation => violation.IsWrongData));
         return new HistoryCheck(result, clock.Elapsed.TotalSeconds, Math.Max(corruptReads, checks.CorruptReads), false)

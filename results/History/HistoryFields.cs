@@ -25,6 +25,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
     private ReadOnlySpan<byte> _initial;
     private ReadOnlySpan<byte> _unit;
     private ReadOnlySpan<byte> _model;
+    private ReadOnlySpan<byte> _dataSet;
     private string? _result;
 
     /// <summary>True if the line is a header rather than an event.</summary>
@@ -88,6 +89,10 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         {
             _unit = JsonFields.Next(ref reader, _line);
         }
+        else if (reader.ValueTextEquals("data_set"u8))
+        {
+            _dataSet = JsonFields.Next(ref reader, _line);
+        }
         else if (reader.ValueTextEquals("model"u8))
         {
             _model = JsonFields.Next(ref reader, _line);
@@ -106,7 +111,13 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
     /// <summary>Applies a header line's settings to the whole history.</summary>
     public readonly void Describe()
     {
-        if (!_schema.IsEmpty && Word(_schema, "schema") is var schema && schema != HistoryLine.Schema)
+        var schema = _schema.IsEmpty ? HistoryLine.Schema : Word(_schema, "schema");
+        if (schema == DataSetHeader.Schema && !_dataSet.IsEmpty)
+        {
+            values.DataSet = DataSetHeader.Read(_dataSet);
+            values.Texts.Spell(SharedRecords.LoadedValue, "the record");
+        }
+        else if (schema != HistoryLine.Schema)
         {
             throw new FormatException($"unsupported schema '{schema}'; expected '{HistoryLine.Schema}'");
         }

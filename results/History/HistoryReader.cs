@@ -34,6 +34,9 @@ public sealed record History(IEnumerable<HistoryOperation> Operations, bool Trun
     /// <summary>The initial value of all other keys. Zero means absent.</summary>
     public ulong InitialForAll { get; init; }
 
+    /// <summary>The data set that the run shared with other writers, or null if the keys were its own.</summary>
+    public SharedRecords? DataSet { get; init; }
+
     /// <inheritdoc cref="CheckOptions.AllowsMisses"/>
     public bool AllowsMisses { get; init; }
 
@@ -237,6 +240,7 @@ public sealed class HistoryReader
             Transactions = transactions?.History,
             Texts = _values.Texts,
             InitialValues = _values.Initial,
+            DataSet = _values.DataSet,
             InitialForAll = initial is not null ? _values.Parse(initial) : _values.InitialForAll,
             Form = HistoryShapes.Name(_records.Shape),
             PassedOver = _passedOver,

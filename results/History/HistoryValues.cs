@@ -26,6 +26,9 @@ internal sealed class HistoryValues(HistoryModel model)
     /// <summary>The initial value of all other keys.</summary>
     public ulong InitialForAll { get; set; }
 
+    /// <inheritdoc cref="History.DataSet"/>
+    public SharedRecords? DataSet { get; set; }
+
     /// <summary>True if the empty string stands for an absent value.</summary>
     public bool EmptyIsAbsent => model == HistoryModel.Kv;
 

@@ -1,3 +1,5 @@
+using Testbed.Checker;
+
 namespace Testbed.Results;
 
 /// <summary>
@@ -23,7 +25,7 @@ public sealed class HistoryWriter : IDisposable
     private readonly AutoResetEvent _work = new(false);
     private readonly IHistoryWatch? _watch;
     private readonly PartialFile _file;
-    private readonly bool _hasTransactions;
+    private readonly byte[] _header;
     private readonly Thread _thread;
     private byte[] _lines = new byte[ushort.MaxValue];
     private volatile bool _closing;
@@ -35,9 +37,12 @@ public sealed class HistoryWriter : IDisposable
     /// Creates the file, or throws <see cref="ResultsException"/>. The optional observer <c>watch</c> receives every
     /// event within about 50 ms.
     /// </summary>
-    public HistoryWriter(string path, IHistoryWatch? watch = null, bool hasTransactions = false)
+    public HistoryWriter(
+        string path, IHistoryWatch? watch = null, bool hasTransactions = false, SharedRecords? dataSet = null)
     {
-        (_watch, _hasTransactions) = (watch, hasTransactions);
+        _watch = watch;
+        var plain = hasTransactions ? HistoryLine.TransactionsHeader : HistoryLine.Header;
+        _header = dataSet is null ? plain.ToArray() : DataSetHeader.Line(dataSet);
         _file = new PartialFile(path);
         _thread = new Thread(Run) { IsBackground = true, Name = "history writer" };
         _thread.Start();
@@ -127,7 +132,7 @@ public sealed class HistoryWriter : IDisposable
         try
         {
             using var zip = new GzipPieces(_file.Stream);
-            Write(_hasTransactions ? HistoryLine.TransactionsHeader : HistoryLine.Header, zip);
+            Write(_header, zip);
             while (TakeBatch(out var batch))
             {
                 Write(batch, zip);

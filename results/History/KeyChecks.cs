@@ -13,7 +13,7 @@ namespace Testbed.Results;
 /// the segment checker cannot prove a key valid, all of the key's operations are loaded and checked together. If they
 /// do not fit in memory, the key is left undecided.
 /// </summary>
-internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> phases)
+internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> phases, SharedRecords? dataSet)
 {
     private const long MinStepsPerKey = 20_000;
     private const long MaxStepsInAll = MinStepsPerKey * OperationStore.MaxCountedKeys;
@@ -31,6 +31,8 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
     private readonly Lock _gate = new();
     private readonly ConcurrentQueue<(long Key, long Count)> _unproved = [];
     private readonly Dictionary<int, HistoryOperation> _firstCorruptByNode = [];
+    private long _inferredSettled;
+    private long _inferredUnknown;
 
     public List<KeyTally> Tallies { get; } = [];
 
@@ -61,7 +63,7 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
                 CountRead(operation, Staleness);
             }
         }, CancellationToken.None);
-        var byKey = HistoryByKey.Group(operations);
+        var byKey = HistoryByKey.Group(dataSet is null ? operations : WithInferred(operations));
         counting.GetAwaiter().GetResult();
         LimitSearch(byKey.Count);
 
@@ -98,10 +100,23 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
 
             worker.Operations.Clear();
             worker.Operations.EnsureCapacity((int)count);
-            worker.Operations.AddRange(operations.Of(key));
+            worker.Operations.AddRange(OperationsOf(operations, key));
             worker.Tally.Add(worker.Checker.Check(key, CollectionsMarshal.AsSpan(worker.Operations)));
         });
     }
+
+    /// <summary>Returns the operations on a key, including the inferred writes of a data set.</summary>
+    public IEnumerable<HistoryOperation> OperationsOf(OperationStore operations, long key) =>
+        (dataSet?.InferWrites(operations.Of(key)) ?? []).Concat(operations.Of(key));
+
+    /// <summary>Removes the inferred writes from the counts, which describe the run's own operations.</summary>
+    public CheckCounts WithoutInferred(CheckCounts counts) => counts with
+    {
+        Operations = counts.Operations - _inferredSettled - _inferredUnknown,
+        AcknowledgedWrites = Math.Max(0, counts.AcknowledgedWrites - _inferredSettled),
+        IndefiniteWrites = Math.Max(0, counts.IndefiniteWrites - _inferredUnknown),
+        IndefiniteSeen = Math.Max(0, counts.IndefiniteSeen - _inferredUnknown),
+    };
 
     private static (long, int) Rank(HistoryOperation read) => (read.CompleteNanos, read.Process);
 
@@ -122,13 +137,33 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
         return counts.Where(key => key.Value > segmentLength).ToDictionary();
     }
 
+    private OperationList WithInferred(IReadOnlyList<HistoryOperation> operations)
+    {
+        var all = new OperationList();
+        foreach (var operation in InferAndCount(operations).Concat(operations))
+        {
+            all.Add(operation);
+        }
+
+        return all;
+    }
+
+    private IEnumerable<HistoryOperation> InferAndCount(IEnumerable<HistoryOperation> operations)
+    {
+        foreach (var write in dataSet!.InferWrites(operations))
+        {
+            Interlocked.Increment(ref write.Outcome == Outcome.Ok ? ref _inferredSettled : ref _inferredUnknown);
+            yield return write;
+        }
+    }
+
     private void CheckPart(Worker worker, HistoryPart part, int segmentLength)
     {
         var hotKeys = HotKeys(part, segmentLength);
         var segmented = hotKeys.Keys.ToDictionary(
             key => key, key => new SegmentChecker(key, options, segmentLength, part.MaxDelayNanos));
         worker.Operations.Clear();
-        foreach (var operation in part)
+        foreach (var operation in dataSet is null ? part : InferAndCount(part).Concat(part))
         {
             CountRead(operation, worker.Reads);
             if (segmented.TryGetValue(operation.Key, out var checker))

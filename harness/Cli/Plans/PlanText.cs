@@ -92,7 +92,7 @@ internal static class PlanText
     /// <summary>Estimates how long a run takes.</summary>
     public static double SecondsOf(PreparedRun run) =>
         ((run.Options.WarmupNanos + run.Options.DurationNanos) / 1e9) + DefaultSeconds
-        + (2 * run.Workload.InsertCount / RecordsPerSecond);
+        + (run.DataSet is not null ? 0 : 2 * run.Workload.InsertCount / RecordsPerSecond);
 
     public static string Time(double seconds) => seconds < 120
         ? Text($"about {seconds:F0} s") : Text($"about {seconds / 60:F0} minutes");

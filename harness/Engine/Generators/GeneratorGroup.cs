@@ -14,8 +14,8 @@ namespace Testbed.Harness.Generators;
 /// </summary>
 /// <param name="places">Hosts the generators. It is disposed with this group.</param>
 internal sealed class GeneratorGroup(
-    int count, IGeneratorPlaces places, Func<long> now, WorkerRecorder recorder, HistoryWriter history)
-    : IAsyncDisposable
+    int count, IGeneratorPlaces places, Func<long> now, WorkerRecorder recorder, HistoryWriter history,
+    uint? dataSetWriter = null) : IAsyncDisposable
 {
     private const int Probes = 16;
     private const int ProbesInFlight = 4;
@@ -30,7 +30,7 @@ internal sealed class GeneratorGroup(
     private readonly string _key = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
     private readonly Lock _gate = new();
     private readonly GeneratorTrail[] _trails =
-        [.. Enumerable.Range(0, count).Select(generator => new GeneratorTrail(generator, count))];
+        [.. Enumerable.Range(0, count).Select(generator => new GeneratorTrail(generator, count, dataSetWriter))];
 
     private readonly GeneratorLink?[] _links = new GeneratorLink?[count];
     private readonly GeneratorPlace?[] _at = new GeneratorPlace?[count];

@@ -10,13 +10,12 @@ namespace Testbed.Harness.Generators;
 /// and recognizes writes that it made but never reported.
 /// </summary>
 /// <param name="generator">The zero-based index of the generator.</param>
-internal sealed class GeneratorTrail(int generator, int generators)
+internal sealed class GeneratorTrail(int generator, int generators, uint? dataSetWriter = null)
 {
-    private const int SequenceBits = 40;
-
     private readonly Dictionary<int, HistoryEvent> _open = [];
     private readonly HashSet<ulong> _found = [];
-    private long _lastWrite;
+    private readonly ulong _nextWritersBase = RecordValue.BaseIdentity(WriterOf(generator + 1), dataSetWriter);
+    private ulong _lastWrite = RecordValue.BaseIdentity(WriterOf(generator), dataSetWriter);
     private bool _deletes;
     private int _nextProcess;
 
@@ -50,7 +49,7 @@ internal sealed class GeneratorTrail(int generator, int generators)
         else
         {
             _open[e.Process] = e;
-            _lastWrite = Math.Max(_lastWrite, (long)(e.Value & RecordValue.MaxSequence));
+            _lastWrite = Math.Max(_lastWrite, e.Value);
             _deletes |= e.Kind == HistoryKind.Delete;
         }
 
@@ -93,8 +92,7 @@ internal sealed class GeneratorTrail(int generator, int generators)
     {
         var isUntold = value == 0
             ? _deletes && key % generators == generator
-            : (uint)(value >> SequenceBits) == WriterOf(generator)
-                && (long)(value & RecordValue.MaxSequence) > _lastWrite;
+            : value > _lastWrite && value < _nextWritersBase;
         if (!IsLost || !isUntold || (value != 0 && !_found.Add(value)))
         {
             return null;

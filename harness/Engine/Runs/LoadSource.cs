@@ -67,7 +67,8 @@ internal class LoadSource : IAsyncDisposable
         var places = cluster.Generators
             ?? new GeneratorProcesses(options.Generators, recording.DirectoryPath.LogDirectory, certificates);
         var group = new GeneratorGroup(
-            options.Generators, places, () => clock.NowNanos, recorder.CreateWorker(), recording.History);
+            options.Generators, places, () => clock.NowNanos, recorder.CreateWorker(), recording.History,
+            workload.Spec.DataSetWriter);
         var own = new LoadGenerator(client, workload, load, group.Over(sink), clock);
         group.Written = own.MarkWritten;
         var job = JobOf(options, workload.Spec, cluster, clientOptions, load);

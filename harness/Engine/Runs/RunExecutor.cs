@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Workloads;
 using Testbed.Reports;
@@ -44,10 +45,16 @@ internal static class RunExecutor
             view.Note(note);
         }
 
+        var dataSet = run.DataSet is { } set
+            ? await DataSetRun.BeginAsync(options, set, workload, cancel).ConfigureAwait(false) : null;
         var started = DateTimeOffset.UtcNow;
         var directory = RunDirectory.Create(
             options.ResultsRoot, started, options.Strategy, workload.Name, run.FaultWord);
-        if (options.MayHoldOthersKeys)
+        if (dataSet is not null)
+        {
+            workload = workload with { DataSetWriter = dataSet.Shared.Writer };
+        }
+        else if (options.MayHoldOthersKeys)
         {
             workload = workload with { KeyPrefix = KeyPrefix(directory.RunId) };
         }
@@ -66,7 +73,7 @@ internal static class RunExecutor
 
         var clock = options.Slices ?? new RunClock(time);
         var session = new RunSession(
-            options, KnownWorkloads.Of(workload), plan, directory, manifest, view, clock, host);
+            options, KnownWorkloads.Of(workload), plan, directory, manifest, view, clock, host, dataSet);
         Summary summary;
         List<string> warnings = [];
         try

@@ -30,8 +30,9 @@ internal static class RunHistory
         var naming = manifest.WorkloadProperties.Where(property => property.Key is "insertorder" or "zeropadding");
         var workload = WorkloadSpec.Parse(
             WorkloadFile.Shipped("a")!, [.. naming.Select(property => $"{property.Key}={property.Value}")], _ => null);
+        var inserts = history.DataSet is { } shared ? new OwnInserts(shared.Records, shared.Writer) : null;
         var keys = workload.Spec is { } spec && prefix.Length <= KeyFormat.MaxPrefixBytes
-            ? (spec with { KeyPrefix = prefix }).CreateKeyFormat() : null;
+            ? new KeyFormat(spec.OrderedKeys, spec.ZeroPadding, prefix) { Inserts = inserts } : null;
         return history.InRun(keys, summary.Phases, run.ReadFaults()) with { AllowsMisses = summary.Check.AllowsMisses };
     }
 }

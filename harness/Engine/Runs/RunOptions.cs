@@ -117,6 +117,9 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
     /// </summary>
     public long? Records => Spec.Find(Flags.Records);
 
+    /// <summary>The name of the data set that the run uses, or null if it loads its own records.</summary>
+    public string? DataSet => Spec.Get(Flags.DataSet);
+
     public int? ValueBytes => (int?)Spec.Find(Flags.ValueSize);
 
     /// <summary>The offered rate, or null for a closed loop.</summary>

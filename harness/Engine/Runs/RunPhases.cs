@@ -60,8 +60,8 @@ internal sealed class RunPhases(
         try
         {
             if (await ConnectAsync(cancel).ConfigureAwait(false)
-                && await TryFirstRecordsAsync(cancel).ConfigureAwait(false)
-                && await LoadRecordsAsync(cancel).ConfigureAwait(false)
+                && (options.DataSet is not null || await TryFirstRecordsAsync(cancel).ConfigureAwait(false))
+                && (options.DataSet is not null || await LoadRecordsAsync(cancel).ConfigureAwait(false))
                 && await PreconditionAsync(cancel).ConfigureAwait(false)
                 && await AwaitStartAsync(cancel).ConfigureAwait(false) is { } warmupFrom
                 && await MeasureAsync(warmupFrom, cancel).ConfigureAwait(false))
@@ -432,7 +432,7 @@ internal sealed class RunPhases(
     /// <summary>Deletes or reports the records left in a store that outlives the run. Also runs after Ctrl-C.</summary>
     private async Task CleanUpAsync()
     {
-        if (!options.MayHoldOthersKeys || load.Own.WrittenKeyCount == 0)
+        if (!options.MayHoldOthersKeys || options.DataSet is not null || load.Own.WrittenKeyCount == 0)
         {
             return;
         }

@@ -1,5 +1,7 @@
+using Testbed.Checker;
 using Testbed.Faults;
 using Testbed.Harness.Load;
+using Testbed.Harness.Runs.DataSets;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
@@ -11,15 +13,22 @@ internal sealed class RunRecording : IDisposable
     private readonly DiskGuard _disk;
 
     public RunRecording(
-        RunOptions options, IWorkload workload, FaultPlan plan, RunDirectory directory, RunClock clock, DiskGuard disk)
+        RunOptions options, IWorkload workload, FaultPlan plan, RunDirectory directory, RunClock clock, DiskGuard disk,
+        SharedRecords? dataSet = null)
     {
         (DirectoryPath, Clock, _disk) = (directory, clock, disk);
-        FailFast = options.FailFast ? new FailFast(workload.CreateWatch(options.Promises.AllowsMisses)) : null;
+        if (options.FailFast)
+        {
+            var allowsMisses = options.Promises.AllowsMisses;
+            var watch = workload.CreateWatch(allowsMisses);
+            FailFast = new FailFast(dataSet is null ? watch : new DataSetWatch(dataSet, allowsMisses, watch).Take);
+        }
+
         Recorder = new RunRecorder(directory, clock.StartedUtc, () => clock.NowNanos)
         {
             KeepsOperations = plan.Faults.Count > 0 || options.UpgradeTo is not null,
         };
-        History = new HistoryWriter(directory.HistoryPath, FailFast, workload.Spec.HasTransactions);
+        History = new HistoryWriter(directory.HistoryPath, FailFast, workload.Spec.HasTransactions, dataSet);
         _nodes = new CsvAppender<NodeRow>(directory.NodesPath);
         Recorder.SetPhase(PhaseNames.Load, 0);
         Recorder.Start();

@@ -3,6 +3,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Generators;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs.Chaos;
+using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Reports;
 using Testbed.Results;
@@ -15,7 +16,7 @@ namespace Testbed.Harness.Runs;
 /// </summary>
 internal sealed class RunSession(
     RunOptions options, IWorkload workload, FaultPlan plan, RunDirectory directory, Manifest manifest,
-    IRunView view, RunClock clock, Func<ClusterOptions, INodeHost>? host)
+    IRunView view, RunClock clock, Func<ClusterOptions, INodeHost>? host, DataSetRun? dataSet)
 {
     private readonly NodeCrashes _crashes = new(options.Tolerance);
     private readonly DiskGuard _disk = new();
@@ -23,15 +24,20 @@ internal sealed class RunSession(
     /// <summary>Executes the run and returns its summary, even if it ended early.</summary>
     public async Task<Summary> RunAsync(CancellationToken cancel)
     {
-        using var recording = new RunRecording(options, workload, plan, directory, clock, _disk);
+        using var recording = new RunRecording(options, workload, plan, directory, clock, _disk, dataSet?.Shared);
         var outages = new OutageWatch(options, recording, view);
         var found = await DriveAsync(recording, outages, cancel).ConfigureAwait(false);
         var metrics = recording.Finish();
         view.Phase("check");
         using var history = _disk.Try(() => HistoryReader.Read(directory.HistoryPath));
+        found = found with { History = history };
+        if (dataSet is not null)
+        {
+            found = await dataSet.EndAsync(found, view).ConfigureAwait(false);
+        }
+
         found = Check(found with
         {
-            History = history,
             Metrics = metrics with { Outages = [.. metrics.Outages.Select(outages.Describe)] },
             FillsMisses = workload.Spec.FillsMisses,
             Schedule = plan.Faults,

@@ -89,6 +89,10 @@ internal static class WorkloadChoice
         return errors.Count == 0 ? properties : throw new UsageException(string.Join('\n', errors));
     }
 
+    /// <summary>Returns true if the workload is the user's property file rather than a bundled one.</summary>
+    public static bool IsFile(RunOptions options) => WorkloadFile.Shipped(options.Workload) is null
+        && (KnownWorkloads.Find(options.Workload) is null || File.Exists(options.Workload));
+
     private static void RefuseIfAlsoFile(string name, WorkloadFile shipped, string directory)
     {
         // A file with a one-letter name may be unrelated, so check that it looks like a workload.

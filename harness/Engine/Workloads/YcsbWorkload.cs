@@ -15,7 +15,7 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
     public IOperationStream CreateStream(ulong seed) => new OperationStream(spec, seed);
 
     public virtual IOperationShape CreateShape(uint writer) =>
-        new Shape(spec.CreateKeyFormat(), spec.FieldCount, writer);
+        new Shape(spec.CreateKeyFormat(), spec.FieldCount, writer, spec.DataSetWriter);
 
     public HistoryCheck Check(History history) => HistoryCheck.Run(history);
 
@@ -38,9 +38,9 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
     /// Maps YCSB operations to requests. A read-modify-write, a single-field update and a cache fill each consist of a
     /// get followed by a put.
     /// </summary>
-    private sealed class Shape(KeyFormat keys, int fieldCount, uint writer) : IOperationShape
+    private sealed class Shape(KeyFormat keys, int fieldCount, uint writer, uint? dataSetWriter) : IOperationShape
     {
-        private long _writes;
+        private ulong _lastIdentity = RecordValue.BaseIdentity(writer, dataSetWriter);
 
         public void Begin(LoadSlot slot)
         {
@@ -69,6 +69,13 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
             if (slot.Kind == RequestKind.Get)
             {
                 slot.Check = RecordValue.Check(slot.Result.Span, slot.KeyHash, out slot.Identity);
+                if (slot.Check == RecordCheck.OtherKey && dataSetWriter is { } own
+                    && ValueIdentity.Writer(slot.Identity) != own)
+                {
+                    // The history has only the value's ID, which the checker would accept as another run's write.
+                    slot.Check = RecordCheck.Corrupt;
+                }
+
                 if (slot.Work.IsPartial && slot.Check == RecordCheck.Whole)
                 {
                     slot.Result.CopyTo(slot.ValueBuffer(slot.Result.Length));
@@ -99,7 +106,7 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
 
         private void Put(LoadSlot slot, bool isPartial)
         {
-            slot.Request(RequestKind.Put, HistoryKind.Write, RecordValue.Identity(writer, ++_writes));
+            slot.Request(RequestKind.Put, HistoryKind.Write, ++_lastIdentity);
             var value = slot.ValueBuffer(isPartial ? slot.Result.Length : slot.Work.ValueBytes);
             if (isPartial)
             {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Faults;
+using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Runs.Upgrades;
 using Testbed.Results;
@@ -14,6 +15,9 @@ namespace Testbed.Harness.Runs.Planning;
 internal sealed record PreparedRun(
     RunOptions Options, WorkloadSpec Workload, FaultPlan Plan, IReadOnlyList<string> Notes, string? CodecKernel)
 {
+    /// <summary>The data set that the run uses, or null if it loads its own records.</summary>
+    public DataSet? DataSet { get; private init; }
+
     public string FaultWord => Options.UpgradeTo is not null ? PhaseNames.Upgrade
         : Plan.Faults.Count == 0 ? "healthy" : string.Concat(Words());
 
@@ -46,9 +50,22 @@ internal sealed record PreparedRun(
             notes.Add(incomplete);
         }
 
+        var plan = options.CompilePlan();
+        DataSet? dataSet = null;
+        if (options.DataSet is not null)
+        {
+            UsageException.ThrowIf(plan.Faults.Any(fault => fault.Phase == FaultPhase.Load),
+                "--fault: a run on a data set has no load phase; choose another phase, or omit --data-set", Flags.Fault);
+            dataSet = await DataSetRun.FindAsync(options, cancel).ConfigureAwait(false);
+            workload = DataSetRules.Fit(WithOperationCount(options), dataSet);
+        }
+
         return new PreparedRun(
-            options, workload, options.CompilePlan(), notes,
-            options.System.Facts.Redundancy == Redundancy.ErasureCoding ? Clusters.CodecKernel.OfClients() : null);
+            options, workload, plan, notes,
+            options.System.Facts.Redundancy == Redundancy.ErasureCoding ? Clusters.CodecKernel.OfClients() : null)
+        {
+            DataSet = dataSet,
+        };
     }
 
     /// <summary>Throws if the cluster would fail to start. Does not start anything.</summary>

@@ -1,4 +1,5 @@
 using Testbed.Faults;
+using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Workloads;
 
@@ -58,6 +59,7 @@ internal static class RunResolver
             run, each => WorkloadChoice.Resolve(each, context.DirectoryPath).Spec, Flags.In(Flags.OfWorkload));
         run = RunLength.Resolve(run.With(WithDefaults(run, workload)), workload);
         RunRules.CheckLoad(run, workload);
+        DataSetRules.Check(run, workload);
         if (RandomFaults.LevelOf(spec.Get(Flags.Chaos)) is { } level)
         {
             run = RandomFaults.Add(level, run);

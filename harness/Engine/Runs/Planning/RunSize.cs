@@ -48,7 +48,7 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
         var offered = (options.RatePerSecond ?? 0) * (options.WarmupNanos + options.DurationNanos) / 1e9;
         offered += options.Precondition;
         var insertShare = workload.Weights[(int)OperationType.Insert] / workload.Weights.Sum();
-        var loaded = workload.HasTransactions ? 0 : workload.InsertCount;
+        var loaded = workload.HasTransactions || options.DataSet is not null ? 0 : workload.InsertCount;
         var records = loaded + Math.Floor(offered * insertShare);
         return new RunSize(options, workload, records, loaded + offered + records);
     }

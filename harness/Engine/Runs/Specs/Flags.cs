@@ -153,6 +153,11 @@ internal static class Flags
     public static readonly Flag<long> ValueSize = Add(OfWorkload, "--value-size", Forms.Size(1, MaxValueBytes),
         "Size of a record's value.", 1024, "1KiB; 128B for cas and set");
 
+    public static readonly Flag<string?> DataSet = Maybe(OfWorkload, "--data-set",
+        Forms.Of("NAME", text => text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiLetterOrDigit(c) || "._-".Contains(c))
+            ? text : throw Forms.Wrong(text, "is not a valid name; use up to 64 letters, digits, '.', '_' and '-'")),
+        "Uses the records that 'harness load' put into a running store, instead of loading new ones.");
+
     public static readonly Flag<bool> CleanUp = Add(OfWorkload, "--clean-up", Forms.Switch,
         "Deletes the run's records afterwards if the store keeps running, as with --cluster attach.");
 

@@ -1,0 +1,62 @@
+using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.DataSets;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
+
+namespace Testbed.Harness.Cli.Commands;
+
+/// <summary><c>load</c>: fills a running store with a data set, or removes one.</summary>
+internal static class LoadCommand
+{
+    private static readonly Flag<bool> Remove = new("--remove", Forms.Switch, "Deletes the data set and its records.");
+
+    private static readonly Flag<bool> Force =
+        new("--force", Forms.Switch, "Removes the data set even if a run seems to be using it.");
+
+    public static CliCommand Create(CliContext context)
+    {
+        var command = new CliCommand(
+            "load",
+            "Fills a running store with a named data set for later runs. Resumes an interrupted load.",
+            "harness load --nodes redis://127.0.0.1:6379 --data-set users --records 1000000",
+            "harness load --nodes redis://127.0.0.1:6379 --data-set users --remove");
+        Flag[] flags =
+        [
+            Flags.DataSet with { Help = "Name of the data set." }, Flags.Strategy, Flags.Nodes, Flags.Cluster,
+            Flags.ClientSetting, Flags.Certificates, Flags.Records, Flags.ValueSize,
+            Flags.Workload with { Help = "Workload or property file that gives the number, size and names of the records." },
+            Flags.Properties,
+            Flags.Clients with { Help = "Maximum number of requests in flight.", DefaultText = "64 puts, or 4 batches" },
+            Flags.Timeout with { Help = "Timeout for a put, at least 5s. A batch may take six times as long.", DefaultText = "5s" },
+            Flags.Seed with { DefaultText = "random" }, Flags.Quiet with { Help = "Prints no progress." },
+        ];
+        command.With(
+            [.. flags.Select(flag => flag with { Section = Remove.Section }), Remove, Force, OptionSources.File]);
+        return command.Does(context, (spec, parse, cancel) => ExecuteAsync(
+            RunResolver.ResolveCluster(ConnectionResolver.Resolve(spec, context.DirectoryPath), context.ForRuns(parse)),
+            context, cancel));
+    }
+
+    private static async Task<int> ExecuteAsync(RunOptions run, CliContext context, CancellationToken cancel)
+    {
+        UsageException.ThrowIf(run.DataSet is null, "the data set needs a name; add --data-set NAME");
+        UsageException.ThrowIf(run.Spec.Get(Force) && !run.Spec.Get(Remove), "--force applies only to --remove", Force);
+        var (workload, warnings) = WorkloadChoice.Resolve(run, context.DirectoryPath);
+        DataSetRules.Check(run, workload);
+        await using var view = (context with { Interactive = false }).CreateView(run.Quiet);
+        if (run.Spec.Get(Remove))
+        {
+            return context.Say(
+                await DataSetRemover.RemoveAsync(run, view, run.Spec.Get(Force), cancel).ConfigureAwait(false));
+        }
+
+        foreach (var note in warnings.Concat(run.Notes))
+        {
+            view.Note(note);
+        }
+
+        var set = await DataSetLoader.LoadAsync(run, view, cancel).ConfigureAwait(false);
+        return context.Say($"data set '{run.DataSet}': {set.LoadText}");
+    }
+}

@@ -1,0 +1,103 @@
+using System.Diagnostics;
+using System.Text;
+using Testbed.Client;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Operations;
+using Testbed.Reports;
+using Testbed.Workloads;
+
+namespace Testbed.Harness.Runs.DataSets;
+
+/// <summary>Deletes records of a data set by their exact names, so that no other key is affected.</summary>
+internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunView view)
+{
+    /// <summary>
+    /// The number of consecutive absent records that ends the search for those of a killed load or run. It exceeds the
+    /// number of records that can be in flight.
+    /// </summary>
+    private const int MaxGap = 5000;
+
+    private const int ReadsAtOnce = 64;
+
+    /// <summary>Removes the data set that the options name. Returns a message that describes the outcome.</summary>
+    /// <param name="force">True to remove it even if a run may be using it.</param>
+    public static async Task<string> RemoveAsync(
+        RunOptions options, IRunView view, bool force, CancellationToken cancel)
+    {
+        UsageException.ThrowIf(!options.System.CanDelete,
+            $"the {options.Strategy} client does not support deletes; add client.delete to the store description");
+        await using var store = await DataSetStore.ConnectAsync(options, cancel).ConfigureAwait(false);
+        var set = await store.ReadAsync(cancel).ConfigureAwait(false)
+            ?? throw new UsageException($"the store has no data set '{store.Name}'; nothing was removed", Flags.DataSet);
+        set = await store.BeginRemovalAsync(set, RequireUnused, cancel).ConfigureAwait(false);
+        foreach (var writer in set.Writers)
+        {
+            if (writer.InsertsFrom is { } first)
+            {
+                var inserts = new DataSetRemover(store, set.KeysOf(writer), view);
+                var last = await inserts.FindEndAsync(first, long.MaxValue, cancel).ConfigureAwait(false);
+                await inserts.DeleteAsync(first, last, cancel).ConfigureAwait(false);
+            }
+        }
+
+        var records = new DataSetRemover(store, set.KeysOf(), view);
+        var end = await records.FindEndAsync(set.Load.Records, set.Records, cancel).ConfigureAwait(false);
+        await records.DeleteAsync(0, end, cancel).ConfigureAwait(false);
+        await store.EndRemovalAsync(cancel).ConfigureAwait(false);
+        return $"removed data set '{store.Name}' with its {Units.Count(end, "record")}";
+
+        void RequireUnused(DataSet stored) => UsageException.ThrowIf(
+            !force && !stored.IsBeingRemoved && stored.Writers.Any(writer => writer.ActiveUntil > DateTime.UtcNow),
+            $"a run is using data set '{store.Name}'; wait until it ends, or add --force if it was killed");
+    }
+
+    /// <summary>
+    /// Deletes a range of records, excluding its end. The last record goes first, so that an interruption leaves no gap
+    /// that would hide the remaining ones.
+    /// </summary>
+    public async Task DeleteAsync(long first, long end, CancellationToken cancel)
+    {
+        var pipeline = new BatchPipeline(store, RequestKind.Delete, keys.MaxKeyBytes);
+        var progress = new RecordProgress(view, "deleted", end - first);
+        var sinceProgress = Stopwatch.StartNew();
+        long deleted = 0;
+        while (deleted < end - first)
+        {
+            cancel.ThrowIfCancellationRequested();
+            var batches = Enumerable.Sequence(end - deleted - 1, first, -1)
+                .Select(record => new KvEntry(NameOf(record), default)).Chunk(pipeline.BatchRecords);
+            await foreach (var result in pipeline.SendAsync(batches, cancel).ConfigureAwait(false))
+            {
+                if (result.Problem is { } why)
+                {
+                    await store.PauseAsync(sinceProgress, $"deletes fail ({why})", cancel).ConfigureAwait(false);
+                    break;
+                }
+
+                deleted += result.Records;
+                sinceProgress.Restart();
+                progress.Show(deleted);
+            }
+        }
+    }
+
+    /// <summary>Returns the number after that of the last record that exists in a range.</summary>
+    private async Task<long> FindEndAsync(long first, long limit, CancellationToken cancel)
+    {
+        var end = first;
+        for (var next = first; next < Math.Min(limit, end + MaxGap); next += ReadsAtOnce)
+        {
+            var reads = Enumerable.Sequence(next, next + ReadsAtOnce - 1, 1)
+                .Select(record => store.GetAsync(NameOf(record), cancel));
+            var results = await Task.WhenAll(reads).ConfigureAwait(false);
+            if (Array.FindLastIndex(results, result => result.Outcome == Outcome.Ok) is >= 0 and var last)
+            {
+                end = next + last + 1;
+            }
+        }
+
+        return end;
+    }
+
+    private byte[] NameOf(long record) => Encoding.ASCII.GetBytes(keys.Text(record));
+}

@@ -1,0 +1,122 @@
+using Testbed.Checker;
+using Testbed.Harness.Clusters;
+using Testbed.Operations;
+using Testbed.Reports;
+using Testbed.Results;
+using Testbed.Workloads;
+
+namespace Testbed.Harness.Runs.DataSets;
+
+/// <summary>
+/// A run's use of a data set. The run registers as a writer before its first request. At the end it deletes the records
+/// that it inserted, and tells later runs which of its writes are settled.
+/// </summary>
+internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter writer, long records)
+{
+    private readonly DateTime _began = DateTime.UtcNow;
+
+    /// <summary>The facts that the checker needs. The history's header stores them.</summary>
+    public SharedRecords Shared { get; } = new(
+        records, writer.Id, set.Writers.Where(other => other.Settled > 0).ToDictionary(w => w.Id, w => w.Settled));
+
+    /// <summary>Reads the description of a run's data set, and throws if it is missing or incomplete.</summary>
+    public static async Task<DataSet> FindAsync(RunOptions options, CancellationToken cancel)
+    {
+        await using var store = await DataSetStore.ConnectAsync(options, cancel).ConfigureAwait(false);
+        return DataSetRules.RequireLoaded(store.Name, await store.ReadAsync(cancel).ConfigureAwait(false));
+    }
+
+    public static async Task<DataSetRun> BeginAsync(
+        RunOptions options, DataSet set, WorkloadSpec workload, CancellationToken cancel)
+    {
+        // Leave time for preconditioning, which is limited by the duration, and for the final read.
+        var seconds = (2 * (options.WarmupNanos / 1e9)) + (3 * (options.DurationNanos / 1e9)) + 120;
+        var writer = set.NewWriter() with
+        {
+            ActiveUntil = DateTime.UtcNow.AddSeconds(seconds),
+            InsertsFrom = workload.Weights[(int)OperationType.Insert] > 0 ? workload.RecordCount : null,
+        };
+        await using var store = await DataSetStore.ConnectAsync(options, cancel).ConfigureAwait(false);
+        set = await store.UpdateAsync(set, stored => stored.With(writer), cancel).ConfigureAwait(false);
+        return new DataSetRun(options, set, writer, workload.RecordCount);
+    }
+
+    /// <summary>Ends the use of the data set, also after Ctrl-C, and adds notes about it to the findings.</summary>
+    public async Task<RunFindings> EndAsync(RunFindings found, IRunView view)
+    {
+        List<string> notes = [$"data set '{options.DataSet}': {set.LoadText}"];
+        if (records < set.Records)
+        {
+            notes.Add($"the workload uses only the first {Units.Count(records, "record")} of the data set; --records sets the number");
+        }
+
+        var latest = set;
+        try
+        {
+            latest = await SignOffAsync(found, view).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is AttachException or UsageException or ClusterStartException or ResultsException)
+        {
+            notes.Add("WARNING: the end of the run was not recorded in the store: " + e.Message);
+        }
+
+        if (latest.Writers.Any(MayHaveOverlapped))
+        {
+            notes.Add("another run on the data set overlapped this one, or was killed shortly before; "
+                + "its load may have affected the measurements");
+            if (found.Replicas?.State is ReplicaState.Differ or ReplicaState.Unsettled)
+            {
+                found = found with { Replicas = ReplicaComparison.NotCompared("another run was writing the same keys") };
+            }
+        }
+
+        return found with { Notes = [.. notes, .. found.Notes] };
+    }
+
+    private bool MayHaveOverlapped(DataSetWriter other) =>
+        other.Id != writer.Id && (other.ActiveUntil > _began || !set.Writers.Contains(other));
+
+    private async Task<DataSet> SignOffAsync(RunFindings found, IRunView view)
+    {
+        var writes = OwnWrites.Of(found.History?.Operations ?? [], records);
+        var isWhole = found.History is { Truncated: false }
+            && found.Causes.All(cause => cause.Kind != CauseKind.GeneratorFailed);
+        var ended = writer with { ActiveUntil = null, Settled = isWhole ? writes.Settled : 0 };
+        await using var store = await DataSetStore.ConnectAsync(options, CancellationToken.None).ConfigureAwait(false);
+
+        // Without a whole history, the last insert is unknown. The removal of the data set then searches for it.
+        if (isWhole && options.System.CanDelete)
+        {
+            await new DataSetRemover(store, set.KeysOf(writer), view)
+                .DeleteAsync(records, writes.InsertsEnd, CancellationToken.None).ConfigureAwait(false);
+            ended = ended with { InsertsFrom = null };
+        }
+
+        return await store.UpdateAsync(set, stored => stored.With(ended), CancellationToken.None).ConfigureAwait(false);
+    }
+}
+
+/// <summary>The traces that a run's writes leave in a data set.</summary>
+/// <param name="Settled">The sequence number up to which no write of a loaded record has an unknown outcome.</param>
+/// <param name="InsertsEnd">The number after that of the last record that may have been inserted.</param>
+internal sealed record OwnWrites(long Settled, long InsertsEnd)
+{
+    public static OwnWrites Of(IEnumerable<HistoryOperation> history, long records)
+    {
+        long last = 0;
+        var firstUnknown = long.MaxValue;
+        var insertsEnd = records;
+        foreach (var write in history.Where(operation => operation.Kind != HistoryKind.Read))
+        {
+            var sequence = (long)ValueIdentity.Sequence(write.Value);
+            last = Math.Max(last, sequence);
+            insertsEnd = Math.Max(insertsEnd, write.Key + 1);
+            if (write.Outcome == Outcome.Unknown && write.Key < records)
+            {
+                firstUnknown = Math.Min(firstUnknown, sequence);
+            }
+        }
+
+        return new OwnWrites(Math.Min(last, firstUnknown - 1), insertsEnd);
+    }
+}

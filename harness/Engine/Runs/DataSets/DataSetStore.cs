@@ -1,0 +1,165 @@
+using System.Diagnostics;
+using System.Text;
+using Testbed.Client;
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems.External;
+using Testbed.Operations;
+using Testbed.Reports;
+
+namespace Testbed.Harness.Runs.DataSets;
+
+/// <summary>
+/// A connection to the store of a data set, which reads and updates the description. Its requests are neither measured
+/// nor recorded. If they keep failing, it throws <see cref="AttachException"/>.
+/// </summary>
+internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyncDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    public RunOptions Options => options;
+
+    public IKvClient Client => client;
+
+    public string Name => options.DataSet!;
+
+    public TimeSpan Timeout { get; } = TimeSpan.FromSeconds(Math.Max(5, options.TimeoutNanos / 1e9));
+
+    private string KeyText => "testbed-data-set:" + Name;
+
+    private byte[] Key => Encoding.ASCII.GetBytes(KeyText);
+
+    // A client program need not implement compare-and-set, and does not declare whether it does.
+    private bool HasCompareAndSet =>
+        options.System is { CanCompareAndSet: true } and not ExternalSystem { File.Client.Kind.NeedsProgram: true };
+
+    public static async Task<DataSetStore> ConnectAsync(RunOptions options, CancellationToken cancel)
+    {
+        if (options is { Kind: ClusterKind.Attach, Context.RunningCluster: null })
+        {
+            options = await Attachment.ResolveAsync(options, cancel).ConfigureAwait(false);
+        }
+
+        var place = options.ForCluster() with { Certificates = options.Certificates };
+        await using var cluster = await ClusterFactory.StartAsync(options.Kind, place, cancel).ConfigureAwait(false);
+        var settings = LoadSource.ClientOptionsOf(options, cluster, options.Certificates) with
+        {
+            MaxValueBytes = Flags.MaxValueBytes,
+        };
+        return new DataSetStore(options, options.System.Connect(settings, options.Settings, cluster.FurtherAddresses));
+    }
+
+    /// <summary>Returns the description, or null if the data set does not exist.</summary>
+    public async Task<DataSet?> ReadAsync(CancellationToken cancel) =>
+        Parse(await GetAsync(Key, cancel).ConfigureAwait(false));
+
+    /// <summary>Stores a new description unless there is one. Returns the description that is in the store.</summary>
+    public Task<DataSet> CreateAsync(DataSet set, CancellationToken cancel) =>
+        ChangeAsync(stored => stored ?? set, cancel);
+
+    /// <summary>Applies an idempotent change to the stored description of a data set, and returns the result.</summary>
+    public Task<DataSet> UpdateAsync(DataSet set, Func<DataSet, DataSet> change, CancellationToken cancel) =>
+        ChangeAsync(
+            stored => stored?.Prefix == set.Prefix && stored.IsBeingRemoved == set.IsBeingRemoved
+                ? change(stored) : throw Failure("it was removed meanwhile, or the store lost it"),
+            cancel);
+
+    /// <summary>Closes the data set to runs and loads, unless the check throws.</summary>
+    public Task<DataSet> BeginRemovalAsync(DataSet set, Action<DataSet> check, CancellationToken cancel) => ChangeAsync(
+        stored =>
+        {
+            stored ??= set;
+            check(stored);
+            return stored with { IsBeingRemoved = true };
+        },
+        cancel);
+
+    public async Task EndRemovalAsync(CancellationToken cancel)
+    {
+        // Confirm by reading, because a server that lacks the delete route also responds with "not found".
+        var since = Stopwatch.StartNew();
+        while (true)
+        {
+            var result = await client.DeleteAsync(Key, Timeout).ConfigureAwait(false);
+            if (await ReadAsync(cancel).ConfigureAwait(false) is not { IsBeingRemoved: true })
+            {
+                return;
+            }
+
+            await PauseAsync(since, result.Reason ?? "deleted keys can still be read", cancel).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reads a key until the store returns its value or reports that it is absent.</summary>
+    public async Task<KvResult> GetAsync(byte[] key, CancellationToken cancel)
+    {
+        var since = Stopwatch.StartNew();
+        while (true)
+        {
+            var result = await client.GetAsync(key, Timeout).WaitAsync(cancel).ConfigureAwait(false);
+            if (result.Outcome is Outcome.Ok or Outcome.NotFound)
+            {
+                return result;
+            }
+
+            await PauseAsync(since, $"reads fail ({result.Reason})", cancel).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Waits before a retry. Throws if the client is unusable, or if there was no progress for long.</summary>
+    public Task PauseAsync(Stopwatch sinceProgress, string problem, CancellationToken cancel) =>
+        client.Fault is null && sinceProgress.Elapsed < Patience
+            ? Task.Delay(Pause, cancel) : throw Failure(client.Fault ?? problem);
+
+    public ValueTask DisposeAsync() => client.DisposeAsync();
+
+    // Repeating until a read shows the change covers conflicts and unknown outcomes alike.
+    private async Task<DataSet> ChangeAsync(Func<DataSet?, DataSet> change, CancellationToken cancel)
+    {
+        var since = Stopwatch.StartNew();
+        string? problem = null;
+        while (true)
+        {
+            var stored = await GetAsync(Key, cancel).ConfigureAwait(false);
+            var changed = change(Parse(stored));
+            var json = changed.ToJson();
+            if (stored.Value.Span.SequenceEqual(json))
+            {
+                return changed;
+            }
+
+            var result = await ReplaceAsync(stored, json).WaitAsync(cancel).ConfigureAwait(false);
+            var isRetry = problem is not null;
+            problem = result.Reason is { } why ? $"writes fail ({why})" : "its description does not read back as written";
+            if (isRetry)
+            {
+                await PauseAsync(since, problem, cancel).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task<KvResult> ReplaceAsync(KvResult stored, byte[] json)
+    {
+        if (HasCompareAndSet && stored.Outcome == Outcome.Ok)
+        {
+            // A server may refuse compare-and-set altogether, as Redis does if scripts are disabled.
+            var result = await client.CompareAndSetAsync(Key, stored.Value, json, Timeout).ConfigureAwait(false);
+            if (result.Outcome != Outcome.Failed)
+            {
+                return result;
+            }
+        }
+
+        return await client.PutAsync(Key, json, Timeout).ConfigureAwait(false);
+    }
+
+    private DataSet? Parse(KvResult stored) => stored.Outcome == Outcome.NotFound ? null
+        : DataSet.Parse(stored.Value.Span) ?? throw new UsageException(
+            $"data set '{Name}': the description in the key '{KeyText}' is damaged or from a newer release; use another name",
+            Flags.DataSet);
+
+    private AttachException Failure(string problem) =>
+        new($"data set '{Name}': {TableLayout.Printable(options.System.Redact(problem))}");
+}

@@ -1,0 +1,265 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Testbed.Harness;
+using Testbed.Harness.Cli.Views;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.DataSets;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Results;
+using Testbed.Tests.Unit.Cli;
+
+namespace Testbed.Tests.Unit.Runs;
+
+/// <summary>Loads, uses and removes data sets in a store whose reads and writes the tests can tamper with.</summary>
+public sealed class DataSetTests : IDisposable
+{
+    private const string Description = "testbed-data-set:users";
+    private const string BlindWrites =
+        "--property writeallfields=true --property readproportion=0 --property updateproportion=1";
+
+    private readonly CliRun _cli = new();
+    private readonly Store _store = new();
+
+    private static PlainView View => PlainView.Quiet(TextWriter.Null);
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _cli.Dispose();
+
+    [Fact]
+    public async Task Runs_in_turn_and_at_once_are_valid_and_leave_the_data_set_at_its_size()
+    {
+        _store.Values["theirs"] = [1];
+        await LoadAsync("--records 20 --value-size 64 --property insertorder=ordered");
+        foreach (var workload in (string[])["a", "c", "d", "f", "set", "cache --property deleteproportion=0"])
+        {
+            await RunAsync(VerdictKind.Valid, "--fail-fast true --workload " + workload);
+        }
+
+        await Task.WhenAll("aadd".Select(name => RunAsync(VerdictKind.Valid, "--fail-fast true --workload " + name)));
+
+        Assert.Equal(22, _store.Values.Count);
+        await RemoveAsync();
+        Assert.Equal(["theirs"], _store.Values.Keys);
+    }
+
+    [Fact]
+    public async Task A_run_neither_loads_nor_reads_back_the_records_that_it_does_not_use()
+    {
+        await LoadAsync("--records 5000");
+
+        var summary = await RunAsync(VerdictKind.Valid, "--workload c");
+
+        Assert.Equal(300, summary.Check.Operations);
+        Assert.Contains(summary.Notes, note => note.Contains("5,000 records of 1,024 bytes", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Unknown_writes_of_the_load_and_of_earlier_runs_may_overwrite_a_runs_writes()
+    {
+        var late = new ConcurrentDictionary<string, ConcurrentQueue<byte[]>>();
+        var writes = 0;
+        _store.Write = (key, value) =>
+        {
+            if (Interlocked.Increment(ref writes) % 7 != 0)
+            {
+                return value;
+            }
+
+            late.GetOrAdd(key, _ => []).Enqueue(value);
+            throw new TimeoutException();
+        };
+        await LoadAsync("--records 20");
+        await RunAsync(VerdictKind.Valid, "--workload a");
+        var before = late.Values.Sum(queue => queue.Count);
+
+        _store.Write = (key, value) => late.TryGetValue(key, out var queue) && queue.TryDequeue(out var old) ? old : value;
+        await RunAsync(VerdictKind.Valid, "--workload a --fail-fast true");
+
+        Assert.True(late.Values.Sum(queue => queue.Count) < before);
+    }
+
+    [Theory]
+    [InlineData("lost write", BlindWrites)]
+    [InlineData("lost write", "--workload a --fail-fast true")]
+    [InlineData("stale read", "--workload a")]
+    [InlineData("vanished", "--workload c")]
+    [InlineData("vanished", "--workload c --fail-fast true")]
+    [InlineData("corrupt", "--workload c")]
+    [InlineData("swapped", "--workload c")]
+    public async Task A_bug_of_the_store_is_found_among_the_values_of_earlier_runs(string bug, string options)
+    {
+        await LoadAsync("--records 5");
+        await RunAsync(VerdictKind.Valid, BlindWrites);
+        var old = _store.Values.Where(pair => pair.Key != Description).ToDictionary();
+        var victim = old.Keys.First();
+        var reads = 0;
+        _store.Write = (key, value) => bug == "lost write" && key == victim ? old[key] : value;
+        _store.Read = (key, value) => key != victim ? value : bug switch
+        {
+            "stale read" when Interlocked.Increment(ref reads) == 20 => old[key],
+            "vanished" => null,
+            "corrupt" => [.. value![..^1], (byte)~value[^1]],
+            "swapped" => old.Values.Last(),
+            _ => value,
+        };
+
+        await RunAsync(VerdictKind.Invalid, options + " --property requestdistribution=uniform");
+    }
+
+    [Fact]
+    public async Task An_interrupted_load_cannot_be_used_until_it_is_resumed_where_it_stopped()
+    {
+        using var interrupt = new CancellationTokenSource();
+        var writes = 0;
+        _store.Write = (_, value) =>
+        {
+            if (Interlocked.Increment(ref writes) == 100)
+            {
+                interrupt.Cancel();
+            }
+
+            return value;
+        };
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => DataSetLoader.LoadAsync(Options("--records 500"), View, interrupt.Token));
+        await RefusesAsync("of its 500 records; resume", () => RunAsync(VerdictKind.Valid, ""));
+
+        await LoadAsync("");
+
+        Assert.Equal(500, writes);
+        await RunAsync(VerdictKind.Valid, "");
+    }
+
+    [Fact]
+    public async Task A_killed_run_disturbs_no_later_run_and_its_inserts_are_removed_with_the_data_set()
+    {
+        await LoadAsync("--records 20");
+        Dictionary<string, byte[]> atKill = [];
+        var writes = 0;
+        _store.Write = (_, value) =>
+        {
+            if (Interlocked.Increment(ref writes) == 100)
+            {
+                atKill = _store.Values.ToDictionary();
+            }
+
+            return value;
+        };
+        const string mix = "--workload a --property insertproportion=0.5";
+        await RunAsync(VerdictKind.Valid, mix);
+        _store.Values = new(atKill);
+
+        await RunAsync(VerdictKind.Valid, mix);
+
+        Assert.True(_store.Values.Count > 21);
+        await RefusesAsync("a run is using", () => RemoveAsync());
+        await RemoveAsync(force: true);
+        Assert.Empty(_store.Values);
+    }
+
+    [Theory]
+    [InlineData("--data-set other", "has no data set 'other'")]
+    [InlineData("--value-size 100", "has records of 1,024 bytes, but the workload has 100 bytes")]
+    [InlineData("--records 6", "has 5 records, but the workload has 6")]
+    [InlineData("--property insertorder=ordered", "has insertorder=hashed")]
+    [InlineData("--workload cache", "deletes records")]
+    public async Task A_run_that_does_not_fit_the_data_set_is_refused_in_one_line(string options, string phrase)
+    {
+        await LoadAsync("--records 5");
+
+        await RefusesAsync(phrase, () => RunAsync(VerdictKind.Valid, options));
+    }
+
+    [Theory]
+    [InlineData("\"prefix\":\"", "\"prefix\":\"\",\"was\":\"")]
+    [InlineData("data-set/1", "data-set/2")]
+    [InlineData("\"writers\":[", "\"writers\":[null,")]
+    [InlineData("\"fieldcount\"", "\"fieldlengthhistogram\"")]
+    [InlineData("{", "")]
+    public async Task Nothing_is_deleted_on_the_word_of_a_damaged_description(string text, string replacement)
+    {
+        await LoadAsync("--records 5");
+        var json = Encoding.UTF8.GetString(_store.Values[Description]);
+        _store.Values[Description] = Encoding.UTF8.GetBytes(json.Replace(text, replacement, StringComparison.Ordinal));
+
+        await RefusesAsync("is damaged", () => RemoveAsync());
+
+        Assert.Equal(6, _store.Values.Count);
+    }
+
+    [Fact]
+    public async Task The_list_of_writers_is_bounded_and_keeps_the_loader_and_the_latest_run()
+    {
+        var set = await LoadAsync("--records 5");
+        var loader = Assert.Single(set.Writers);
+        for (var i = 0; i < 2 * DataSet.MaxWriters; i++)
+        {
+            var run = set.NewWriter() with { Settled = 1 };
+            set = set.With(run);
+            Assert.Equal(run, set.Writers[^1]);
+        }
+
+        Assert.Equal(DataSet.MaxWriters, set.Writers.Count);
+        Assert.Equal(loader, set.Writers[0]);
+    }
+
+    private static async Task RefusesAsync(string phrase, Func<Task> command)
+    {
+        var refusal = await Assert.ThrowsAsync<UsageException>(command);
+        Assert.Contains(phrase, Assert.Single(refusal.Message.Split('\n')), StringComparison.Ordinal);
+    }
+
+    private Task<DataSet> LoadAsync(string options) => DataSetLoader.LoadAsync(Options(options), View, Cancel);
+
+    private Task<string> RemoveAsync(bool force = false) =>
+        DataSetRemover.RemoveAsync(Options(""), View, force, Cancel);
+
+    /// <summary>Executes a run, and requires the verdict from the run and from a check of its history file alone.</summary>
+    private async Task<Summary> RunAsync(VerdictKind expected, string options)
+    {
+        var run = await RunExecutor.MakeAsync(Options(options), View, Cancel);
+        Assert.True(run.Summary.Verdict == expected, run.Text);
+        using var cli = new CliRun();
+        Assert.Equal(run.Summary.ExitCode, await cli.Run(["check", Path.Combine(run.DirectoryPath, "history.jsonl.gz")]));
+        return run.Summary;
+    }
+
+    private RunOptions Options(string options)
+    {
+        var spec = new RunSpec(StoreSpec.FromClient("mine", () => _store)).WithOption("--data-set", "users");
+        var words = ("--rate max --clients 4 --warmup 0s --timeout 30s --seed 1 --no-report true "
+            + "--property operationcount=300 " + options).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        foreach (var option in words.Chunk(2).GroupBy(pair => pair[0], pair => pair[1]))
+        {
+            spec = spec.WithOption(option.Key, [.. option]);
+        }
+
+        return RunResolver.Resolve(spec, new RunContext(_cli.DirectoryPath, _cli.DirectoryPath, 1) { QuietNanos = 0 });
+    }
+
+    private sealed class Store : IStoreClient
+    {
+        public ConcurrentDictionary<string, byte[]> Values { get; set; } = [];
+
+        /// <summary>Chooses the value that the write of a record stores.</summary>
+        public Func<string, byte[], byte[]> Write { get; set; } = (_, value) => value;
+
+        public Func<string, byte[]?, byte[]?> Read { get; set; } = (_, value) => value;
+
+        public Task<byte[]?> ReadAsync(string key, CancellationToken cancel) =>
+            Task.FromResult(Read(key, Values.GetValueOrDefault(key)));
+
+        public Task WriteAsync(string key, byte[] value, CancellationToken cancel)
+        {
+            Values[key] = key == Description ? value : Write(key, value);
+            return Task.CompletedTask;
+        }
+
+        public Task DeleteAsync(string key, CancellationToken cancel) => Task.FromResult(Values.TryRemove(key, out _));
+
+        public Task<bool> CompareAndSetAsync(string key, byte[]? expected, byte[] value, CancellationToken cancel) =>
+            Task.FromResult(Values.TryGetValue(key, out var stored) && stored.AsSpan().SequenceEqual(expected)
+                && Values.TryUpdate(key, value, stored));
+    }
+}
