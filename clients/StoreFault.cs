@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+
 namespace Testbed.Clients;
 
 /// <summary>The classification of a request's error.</summary>
@@ -23,12 +25,23 @@ internal sealed record StoreFault(string Reason, bool NothingDone = false, bool 
     /// <summary>A one-line message for the user if the client's settings caused the error. Otherwise null.</summary>
     public string? Mistake { get; init; }
 
+    /// <summary>True if the mistake could cause wrong answers, so that the client must stop.</summary>
+    public bool IsFatal { get; init; }
+
     /// <summary>Classifies an error that the client's credentials or TLS settings caused.</summary>
     public static StoreFault OfLogin(Exception error) => new("login failed")
     {
         Words = error.GetBaseException().Message,
         Mistake = $"cannot be used: {error.GetBaseException().Message.TrimEnd('.')}; check the client settings",
     };
+
+    /// <summary>Classifies a driver's error that came with no response from the server.</summary>
+    public static StoreFault OfConnection(Exception error)
+    {
+        var cause = error.GetBaseException();
+        var isRefused = cause is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+        return new StoreFault(isRefused ? "no connection" : Broken.Reason) { Words = cause.Message };
+    }
 
     /// <summary>Classifies a refusal by a server that is at its limit of connections.</summary>
     public static StoreFault OfFullServer(string reason, string words) =>

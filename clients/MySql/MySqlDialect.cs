@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Text.RegularExpressions;
 using MySqlConnector;
 using Testbed.Clients.Connections;
 using Testbed.Clients.Sql;
@@ -6,61 +7,83 @@ using Testbed.Clients.Sql;
 namespace Testbed.Clients.MySql;
 
 /// <summary>MySQL, MariaDB and Galera, through MySqlConnector. That driver never retries a statement.</summary>
-internal sealed class MySqlDialect : SqlDialect
+internal sealed partial class MySqlDialect : SqlDialect
 {
-    private const string Upsert = "INSERT INTO testbed_kv VALUES (?, ?) ON DUPLICATE KEY UPDATE v = ";
+    private const string SessionSetting = "session";
 
-    public override IReadOnlyList<string> Settings => ["session"];
+    // The variable is a number or a word, depending on the server's version.
+    private const string ReadOnly = "CONCAT(@@read_only) NOT IN ('0', 'OFF')";
+
+    /// <summary>
+    /// An expression that is true, or fails its statement with an overflow if the node is read-only. The server itself
+    /// exempts administrators from read_only. With binlog_format=STATEMENT, read-only replicas evaluate it too, and
+    /// must not fail: they recognize another server's statement by the variable, which is otherwise NULL.
+    /// </summary>
+    private const string Writable = $"~0 + ({ReadOnly} AND IFNULL(@testbed_origin = @@global.server_id, 1))";
+
+    private const string Row = $"INTO testbed_kv VALUES (IF({Writable}, ?, NULL), ?)";
+    private const string Upsert = $"INSERT {Row} ON DUPLICATE KEY UPDATE v = ";
+
+    public override IReadOnlyList<string> Settings => [SessionSetting];
 
     public override bool IsMultiPrimary => true;
 
-    // The variable is a number or a word, depending on the server's version.
-    public override string IsStandby => "CONCAT(@@read_only) NOT IN ('0', 'OFF')";
+    public override string IsStandby => ReadOnly;
+
+    public override string WhereWritable => $"WHERE {Writable} AND";
+
+    public override string CommitWrites => $"SELECT {Writable}; COMMIT";
 
     public override string CreateTable =>
-        "CREATE TABLE IF NOT EXISTS testbed_kv (k VARBINARY(3072) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE = InnoDB";
+        $"SELECT {Writable}; "
+        + "CREATE TABLE IF NOT EXISTS testbed_kv (k VARBINARY(3072) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE = InnoDB";
 
     public override string Put => Upsert + "VALUES(v)";
 
-    public override string PutIfAbsent => "INSERT IGNORE INTO testbed_kv VALUES (?, ?)";
+    public override string PutIfAbsent => $"INSERT IGNORE {Row}";
 
     public override string Append => Upsert + "CONCAT(v, VALUES(v))";
 
-    public override string Begin(string level, string access) =>
-        $"SET TRANSACTION ISOLATION LEVEL {level}; START TRANSACTION {access}";
+    public override string Begin(string level) => $"SET TRANSACTION ISOLATION LEVEL {level}; START TRANSACTION";
 
     public override StoreFault FaultOf(Exception exception) => MySqlFaults.Of(exception);
 
     public override string? WhyAborted(DbException error) => MySqlFaults.WhyAborted(error);
 
-    public override Task BindAsync(DbCommand command, string sql, object[] values)
+    public override bool IsMissingTable(DbException error) => error is MySqlException { Number: MySqlFaults.NoTable };
+
+    public override Task<NodeSurvey> SurveyAsync(SqlSession session, CancellationToken cancel) =>
+        MySqlSurvey.ReadAsync(session, cancel);
+
+    public override async Task<bool> SetUpAsync(
+        SqlSession session, ExternalClientOptions options, CancellationToken cancel)
     {
-        command.CommandText = sql;
-        foreach (var value in values)
+        List<string> assignments = [];
+        if (options.IsAttached)
         {
-            command.Parameters.Add(new MySqlParameter { Value = value });
+            // By default, a Galera node responds without first applying the writes that other nodes acknowledged.
+            var galera = await session.RunAsync("SHOW VARIABLES LIKE 'wsrep_on'", [], cancel).ConfigureAwait(false);
+            assignments.AddRange(galera.Rows is [[_, "ON"]] ? ["wsrep_sync_wait = @@wsrep_sync_wait | 7"] : []);
         }
 
-        // The driver prepares a statement only once per connection.
-        return values.Length > 0 ? command.PrepareAsync() : Task.CompletedTask;
+        assignments.AddRange(options.Settings.GetValueOrDefault(SessionSetting) is [_, ..] own ? [own] : []);
+
+        // Without autocommit, an acknowledged write might never be committed.
+        assignments.Add("autocommit = 1");
+        var setUp = $"SET {string.Join(", ", assignments)}; "
+            + "SET @testbed_origin = IF(@@binlog_format = 'STATEMENT', @@global.server_id, NULL)";
+        await session.RunAsync(setUp, [], cancel).ConfigureAwait(false);
+        return true;
     }
 
-    public override async Task RecoverAsync(DbConnection connection, DbDataSource pool)
+    public override DbDataSource CreateSource(string node, ExternalClientOptions options, ClientSecurity security)
     {
-        try
+        if (options.Settings.GetValueOrDefault(SessionSetting) is [_, ..] own && !Assignments().IsMatch(own + ","))
         {
-            using var command = new MySqlCommand("ROLLBACK", (MySqlConnection)connection);
-            await command.ExecuteNonQueryAsync().ConfigureAwait(false);
+            throw new ExternalClientException(
+                $"the client setting '{SessionSetting}' must list session variables, as in a=1,b='x'; got '{ErrorPhrases.Printable(own)}'");
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            // This also discards the idle connections, which would each fail a request after the node has restarted.
-            await ((MySqlDataSource)pool).ClearAsync().ConfigureAwait(false);
-        }
-    }
 
-    public override DbDataSource CreatePool(string node, ExternalClientOptions options, ClientSecurity security)
-    {
         var server = HostAndPort.Parse(node, 3306);
         var settings = new MySqlConnectionStringBuilder
         {
@@ -71,13 +94,18 @@ internal sealed class MySqlDialect : SqlDialect
             Password = security.Password ?? "",
             Database = options.Settings.GetValueOrDefault(RoutingClient.DatabaseSetting, "test"),
 
-            // The driver calls our certificate check only in this mode.
-            SslMode = security.UsesTls ? MySqlSslMode.Required : MySqlSslMode.Disabled,
+            // The driver calls our certificate check only in these modes.
+            SslMode = security switch
+            {
+                { UsesTls: true } => MySqlSslMode.Required,
+                { PrefersTls: true } => MySqlSslMode.Preferred,
+                _ => MySqlSslMode.Disabled,
+            },
 
             // MySQL 8 needs this for a login without TLS.
             AllowPublicKeyRetrieval = true,
-            MaximumPoolSize = (uint)SqlClient.PoolSizeOf(options),
-            ConnectionReset = false,
+            Pooling = false,
+            AllowUserVariables = true,
             AutoEnlist = false,
 
             // Count matched rows, so that a compare-and-set to the same value succeeds.
@@ -86,8 +114,7 @@ internal sealed class MySqlDialect : SqlDialect
             Keepalive = 5,
         };
         var builder = new MySqlDataSourceBuilder(settings.ConnectionString)
-            .UseRemoteCertificateValidationCallback(security.Trusts)
-            .UseConnectionOpenedCallback(EnableAutocommitAsync);
+            .UseRemoteCertificateValidationCallback(security.Trusts);
 
         // The driver's handshake fails if this callback supplies no certificate.
         if (security.ClientCertificates.Length > 0)
@@ -102,13 +129,6 @@ internal sealed class MySqlDialect : SqlDialect
         return builder.Build();
     }
 
-    /// <summary>Overrides the server's default, with which an acknowledged write might never be committed.</summary>
-    private static async ValueTask EnableAutocommitAsync(MySqlConnectionOpenedContext opened, CancellationToken cancel)
-    {
-        if (opened.Conditions != MySqlConnectionOpenedConditions.None)
-        {
-            using var command = new MySqlCommand("SET autocommit = 1", opened.Connection);
-            await command.ExecuteNonQueryAsync(cancel).ConfigureAwait(false);
-        }
-    }
+    [GeneratedRegex(@"\A( *\w+ *= *(-?[\w.]+|'[^'\\]*') *,)+\z")]
+    private static partial Regex Assignments();
 }

@@ -12,25 +12,40 @@ namespace Testbed.Clients.MySql;
 /// </summary>
 internal static class MySqlFaults
 {
+    public const int NoTable = 1146;
+
     private const int RecordChanged = 1020;
+    private const int TooManyConnections = 1040;
     private const int DatabaseDenied = 1044;
     private const int LoginDenied = 1045;
     private const int NotReady = 1047;
     private const int NoDatabase = 1049;
     private const int HostDenied = 1130;
     private const int TableDenied = 1142;
-    private const int NoTable = 1146;
+    private const int UnknownVariable = 1193;
+    private const int TooManyUserConnections = 1203;
     private const int LockTimeout = 1205;
     private const int Deadlock = 1213;
+    private const int UserLimit = 1226;
+    private const int GlobalVariable = 1229;
+    private const int WrongValue = 1231;
+    private const int WrongType = 1232;
     private const int ReadOnly = 1290;
+    private const int TooManyStatements = 1461;
+    private const int OutOfRange = 1690;
     private const int PluginDenied = 1698;
+    private const int ReadOnlyTransaction = 1792;
     private const int TlsRequired = 3159;
 
     public static StoreFault Of(Exception exception) => exception switch
     {
         MySqlException { InnerException: AuthenticationException cause } => StoreFault.OfLogin(cause),
         MySqlException error => Of(error),
-        _ => StoreFault.Broken,
+
+        // The driver's message would advise the user to install a .NET package.
+        NotSupportedException => StoreFault.OfLogin(new NotSupportedException("the account's authentication plugin, such as "
+            + "ed25519, is not supported; use an account with mysql_native_password or caching_sha2_password")),
+        _ => StoreFault.OfConnection(exception),
     };
 
     public static string? WhyAborted(DbException error) => (error as MySqlException)?.Number switch
@@ -40,17 +55,30 @@ internal static class MySqlFaults
         _ => null,
     };
 
-    private static StoreFault Of(MySqlException error) => error.Number switch
+    private static StoreFault Of(MySqlException error)
     {
-        DatabaseDenied or LoginDenied or NoDatabase or HostDenied or TableDenied or PluginDenied or TlsRequired =>
-            StoreFault.OfLogin(error) with { NothingDone = true, IsTransient = false },
-        Deadlock or RecordChanged => SqlClient.Conflict,
-        ReadOnly => SqlClient.Standby,
-        NoTable => SqlClient.NoTable,
-        NotReady => new("the node is not synchronized with a quorum", NothingDone: true),
-        LockTimeout => new("lock wait timeout", NothingDone: true),
+        var refused = new StoreFault($"MySQL error {error.Number}", NothingDone: true) { Words = error.Message };
+        StoreFault Mistake(string advice) =>
+            refused with { IsTransient = false, Mistake = $"returned {refused.Reason}: {error.Message}; {advice}" };
 
-        // Errors that the driver raises itself have no SQLSTATE.
-        _ => error.SqlState is null ? StoreFault.Broken : new($"MySQL error {error.Number}"),
-    };
+        return error.Number switch
+        {
+            DatabaseDenied or LoginDenied or NoDatabase or HostDenied or TableDenied or PluginDenied or TlsRequired =>
+                Mistake("check the client settings 'user', 'password', 'database' and 'tls'"),
+            UnknownVariable or GlobalVariable or WrongValue or WrongType => Mistake("check the client setting 'session'"),
+            TooManyStatements => Mistake("set the client setting 'prepare' to 'false'") with { IsFatal = true },
+            TooManyConnections or TooManyUserConnections or UserLimit =>
+                StoreFault.OfFullServer(refused.Reason, error.Message),
+            Deadlock or RecordChanged => refused with { DoubtsNode = false },
+            ReadOnly or ReadOnlyTransaction => refused with { IsStandby = true },
+
+            // Our statements raise this error on purpose; see MySqlDialect.Writable.
+            OutOfRange => SqlClient.Standby,
+            NoTable or NotReady or LockTimeout => refused,
+            (int)MySqlErrorCode.UnableToConnectToHost => new("no connection") { Words = error.Message },
+
+            // Errors that the driver raises itself have no SQLSTATE.
+            _ => error.SqlState is null ? StoreFault.OfConnection(error) : refused with { NothingDone = false },
+        };
+    }
 }

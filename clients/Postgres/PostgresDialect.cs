@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Data.Common;
 using Npgsql;
 using Testbed.Clients.Sql;
@@ -10,15 +9,18 @@ internal sealed class PostgresDialect : SqlDialect
 {
     public const string OptionsSetting = "options";
 
+    private const string SchemaSetting = "schema";
+    private const string ApplicationSetting = "application_name";
     private const string Insert = "INSERT INTO testbed_kv VALUES (?, ?) ON CONFLICT (k) DO ";
 
-    private readonly ConcurrentDictionary<string, string> _numbered = new();
-
-    public override IReadOnlyList<string> Settings => [OptionsSetting, "schema", "application_name"];
+    public override IReadOnlyList<string> Settings => [OptionsSetting, SchemaSetting, ApplicationSetting];
 
     public override bool IsMultiPrimary => false;
 
     public override string IsStandby => "pg_is_in_recovery()";
+
+    public override string WhyReadOnly =>
+        "CASE current_setting('transaction_read_only') WHEN 'on' THEN 'default_transaction_read_only is on' END";
 
     public override string CreateTable => "CREATE TABLE IF NOT EXISTS testbed_kv (k bytea PRIMARY KEY, v bytea NOT NULL)";
 
@@ -28,25 +30,33 @@ internal sealed class PostgresDialect : SqlDialect
 
     public override string Append => Insert + "UPDATE SET v = testbed_kv.v || excluded.v";
 
-    public override string Begin(string level, string access) => $"BEGIN ISOLATION LEVEL {level} {access}";
+    public override string Begin(string level) => $"BEGIN ISOLATION LEVEL {level}";
 
     public override StoreFault FaultOf(Exception exception) => PostgresFaults.Of(exception);
 
     public override string? WhyAborted(DbException error) =>
         error is PostgresException known ? PostgresFaults.WhyAborted(known) : null;
 
-    public override Task BindAsync(DbCommand command, string sql, object[] values)
-    {
-        command.CommandText = values.Length > 0 ? _numbered.GetOrAdd(sql, NumberParameters) : sql;
-        foreach (var value in values)
-        {
-            command.Parameters.Add(new NpgsqlParameter { Value = value });
-        }
+    public override bool IsMissingTable(DbException error) => error.SqlState == PostgresErrorCodes.UndefinedTable;
 
-        return Task.CompletedTask;
+    public override string MarkParameters(string sql) =>
+        string.Concat(sql.Split('?').Select((text, number) => number == 0 ? text : $"${number}{text}"));
+
+    public override Task<NodeSurvey> SurveyAsync(SqlSession session, CancellationToken cancel) =>
+        PostgresSurvey.ReadAsync(session, cancel);
+
+    /// <summary>
+    /// Detects a pooler by the process id that it makes up for the login (pgbouncer/pgbouncer#945). It may pass each
+    /// request to another server process, where the name of a prepared statement means a different statement.
+    /// </summary>
+    public override async Task<bool> SetUpAsync(
+        SqlSession session, ExternalClientOptions options, CancellationToken cancel)
+    {
+        var process = await session.RunAsync("SELECT pg_backend_pid()::bigint", [], cancel).ConfigureAwait(false);
+        return process.Rows is [[long id]] && id == ((NpgsqlConnection)session.Connection).ProcessID;
     }
 
-    public override DbDataSource CreatePool(string node, ExternalClientOptions options, ClientSecurity security)
+    public override DbDataSource CreateSource(string node, ExternalClientOptions options, ClientSecurity security)
     {
         var builder = new NpgsqlSlimDataSourceBuilder(new NpgsqlConnectionStringBuilder
         {
@@ -55,11 +65,18 @@ internal sealed class PostgresDialect : SqlDialect
             Password = security.Password,
             Database = options.Settings.GetValueOrDefault(RoutingClient.DatabaseSetting),
             Options = SessionOptions(options),
-            SslMode = security.UsesTls ? SslMode.VerifyFull : SslMode.Disable,
+            SearchPath = options.Settings.GetValueOrDefault(SchemaSetting),
+            ApplicationName = options.Settings.GetValueOrDefault(ApplicationSetting),
+            SslMode = security switch
+            {
+                { VerifiesFully: true } => SslMode.VerifyFull,
+                { UsesTls: true } => SslMode.Require,
+                { PrefersTls: true } => SslMode.Prefer,
+                _ => SslMode.Disable,
+            },
             GssEncryptionMode = GssEncryptionMode.Disable,
-            MaxPoolSize = SqlClient.PoolSizeOf(options),
-            MaxAutoPrepare = 8,
-            NoResetOnClose = true,
+            Pooling = false,
+            Enlist = false,
 
             // A command timeout would cancel the statement on the server; see SqlSession.
             CommandTimeout = 0,
@@ -68,10 +85,6 @@ internal sealed class PostgresDialect : SqlDialect
         return builder.EnableTransportSecurity().UseSslClientAuthenticationOptionsCallback(security.Configure)
             .ConfigureTypeLoading(types => types.EnableTypeLoading(false)).Build();
     }
-
-    /// <summary>Replaces the question marks with $1, $2 and so on.</summary>
-    private static string NumberParameters(string sql) =>
-        string.Concat(sql.Split('?').Select((text, number) => number == 0 ? text : $"${number}{text}"));
 
     /// <summary>
     /// Returns the session options. By default Npgsql uses PGOPTIONS, which could silently disable synchronous commit,

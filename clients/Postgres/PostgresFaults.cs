@@ -1,6 +1,5 @@
 using System.Security.Authentication;
 using Npgsql;
-using Testbed.Clients.Sql;
 
 namespace Testbed.Clients.Postgres;
 
@@ -14,16 +13,11 @@ internal static class PostgresFaults
 {
     public static StoreFault Of(Exception exception) => exception switch
     {
-        PostgresException error => Of(error) with
-        {
-            Mistake = error.SqlState is PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidCatalogName
-                or PostgresErrorCodes.InvalidAuthorizationSpecification or PostgresErrorCodes.InsufficientPrivilege
-                ? $"returned an error: {error.MessageText}; check user, password and database in client.settings" : null,
-        },
+        PostgresException error => Of(error),
 
         // Login errors raised by the library itself: a missing password, no TLS support, or a bad certificate.
         NpgsqlException { InnerException: null or AuthenticationException } => StoreFault.OfLogin(exception),
-        _ => StoreFault.Broken,
+        _ => StoreFault.OfConnection(exception),
     };
 
     /// <summary>Returns the reason for an abort, or null if the error is not a transaction conflict.</summary>
@@ -34,16 +28,38 @@ internal static class PostgresFaults
         _ => null,
     };
 
-    private static StoreFault Of(PostgresException error) => (error.InvariantSeverity, error.SqlState) switch
+    private static StoreFault Of(PostgresException error)
     {
-        ("ERROR", PostgresErrorCodes.ReadOnlySqlTransaction) => SqlClient.Standby,
+        var fault = new StoreFault("SQLSTATE " + error.SqlState, IsTransient: error.IsTransient) { Words = error.MessageText };
+        var refused = new StoreFault(fault.Reason, NothingDone: true) { Words = fault.Words };
+        var returned = $"returned {fault.Reason}: {fault.Words}; ";
+        var login = returned + "check the client settings 'user', 'password', 'database' and 'tls'";
+        return (error.InvariantSeverity, error.SqlState) switch
+        {
+            // A standby returns the second code when asked to begin a serializable transaction.
+            ("ERROR", PostgresErrorCodes.ReadOnlySqlTransaction or PostgresErrorCodes.FeatureNotSupported) =>
+                refused with { IsStandby = true },
+            ("ERROR", PostgresErrorCodes.UndefinedTable) => refused,
+            _ when WhyAborted(error) is not null => refused with { DoubtsNode = false },
+            ("ERROR", PostgresErrorCodes.ProgramLimitExceeded) => fault with { NothingDone = true },
+            ("ERROR", PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.InvalidSchemaName) => fault with
+            {
+                NothingDone = true, Mistake = returned + "check the user's privileges and the client setting 'schema'",
+            },
+            (_, PostgresErrorCodes.DuplicatePreparedStatement or PostgresErrorCodes.InvalidSqlStatementName) =>
+                refused with
+                {
+                    IsFatal = true, Mistake = returned + "behind a pooler, set the client setting 'prepare' to 'false'",
+                },
+            (_, PostgresErrorCodes.TooManyConnections) => StoreFault.OfFullServer(fault.Reason, error.MessageText),
 
-        // A standby returns this code when asked to begin a read-write transaction.
-        ("ERROR", PostgresErrorCodes.FeatureNotSupported) => SqlClient.Standby with { Reason = "SQLSTATE " + error.SqlState },
-        ("ERROR", PostgresErrorCodes.UndefinedTable) => SqlClient.NoTable,
-        _ when WhyAborted(error) is not null => SqlClient.Conflict,
-        ("ERROR", PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.ProgramLimitExceeded) =>
-            new("SQLSTATE " + error.SqlState, NothingDone: true, IsTransient: false),
-        _ => new("SQLSTATE " + error.SqlState, IsTransient: error.IsTransient),
-    };
+            // PgBouncer uses this code for all its errors, whether of the login or of its own connection to the server.
+            ("FATAL" or "" or null, PostgresErrorCodes.ProtocolViolation) =>
+                refused with { NothingDone = false, Mistake = login },
+            (_, PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidCatalogName
+                or PostgresErrorCodes.InvalidAuthorizationSpecification or PostgresErrorCodes.InsufficientPrivilege) =>
+                fault with { Mistake = login },
+            _ => fault,
+        };
+    }
 }

@@ -15,47 +15,57 @@ internal sealed class SqlClient : RoutingClient
     private const string RepeatableRead = "REPEATABLE READ";
     private const string Serializable = "SERIALIZABLE";
     private const string Select = "SELECT v FROM testbed_kv WHERE k = ?";
-    private const string Delete = "DELETE FROM testbed_kv WHERE k = ?";
-    private const string Swap = "UPDATE testbed_kv SET v = ? WHERE k = ? AND v = ?";
 
-    // Reads use a separate connection pool, because writes that are waiting for a standby could exhaust a shared one.
-    private readonly DbDataSource[] _reads;
-    private readonly DbDataSource[] _writes;
+    private static readonly TimeSpan StandbyConnectionLifetime = TimeSpan.FromMilliseconds(250);
+
+    private readonly SqlPool[] _pools;
     private readonly SqlDialect _dialect;
     private readonly string _level;
     private readonly string _get;
     private readonly string _scan;
+    private readonly string _delete;
+    private readonly string _swap;
+    private volatile StoreFault? _fatal;
 
     public SqlClient(SqlDialect dialect, ExternalClientOptions options)
         : base(options)
     {
-        var security = new ClientSecurity(options, canNegotiate: true);
         _dialect = dialect;
         _level = LevelOf(options);
         _get = $"SELECT {dialect.IsStandby}, ({Select})";
         _scan = $"SELECT {dialect.IsStandby}, k, v FROM testbed_kv WHERE k >= ? ORDER BY k LIMIT ?";
-        _reads = [.. options.Nodes.Select(node => dialect.CreatePool(node, options, security))];
-        _writes = [.. options.Nodes.Select(node => dialect.CreatePool(node, options, security))];
+        _delete = $"DELETE FROM testbed_kv {dialect.WhereWritable} k = ?";
+        _swap = $"UPDATE testbed_kv SET v = ? {dialect.WhereWritable} k = ? AND v = ?";
+        _pools = [.. options.Nodes.Select(node => new SqlPool(dialect, node, options, Pooled))];
         Search();
     }
 
     public static IReadOnlyList<string> Settings { get; } =
     [
-        DatabaseSetting, PoolSetting, IsolationSetting, "prepare", ExternalClientOptions.ReplicaReadsSetting,
-        .. ClientSecurity.Settings,
+        DatabaseSetting, PoolSetting, IsolationSetting, SqlPool.PrepareSetting,
+        ExternalClientOptions.ReplicaReadsSetting, .. ClientSecurity.Settings,
     ];
 
-    public static StoreFault Standby { get; } = new("the node is a standby", NothingDone: true);
+    public static StoreFault Standby { get; } = new("the node is a standby", NothingDone: true) { IsStandby = true };
 
-    public static StoreFault NoTable { get; } = new("the table is missing", NothingDone: true);
+    public override string? Warning
+    {
+        get
+        {
+            if (_pools.Select(pool => pool.Refusal).FirstOrDefault(fault => fault is not null) is { } refusal)
+            {
+                return $"WARNING: the server refused connections ({Phrase(refusal.Reason, refusal.Words)}), so operations "
+                    + $"waited for the open ones; raise its limit, or lower the client setting '{PoolSetting}'";
+            }
 
-    public static StoreFault Conflict { get; } = new("rolled back after a conflict", NothingDone: true) { DoubtsNode = false };
+            return !_pools.Any(pool => pool.AvoidsPreparing) ? null : "statements were not prepared, because the server is "
+                + $"behind a pooler; if that keeps prepared statements, set the client setting '{SqlPool.PrepareSetting}' to 'true'";
+        }
+    }
 
     protected override string NoServer => "no primary";
 
     protected override bool NodesForward => _dialect.IsMultiPrimary;
-
-    public static int PoolSizeOf(ExternalClientOptions options) => CountOf(options, PoolSetting) ?? 16;
 
     public override IEnumerable<Type> PrepareForFaults() => base.PrepareForFaults().Append(_dialect.GetType());
 
@@ -63,54 +73,84 @@ internal sealed class SqlClient : RoutingClient
 
     protected override async Task<bool> ServesAsync(int node, CancellationToken cancel)
     {
-        using var session = await SqlSession.OpenAsync(_dialect, _reads[node], use: null, cancel).ConfigureAwait(false);
+        using var session = await _pools[node].RentAsync(isRead: true, cancel).ConfigureAwait(false);
+        var role = await session.RunAsync($"SELECT {_dialect.IsStandby}, {_dialect.WhyReadOnly}", [], cancel)
+            .ConfigureAwait(false);
+        if (IsFromStandby(role))
+        {
+            // After a failover, a new connection to the same address may reach the new primary.
+            session.IsRetired = TimeProvider.System.GetElapsedTime(session.OpenedAt) > StandbyConnectionLifetime;
+            return OnlyNode is not null;
+        }
+
+        if (role.Rows[0][1] is string why)
+        {
+            session.IsRetired = true;
+            throw new StoreFaultException(new StoreFault("the node is read-only")
+            {
+                Words = why, Mistake = _pools.Length == 1 ? $"is read-only, because {why}; use a writable database" : null,
+            });
+        }
+
         try
         {
             // Read the table, because a Galera node without a quorum still responds to other queries.
-            var result = await session.RunAsync(_get, [Array.Empty<byte>()], cancel).ConfigureAwait(false);
-            return OnlyNode is not null || !IsFromStandby(result);
+            await session.RunAsync(_get, [Array.Empty<byte>()], cancel).ConfigureAwait(false);
         }
-        catch (DbException error) when (FaultOf(error) == NoTable)
+        catch (DbException error) when (_dialect.IsMissingTable(error))
         {
-            return await CreateTableAsync(session, cancel).ConfigureAwait(false);
+            await session.RunAsync(_dialect.CreateTable, [], cancel).ConfigureAwait(false);
         }
+
+        return true;
     }
 
     protected override async Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
         int node, StoreCall call, CancellationToken cancel)
     {
-        var pool = (call.IsRead ? _reads : _writes)[node];
-        using var session = await SqlSession.OpenAsync(_dialect, pool, Pooled, cancel).ConfigureAwait(false);
-        ClientAnswer? answer = call.Kind switch
+        if (_fatal is { } fatal)
         {
-            RequestKind.Get => await GetAsync(session, call, cancel).ConfigureAwait(false),
-            RequestKind.Scan => await ScanAsync(session, call, cancel).ConfigureAwait(false),
-            RequestKind.Transaction => await TransactAsync(session, call, cancel).ConfigureAwait(false),
-            _ => await WriteAsync(session, call, cancel).ConfigureAwait(false),
-        };
-        return answer is { } found ? (found with { Node = node }, null) : (null, Standby);
-    }
-
-    protected override async ValueTask ReleaseAsync()
-    {
-        foreach (var pool in _reads.Concat(_writes))
-        {
-            await pool.DisposeAsync().ConfigureAwait(false);
+            return (null, fatal);
         }
 
-        await base.ReleaseAsync().ConfigureAwait(false);
-    }
-
-    /// <summary>Creates the table, except on a standby, where MySQL would let an administrator do so.</summary>
-    private async Task<bool> CreateTableAsync(SqlSession session, CancellationToken cancel)
-    {
-        if (await IsStandbyAsync(session, cancel).ConfigureAwait(false))
+        using var session = await _pools[node].RentAsync(call.IsRead, cancel).ConfigureAwait(false);
+        var fault = Standby;
+        try
         {
-            return false;
+            ClientAnswer? answer = call.Kind switch
+            {
+                RequestKind.Get => await GetAsync(session, call, cancel).ConfigureAwait(false),
+                RequestKind.Scan => await ScanAsync(session, call, cancel).ConfigureAwait(false),
+                RequestKind.Transaction => await TransactAsync(session, call, cancel).ConfigureAwait(false),
+                _ => await WriteAsync(session, call, cancel).ConfigureAwait(false),
+            };
+            if (answer is { } found)
+            {
+                return (found with { Node = node }, null);
+            }
+        }
+        catch (DbException error)
+        {
+            fault = FaultOf(error);
         }
 
-        await session.RunAsync(_dialect.CreateTable, [], cancel).ConfigureAwait(false);
-        return true;
+        if (fault.IsStandby)
+        {
+            _pools[node].RetireAll(session);
+        }
+        else if (fault.IsFatal)
+        {
+            _fatal = fault;
+            ReportFault($"n{node} {fault.Mistake}");
+        }
+
+        return (null, fault);
+    }
+
+    protected override ValueTask ReleaseAsync()
+    {
+        Array.ForEach(_pools, pool => pool.Dispose());
+        return base.ReleaseAsync();
     }
 
     /// <summary>Reads a key. Returns null if the node is a standby that must not serve the read.</summary>
@@ -147,9 +187,9 @@ internal sealed class SqlClient : RoutingClient
         var statement = call switch
         {
             { Kind: RequestKind.Put } => session.RunAsync(_dialect.Put, [call.Key, call.Value], cancel),
-            { Kind: RequestKind.Delete } => session.RunAsync(Delete, [call.Key], cancel),
+            { Kind: RequestKind.Delete } => session.RunAsync(_delete, [call.Key], cancel),
             { Expected: null } => session.RunAsync(_dialect.PutIfAbsent, [call.Key, call.Value], cancel),
-            _ => session.RunAsync(Swap, [call.Value, call.Key, call.Expected], cancel),
+            _ => session.RunAsync(_swap, [call.Value, call.Key, call.Expected], cancel),
         };
         var result = await statement.ConfigureAwait(false);
         var isRefused = call.Kind == RequestKind.CompareAndSet && result.Changed == 0;
@@ -158,18 +198,22 @@ internal sealed class SqlClient : RoutingClient
 
     /// <summary>
     /// Runs a transaction with one statement per step, as an application would. A failure before COMMIT is sent has no
-    /// effect, because the session is rolled back.
+    /// effect, because the session is rolled back. Returns null if the node is a standby that must not serve it.
     /// </summary>
-    private async Task<ClientAnswer> TransactAsync(SqlSession session, StoreCall call, CancellationToken cancel)
+    private async Task<ClientAnswer?> TransactAsync(SqlSession session, StoreCall call, CancellationToken cancel)
     {
-        // Request READ WRITE explicitly, so that the transaction fails if the node is a standby. Replica reads use at
-        // most REPEATABLE READ, because PostgreSQL's standbys do not support SERIALIZABLE.
+        // Replica reads use at most REPEATABLE READ, because PostgreSQL's standbys do not support SERIALIZABLE. Never
+        // request READ WRITE, which would override a server's read-only default.
         var level = call.ReadsReplica && _level == Serializable ? RepeatableRead : _level;
-        var begin = _dialect.Begin(level, call.ReadsReplica ? "READ ONLY" : "READ WRITE");
+        var begin = $"{_dialect.Begin(level)}{(call.ReadsReplica ? " READ ONLY" : "")}; SELECT {_dialect.IsStandby}";
         try
         {
             session.IsInTransaction = true;
-            await session.RunAsync(begin, [], cancel).ConfigureAwait(false);
+            if (IsFromStandby(await session.RunAsync(begin, [], cancel).ConfigureAwait(false)) && !call.ReadsReplica)
+            {
+                return null;
+            }
+
             var steps = call.Steps.ToArray();
             foreach (var (i, step) in call.Steps.Index())
             {
@@ -186,7 +230,7 @@ internal sealed class SqlClient : RoutingClient
             }
 
             call.IsWritten = !call.IsRead;
-            await session.RunAsync("COMMIT", [], cancel).ConfigureAwait(false);
+            await session.RunAsync(call.IsRead ? "COMMIT" : _dialect.CommitWrites, [], cancel).ConfigureAwait(false);
             session.IsInTransaction = false;
             return new ClientAnswer(Outcome.Ok) { Steps = steps };
         }

@@ -17,6 +17,18 @@ internal abstract class SqlDialect
     /// <summary>An expression that is true on a node that rejects writes.</summary>
     public abstract string IsStandby { get; }
 
+    /// <summary>An expression that explains why a node that is no standby rejects writes, or is NULL.</summary>
+    public virtual string WhyReadOnly => "NULL";
+
+    /// <summary>
+    /// The start of a WHERE clause in a write. Like every other write of a dialect, the statement must fail on a
+    /// read-only node, whatever the user's privileges.
+    /// </summary>
+    public virtual string WhereWritable => "WHERE";
+
+    /// <summary>The statement that commits a transaction with writes.</summary>
+    public virtual string CommitWrites => "COMMIT";
+
     public abstract string CreateTable { get; }
 
     /// <summary>The statement that inserts a key and a value, or replaces the value.</summary>
@@ -29,22 +41,23 @@ internal abstract class SqlDialect
     public abstract string Append { get; }
 
     /// <summary>Returns the statement that begins a transaction.</summary>
-    /// <param name="access">Either <c>READ WRITE</c> or <c>READ ONLY</c>.</param>
-    public abstract string Begin(string level, string access);
+    public abstract string Begin(string level);
 
-    public abstract DbDataSource CreatePool(string node, ExternalClientOptions options, ClientSecurity security);
+    /// <summary>Returns a source of connections that does not pool them.</summary>
+    public abstract DbDataSource CreateSource(string node, ExternalClientOptions options, ClientSecurity security);
 
-    /// <summary>Sets a command's statement and parameters.</summary>
-    public abstract Task BindAsync(DbCommand command, string sql, object[] values);
+    /// <summary>Configures a new session. Returns false if it may not keep its prepared statements.</summary>
+    public abstract Task<bool> SetUpAsync(SqlSession session, ExternalClientOptions options, CancellationToken cancel);
+
+    public abstract Task<NodeSurvey> SurveyAsync(SqlSession session, CancellationToken cancel);
+
+    /// <summary>Replaces a statement's question marks with the driver's notation.</summary>
+    public virtual string MarkParameters(string sql) => sql;
+
+    public abstract bool IsMissingTable(DbException error);
 
     public abstract StoreFault FaultOf(Exception exception);
 
     /// <summary>Returns the reason for an abort, or null if the error is not a transaction conflict.</summary>
     public abstract string? WhyAborted(DbException error);
-
-    /// <summary>
-    /// Ensures that the next user of a connection does not inherit an open transaction, unless the driver does so
-    /// itself. Called after a failed request.
-    /// </summary>
-    public virtual Task RecoverAsync(DbConnection connection, DbDataSource pool) => Task.CompletedTask;
 }

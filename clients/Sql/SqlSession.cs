@@ -1,30 +1,34 @@
 using System.Data.Common;
-using Testbed.Clients.Connections;
 
 namespace Testbed.Clients.Sql;
 
 internal readonly record struct SqlResult(int Changed, List<object[]> Rows);
 
 /// <summary>
-/// A pooled connection, borrowed for one request. After a timeout, a statement keeps running on the server, and its
-/// connection returns to the pool when it ends. Cancelling it would end PostgreSQL's wait for a standby, and report an
-/// unreplicated commit as a success (SyncRepWaitForLSN in syncrep.c).
+/// A connection with its prepared commands, borrowed from a pool for one request. After a timeout, a statement keeps
+/// running on the server, and the session returns to the pool when it ends. Cancelling it would end PostgreSQL's wait
+/// for a standby, and report an unreplicated commit as a success (SyncRepWaitForLSN in syncrep.c).
 /// </summary>
-internal sealed class SqlSession(SqlDialect dialect, DbDataSource pool, DbConnection connection, ConnectionUse? use)
-    : IDisposable
+internal sealed class SqlSession(SqlDialect dialect, SqlPool pool, DbConnection connection) : IDisposable
 {
+    private readonly Dictionary<string, DbCommand> _commands = [];
     private Task _statement = Task.CompletedTask;
+
+    public DbConnection Connection => connection;
+
+    public long OpenedAt { get; } = TimeProvider.System.GetTimestamp();
+
+    /// <summary>True if statements with parameters are prepared on the server.</summary>
+    public bool Prepares { get; set; }
+
+    /// <summary>The pool's limit against which the current request counts.</summary>
+    public SemaphoreSlim? Permits { get; set; }
 
     /// <summary>True from the start of a transaction until its commit has succeeded.</summary>
     public bool IsInTransaction { get; set; }
 
-    public static async ValueTask<SqlSession> OpenAsync(
-        SqlDialect dialect, DbDataSource pool, ConnectionUse? use, CancellationToken cancel)
-    {
-        var connection = await pool.OpenConnectionAsync(cancel).ConfigureAwait(false);
-        use?.Enter();
-        return new SqlSession(dialect, pool, connection, use);
-    }
+    /// <summary>True if the connection must be closed after the current request.</summary>
+    public bool IsRetired { get; set; }
 
     public Task<SqlResult> RunAsync(string sql, object[] values, CancellationToken cancel)
     {
@@ -33,12 +37,27 @@ internal sealed class SqlSession(SqlDialect dialect, DbDataSource pool, DbConnec
         return statement.WaitAsync(cancel);
     }
 
+    /// <summary>Returns the session to its pool, as soon as its statement and transaction have ended.</summary>
     public void Dispose() => _ = ReleaseAsync();
+
+    public async Task CloseAsync()
+    {
+        await _statement.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private async Task<SqlResult> ExecuteAsync(string sql, object[] values)
     {
-        using var command = connection.CreateCommand();
-        await dialect.BindAsync(command, sql, values).ConfigureAwait(false);
+        if (!_commands.TryGetValue(sql, out var command))
+        {
+            command = await CreateCommandAsync(sql, values).ConfigureAwait(false);
+        }
+
+        for (var i = 0; i < values.Length; i++)
+        {
+            command.Parameters[i].Value = values[i];
+        }
+
         using var reader = await command.ExecuteReaderAsync().ConfigureAwait(false);
         List<object[]> rows = [];
 
@@ -57,15 +76,42 @@ internal sealed class SqlSession(SqlDialect dialect, DbDataSource pool, DbConnec
         return new SqlResult(reader.RecordsAffected, rows);
     }
 
+    private async Task<DbCommand> CreateCommandAsync(string sql, object[] values)
+    {
+        var command = connection.CreateCommand();
+        command.CommandText = values.Length > 0 ? dialect.MarkParameters(sql) : sql;
+        foreach (var value in values)
+        {
+            var parameter = command.CreateParameter();
+            parameter.Value = value;
+            command.Parameters.Add(parameter);
+        }
+
+        if (Prepares && values.Length > 0)
+        {
+            await command.PrepareAsync().ConfigureAwait(false);
+        }
+
+        _commands[sql] = command;
+        return command;
+    }
+
     private async Task ReleaseAsync()
     {
         await _statement.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (IsInTransaction || !_statement.IsCompletedSuccessfully)
         {
-            await dialect.RecoverAsync(connection, pool).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _statement = ExecuteAsync(IsInTransaction ? "ROLLBACK" : "SELECT 1", []);
+            await _statement.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            IsInTransaction = false;
         }
 
-        use?.Leave();
-        await connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_statement.IsCompletedSuccessfully)
+        {
+            // After a restart of the node, each of the other connections would fail one more request.
+            pool.RetireAll(this);
+        }
+
+        pool.Return(this);
     }
 }

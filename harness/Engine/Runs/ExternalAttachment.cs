@@ -1,0 +1,119 @@
+using Testbed.Clients;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.External;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>Waits for the running nodes of an external store, and reads their roles and configuration.</summary>
+internal static class ExternalAttachment
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
+
+    // A node that fails its probe is given less time than one that is only slow to respond.
+    private static readonly TimeSpan FailureTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(20);
+
+    public static async Task<RunOptions> ResolveAsync(RunOptions options, CancellationToken cancel)
+    {
+        var probe = options.System.CreateProbe(NodePlace.Of(options.AttachTo));
+        using var connections = probe as IDisposable;
+        foreach (var address in options.AttachTo)
+        {
+            await AwaitReadyAsync(options.System.Facts.Title, probe, address, cancel).ConfigureAwait(false);
+        }
+
+        var cluster = options.Cluster with { Level = options.Spec.Find(Flags.Level) };
+        if (options.System is ExternalSystem { File.Client.Kind.OpenQueries: not null } system
+            && probe is ExternalProbe external)
+        {
+            cluster = await SurveyAsync(cluster, system.File, external, cancel).ConfigureAwait(false);
+            if (options.Spec.Get(Flags.Promises) is not null)
+            {
+                cluster = cluster with { Caveats = [] };
+            }
+            else if (ConfiguredPromises.Note(system.Facts.Promises, cluster.Caveats) is { } note)
+            {
+                cluster = cluster with { Notes = [.. cluster.Notes, note] };
+            }
+        }
+
+        return options.With(options.Context with { RunningCluster = cluster });
+    }
+
+    private static async Task AwaitReadyAsync(string store, INodeProbe probe, string address, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(SilenceTimeout);
+        var begun = TimeProvider.System.GetTimestamp();
+        try
+        {
+            // The first attempt alone may use up the time, while the driver is being compiled on a busy machine.
+            for (var attempt = 1; !await probe.IsServingAsync(address, limit.Token).ConfigureAwait(false); attempt++)
+            {
+                // Repeating a failed login could lock the account.
+                if (probe.FailureAt(address) is { } failure && (failure.IsDenied || failure.IsFinal))
+                {
+                    throw new AttachException($"cannot attach to {store} at {address}: {failure.Why}");
+                }
+
+                if (attempt > 1 && TimeProvider.System.GetElapsedTime(begun) >= FailureTimeout)
+                {
+                    throw NotReady(FailureTimeout);
+                }
+
+                await Task.Delay(Poll, limit.Token).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw NotReady(SilenceTimeout);
+        }
+
+        AttachException NotReady(TimeSpan waited) => new(
+            $"no {store} node became ready at {address} within {(int)waited.TotalSeconds} s; is it up?"
+            + (probe.FailureAt(address) is { } last ? $" The probe failed: {last.Why}" : ""));
+    }
+
+    private static async Task<ResolvedCluster> SurveyAsync(
+        ResolvedCluster cluster, SystemFile file, ExternalProbe probe, CancellationToken cancel)
+    {
+        List<string> notes = [];
+        List<Caveat> caveats = [];
+        Dictionary<string, string> primaries = [];
+        foreach (var address in cluster.AttachTo)
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            limit.CancelAfter(SilenceTimeout);
+            try
+            {
+                var survey = await probe.SurveyAsync(address, limit.Token).ConfigureAwait(false);
+                caveats.AddRange(survey?.Caveats.Select(caveat => caveat with { Why = Shown(caveat.Why) }) ?? []);
+                if (survey?.WriteGroup is { } group)
+                {
+                    primaries.TryAdd(group, address);
+                }
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                cancel.ThrowIfCancellationRequested();
+                notes.Add($"WARNING: the role and configuration of {address} are unknown: {Shown(e.GetBaseException().Message)}");
+            }
+        }
+
+        if (primaries.Count > 1)
+        {
+            // Another store that speaks the same protocol may have its own way to replicate between writable nodes.
+            var nodes = string.Join(" and ", primaries.Values);
+            UsageException.ThrowIf(file.Path is null || file.Like is not null || file.IncludesFiles,
+                $"--nodes: {nodes} are separate primaries, since each accepts writes; name one primary and its read-only replicas",
+                Flags.Nodes);
+            notes.Add($"WARNING: {nodes} each accept writes, and may be separate primaries");
+        }
+
+        return cluster with { Caveats = [.. caveats.Distinct()], Notes = notes };
+
+        string Shown(string text) => ErrorPhrases.Printable(cluster.System.Redact(text));
+    }
+}
