@@ -17,6 +17,9 @@ public sealed record ExternalClientOptions
     /// <summary>The client address (host:port) of each node, in node order.</summary>
     public required IReadOnlyList<string> Nodes { get; init; }
 
+    /// <summary>True if the harness did not start the nodes, so its description did not configure them.</summary>
+    public bool IsAttached { get; init; }
+
     /// <summary>The peer address (host:port) of each node, in node order. Empty if unknown.</summary>
     public IReadOnlyList<string> Peers { get; init; } = [];
 

@@ -8,6 +8,9 @@ internal enum Weakness
 
     /// <summary>A crash or a failover may lose acknowledged writes.</summary>
     LosesWrites,
+
+    /// <summary>Transactions are only read committed, whichever level they request.</summary>
+    WeakIsolation,
 }
 
 /// <param name="Why">A clause that names the setting and its effect.</param>
@@ -18,9 +21,6 @@ internal sealed record Caveat(Weakness Weakness, string Why);
 /// separate primaries. Null if the node accepts no writes.</param>
 internal sealed record NodeSurvey(string? WriteGroup, IReadOnlyList<Caveat> Caveats)
 {
-    /// <summary>The bundled description that fits the node, if the client serves several. Otherwise null.</summary>
-    public string? System { get; init; }
-
     /// <summary>The address of the primary, if the node is a standby that knows it. Otherwise null.</summary>
     public string? Primary { get; init; }
 

@@ -16,10 +16,9 @@ internal sealed partial class MySqlDialect : SqlDialect
 
     /// <summary>
     /// An expression that is true, or fails its statement with an overflow if the node is read-only. The server itself
-    /// exempts administrators from read_only. With binlog_format=STATEMENT, read-only replicas evaluate it too, and
-    /// must not fail: they recognize another server's statement by the variable, which is otherwise NULL.
+    /// exempts administrators from read_only.
     /// </summary>
-    private const string Writable = $"~0 + ({ReadOnly} AND IFNULL(@testbed_origin = @@global.server_id, 1))";
+    private const string Writable = $"~0 + ({ReadOnly})";
 
     private const string Row = $"INTO testbed_kv VALUES (IF({Writable}, ?, NULL), ?)";
     private const string Upsert = $"INSERT {Row} ON DUPLICATE KEY UPDATE v = ";
@@ -70,9 +69,15 @@ internal sealed partial class MySqlDialect : SqlDialect
 
         // Without autocommit, an acknowledged write might never be committed.
         assignments.Add("autocommit = 1");
-        var setUp = $"SET {string.Join(", ", assignments)}; "
-            + "SET @testbed_origin = IF(@@binlog_format = 'STATEMENT', @@global.server_id, NULL)";
-        await session.RunAsync(setUp, [], cancel).ConfigureAwait(false);
+        var setUp = $"SET {string.Join(", ", assignments)}; SELECT @@binlog_format, CONCAT(@@global.server_id)";
+        var log = await session.RunAsync(setUp, [], cancel).ConfigureAwait(false);
+        if (log.Rows is [["STATEMENT", string id]])
+        {
+            // In this format read-only replicas execute our statements too, and a failure would stop replication.
+            session.Translate = sql =>
+                sql.Replace(Writable, $"~0 + ({ReadOnly} AND @@global.server_id = {id})", StringComparison.Ordinal);
+        }
+
         return true;
     }
 

@@ -39,9 +39,6 @@ internal sealed class PostgresDialect : SqlDialect
 
     public override bool IsMissingTable(DbException error) => error.SqlState == PostgresErrorCodes.UndefinedTable;
 
-    public override string MarkParameters(string sql) =>
-        string.Concat(sql.Split('?').Select((text, number) => number == 0 ? text : $"${number}{text}"));
-
     public override Task<NodeSurvey> SurveyAsync(SqlSession session, CancellationToken cancel) =>
         PostgresSurvey.ReadAsync(session, cancel);
 
@@ -52,6 +49,7 @@ internal sealed class PostgresDialect : SqlDialect
     public override async Task<bool> SetUpAsync(
         SqlSession session, ExternalClientOptions options, CancellationToken cancel)
     {
+        session.Translate = NumberParameters;
         var process = await session.RunAsync("SELECT pg_backend_pid()::bigint", [], cancel).ConfigureAwait(false);
         return process.Rows is [[long id]] && id == ((NpgsqlConnection)session.Connection).ProcessID;
     }
@@ -85,6 +83,10 @@ internal sealed class PostgresDialect : SqlDialect
         return builder.EnableTransportSecurity().UseSslClientAuthenticationOptionsCallback(security.Configure)
             .ConfigureTypeLoading(types => types.EnableTypeLoading(false)).Build();
     }
+
+    /// <summary>Replaces the question marks with $1, $2 and so on.</summary>
+    private static string NumberParameters(string sql) =>
+        string.Concat(sql.Split('?').Select((text, number) => number == 0 ? text : $"${number}{text}"));
 
     /// <summary>
     /// Returns the session options. By default Npgsql uses PGOPTIONS, which could silently disable synchronous commit,

@@ -51,9 +51,6 @@ internal abstract class SqlDialect
 
     public abstract Task<NodeSurvey> SurveyAsync(SqlSession session, CancellationToken cancel);
 
-    /// <summary>Replaces a statement's question marks with the driver's notation.</summary>
-    public virtual string MarkParameters(string sql) => sql;
-
     public abstract bool IsMissingTable(DbException error);
 
     public abstract StoreFault FaultOf(Exception exception);

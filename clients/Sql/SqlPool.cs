@@ -17,6 +17,7 @@ internal sealed class SqlPool : IDisposable
 
     private readonly Channel<SqlSession> _idle = Channel.CreateUnbounded<SqlSession>();
     private readonly SqlDialect _dialect;
+    private readonly string _node;
     private readonly ExternalClientOptions _options;
     private readonly ConnectionUse? _use;
     private readonly DbDataSource _source;
@@ -32,6 +33,7 @@ internal sealed class SqlPool : IDisposable
     public SqlPool(SqlDialect dialect, string node, ExternalClientOptions options, ConnectionUse? use = null)
     {
         _dialect = dialect;
+        _node = node;
         _options = options;
         _use = use;
         if (options.Settings.TryGetValue(PrepareSetting, out var text))
@@ -44,7 +46,14 @@ internal sealed class SqlPool : IDisposable
         _reads = new SemaphoreSlim(size);
         _writes = new SemaphoreSlim(size);
         _source = dialect.CreateSource(node, options, new ClientSecurity(options, canNegotiate: true));
+        Starved += Yield;
     }
+
+    /// <summary>
+    /// Raised with a node's address when a pool cannot get even one connection. The other pools of this process count
+    /// against the same limit, so the load could otherwise lock out the probes and the comparison of replicas.
+    /// </summary>
+    private static event Action<string>? Starved;
 
     /// <summary>The error with which the server last refused an additional connection, or null.</summary>
     public StoreFault? Refusal { get; private set; }
@@ -101,6 +110,7 @@ internal sealed class SqlPool : IDisposable
 
     public void Dispose()
     {
+        Starved -= Yield;
         _idle.Writer.TryComplete();
         while (_idle.Reader.TryRead(out var session))
         {
@@ -108,6 +118,15 @@ internal sealed class SqlPool : IDisposable
         }
 
         _source.Dispose();
+    }
+
+    private void Yield(string node)
+    {
+        if (node == _node && Volatile.Read(ref _open) > 1 && _idle.Reader.TryRead(out var session))
+        {
+            session.IsRetired = true;
+            CloseIfRetired(session);
+        }
     }
 
     private bool CloseIfRetired(SqlSession session)
@@ -154,7 +173,7 @@ internal sealed class SqlPool : IDisposable
     /// <summary>Opens a session. Returns null if the server refuses it although it has accepted others.</summary>
     private async Task<SqlSession?> TryOpenAsync(CancellationToken cancel)
     {
-        var session = new SqlSession(_dialect, this, _source.CreateConnection());
+        var session = new SqlSession(this, _source.CreateConnection());
         try
         {
             await session.Connection.OpenAsync(cancel).ConfigureAwait(false);
@@ -169,10 +188,15 @@ internal sealed class SqlPool : IDisposable
         {
             _ = session.CloseAsync();
             cancel.ThrowIfCancellationRequested();
+            var fault = _dialect.FaultOf(e);
+            var isEmpty = Volatile.Read(ref _open) == 0;
+            if (isEmpty && fault.IsFull)
+            {
+                Starved?.Invoke(_node);
+            }
 
             // PgBouncer reports its limit of connections with the same code as a failed login.
-            var fault = _dialect.FaultOf(e);
-            if (Volatile.Read(ref _open) == 0 || fault is { IsFull: false, Mistake: null })
+            if (isEmpty || fault is { IsFull: false, Mistake: null })
             {
                 throw;
             }

@@ -9,7 +9,7 @@ internal readonly record struct SqlResult(int Changed, List<object[]> Rows);
 /// running on the server, and the session returns to the pool when it ends. Cancelling it would end PostgreSQL's wait
 /// for a standby, and report an unreplicated commit as a success (SyncRepWaitForLSN in syncrep.c).
 /// </summary>
-internal sealed class SqlSession(SqlDialect dialect, SqlPool pool, DbConnection connection) : IDisposable
+internal sealed class SqlSession(SqlPool pool, DbConnection connection) : IDisposable
 {
     private readonly Dictionary<string, DbCommand> _commands = [];
     private Task _statement = Task.CompletedTask;
@@ -20,6 +20,9 @@ internal sealed class SqlSession(SqlDialect dialect, SqlPool pool, DbConnection 
 
     /// <summary>True if statements with parameters are prepared on the server.</summary>
     public bool Prepares { get; set; }
+
+    /// <summary>Adapts a statement with parameters to this session's driver and server.</summary>
+    public Func<string, string> Translate { get; set; } = sql => sql;
 
     /// <summary>The pool's limit against which the current request counts.</summary>
     public SemaphoreSlim? Permits { get; set; }
@@ -79,7 +82,7 @@ internal sealed class SqlSession(SqlDialect dialect, SqlPool pool, DbConnection 
     private async Task<DbCommand> CreateCommandAsync(string sql, object[] values)
     {
         var command = connection.CreateCommand();
-        command.CommandText = values.Length > 0 ? dialect.MarkParameters(sql) : sql;
+        command.CommandText = values.Length > 0 ? Translate(sql) : sql;
         foreach (var value in values)
         {
             var parameter = command.CreateParameter();

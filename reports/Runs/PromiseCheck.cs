@@ -13,7 +13,7 @@ public sealed record PromiseScope
     /// </summary>
     public bool ArePromisesRequested { get; init; }
 
-    /// <summary>True if the run started a single node, so the store has no replicas.</summary>
+    /// <summary>True if the run has a single node, so there are no replicas to compare.</summary>
     public bool IsUnreplicated { get; init; }
 
     /// <summary>The start time of the final read, or null if there was none.</summary>

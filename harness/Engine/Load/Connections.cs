@@ -1,4 +1,5 @@
 using Testbed.Client;
+using Testbed.Clients;
 using Testbed.Operations;
 
 namespace Testbed.Harness.Load;
@@ -46,6 +47,9 @@ internal sealed class Connections : IKvClient
 
     /// <summary>The reason why a client is unusable, such as a crashed program. Null if all clients work.</summary>
     public string? Fault => _working.Select(one => one.Fault).FirstOrDefault(why => why is not null);
+
+    public IEnumerable<string> Warnings =>
+        _working.OfType<ExternalClient>().Select(one => one.Warning).OfType<string>().Distinct();
 
     /// <summary>Adds up counters of the same name.</summary>
     public static IReadOnlyDictionary<string, long> Sum(IEnumerable<KeyValuePair<string, long>> counters) =>

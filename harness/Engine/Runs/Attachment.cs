@@ -27,7 +27,7 @@ internal static class Attachment
     {
         if (!options.System.HasStatusApi)
         {
-            return await ResolveExternalAsync(options, cancel).ConfigureAwait(false);
+            return await ExternalAttachment.ResolveAsync(options, cancel).ConfigureAwait(false);
         }
 
         using var probe = new GrpcNodeProbe(options.Certificates);
@@ -73,37 +73,6 @@ internal static class Attachment
             AttachTo = InNodeOrder(options.AttachTo, statuses),
         };
         return options.With(options.Context with { RunningCluster = reported });
-    }
-
-    /// <summary>
-    /// Waits until all nodes of an external store are ready. They do not report their configuration, so the user's
-    /// options are trusted.
-    /// </summary>
-    private static async Task<RunOptions> ResolveExternalAsync(RunOptions options, CancellationToken cancel)
-    {
-        var probe = options.System.CreateProbe(NodePlace.Of(options.AttachTo));
-        using var connections = probe as IDisposable;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(AnswerTimeout);
-        foreach (var address in options.AttachTo)
-        {
-            try
-            {
-                while (!await probe.IsServingAsync(address, limit.Token).ConfigureAwait(false))
-                {
-                    await Task.Delay(Poll, limit.Token).ConfigureAwait(false);
-                }
-            }
-            catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-            {
-                throw new AttachException(string.Create(CultureInfo.InvariantCulture,
-                    $"no {options.Strategy} node became ready at {address} within {AnswerTimeout.TotalSeconds} s; is it up?")
-                    + (probe.FailureAt(address) is { } failure ? $" The probe failed: {failure.Why}" : ""));
-            }
-        }
-
-        var typed = options.Cluster with { Level = options.Spec.Find(Flags.Level) };
-        return options.With(options.Context with { RunningCluster = typed });
     }
 
     private static async Task<NodeStatus> AskAsync(

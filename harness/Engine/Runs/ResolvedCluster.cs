@@ -1,3 +1,4 @@
+using Testbed.Clients;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Operations;
@@ -22,6 +23,12 @@ internal sealed record ResolvedCluster(
 
     /// <summary>The build that the nodes report, or null if it is determined from the program file.</summary>
     public string? NodeBuild { get; init; }
+
+    /// <summary>The settings of an attached store that weaken the promises in its description.</summary>
+    public IReadOnlyList<Caveat> Caveats { get; init; } = [];
+
+    /// <summary>Remarks on an attached store's configuration, for the run's summary.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
 
     public static ResolvedCluster Of(RunSpec spec)
     {

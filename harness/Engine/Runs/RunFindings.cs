@@ -160,7 +160,7 @@ internal sealed record RunFindings
         var scope = new PromiseScope
         {
             ArePromisesRequested = options.Spec.Get(Flags.Promises) is not null,
-            IsUnreplicated = options.Nodes == 1 && options.Kind != ClusterKind.Attach,
+            IsUnreplicated = options.Nodes == 1,
             FinalReadFromNanos = readBack?.FromNs,
             DurabilityDoubt = DurabilityDoubt,
         };

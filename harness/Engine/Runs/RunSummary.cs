@@ -230,7 +230,7 @@ internal static class RunSummary
 
     private static List<string> Notes(RunOptions options, RunFindings found, RunMetrics metrics)
     {
-        var notes = new List<string>(found.Notes);
+        var notes = options.Cluster.Notes.Concat(found.Notes).ToList();
         if (found.StoppedBy is { } violation)
         {
             notes.Add("stopped by --fail-fast: " + FailFast.Describe(violation, found.MeasuredFromNanos));
@@ -315,7 +315,7 @@ internal static class RunSummary
         var clients = Units.Count(options.Clients, "client");
         if (found.ClientCounters.TryGetValue(ConnectionUse.Counter, out var peak))
         {
-            return $"{clients} used up to {Units.Count(peak, "connection")} at once; pool_size in client.settings limits that";
+            return $"{clients} used up to {Units.Count(peak, "connection")} at once; the client setting 'pool_size' limits that";
         }
 
         var connections = Units.Count(options.Connections * Math.Max(1, options.Generators), "connection");

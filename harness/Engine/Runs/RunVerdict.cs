@@ -1,3 +1,4 @@
+using Testbed.Clients;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Operations;
@@ -29,7 +30,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         var promises = found.Judge(options, check);
         var causes = VerdictTable.Sorted(
         [
-            .. PromiseCauses.Of(promises, store, Excuse(options, found)),
+            .. PromiseCauses.Of(promises, store, Excuse(options, found, check)),
             .. found.Causes,
             .. found.Reactions.Where(reaction => reaction.IsStop).Select(stop => stop.ToCause()),
             .. OfEnd(found, check, promises),
@@ -93,8 +94,15 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     /// <summary>
     /// Returns the reason why anomalies are acceptable in this run, or null if the store's guarantees apply.
     /// </summary>
-    private static string? Excuse(RunOptions options, RunFindings found)
+    private static string? Excuse(RunOptions options, RunFindings found, HistoryCheck check)
     {
+        // Lost commits violate every isolation level, so a weaker promise could not allow for them.
+        if (check is { Isolation: not null, Result.Counts.LostWrites: > 0 }
+            && options.Cluster.Caveats.FirstOrDefault(each => each.Weakness == Weakness.LosesWrites) is { } caveat)
+        {
+            return caveat.Why;
+        }
+
         // A cache may restart empty, so its guarantees apply at every durability level.
         if (options.Promises.AllowsMisses || found.WrongBeforeLoss || BeyondLevel(options, found) is not { } beyond)
         {

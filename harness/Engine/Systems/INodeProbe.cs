@@ -37,4 +37,7 @@ internal interface INodeProbe
 internal sealed record ProbeFailure(string Why, bool IsFinal = false)
 {
     public static ProbeFailure Late { get; } = new("no complete response arrived in time");
+
+    /// <summary>True if the node responded, but rejected the client's credentials or other settings.</summary>
+    public bool IsDenied { get; init; }
 }

@@ -24,8 +24,8 @@ public sealed class SecuredStoreTests : IDisposable
 
     public SecuredStoreTests()
     {
-        WriteCertificate("server");
-        WriteCertificate("other");
+        WriteCertificate(In("server"));
+        WriteCertificate(In("other"));
     }
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -236,17 +236,17 @@ public sealed class SecuredStoreTests : IDisposable
     private string In(string name) => Path.Combine(_files.Path, name);
 
     // Without a common name, which etcd would take for a user.
-    private void WriteCertificate(string name)
+    internal static void WriteCertificate(string path)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"O={name}", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest($"O={Path.GetFileName(path)}", key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         using var certificate =
             request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        File.WriteAllText(In(name + ".crt"), certificate.ExportCertificatePem());
-        File.WriteAllText(In(name + ".key"), key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(path + ".crt", certificate.ExportCertificatePem());
+        File.WriteAllText(path + ".key", key.ExportPkcs8PrivateKeyPem());
     }
 }

@@ -16,6 +16,48 @@ public sealed class RoutingClientTests
         Assert.Equal(Outcome.NotFound, answer.Outcome);
     }
 
+    [Theory]
+    [InlineData("standby standby", "no primary")]
+    [InlineData("full full", "error full: its words")]
+    [InlineData("standby full standby", "n0, n2: the node is a standby; n1: error full: its words")]
+    public async Task A_failed_search_gives_the_last_error_of_each_node(string nodes, string expected)
+    {
+        await using var client = new UnservedClient(nodes.Split(' '));
+
+        string? reason = null;
+        for (var reads = 0; reads < 1000 && reason != expected; reads++)
+        {
+            reason = (await client.GetAsync("k"u8.ToArray(), TimeSpan.FromMilliseconds(20))).Reason;
+        }
+
+        Assert.Equal(expected, reason);
+    }
+
+    /// <summary>Each node is a standby, or fails with the error that is its name.</summary>
+    private sealed class UnservedClient : RoutingClient
+    {
+        private readonly string[] _nodes;
+
+        public UnservedClient(string[] nodes)
+            : base(new ExternalClientOptions { Nodes = nodes, Seed = 1 })
+        {
+            _nodes = nodes;
+            Search();
+        }
+
+        protected override string NoServer => "no primary";
+
+        protected override bool NodesForward => false;
+
+        protected override StoreFault FaultOf(Exception exception) => new("error " + exception.Message) { Words = "its words" };
+
+        protected override Task<bool> ServesAsync(int node, CancellationToken cancel) =>
+            _nodes[node] == "standby" ? Task.FromResult(false) : throw new IOException(_nodes[node]);
+
+        protected override Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
+            int node, StoreCall call, CancellationToken cancel) => throw new InvalidOperationException();
+    }
+
     /// <summary>Its store loses the leader after the first probe, and the second probe never ends.</summary>
     private sealed class FailoverClient : RoutingClient
     {

@@ -47,8 +47,12 @@ internal sealed class ExternalProbe(
             // during the next attempt.
             _failures[address] = FailureAt(address) ?? ProbeFailure.Late;
             var response = await ready.AskAsync(_transport, nodes[address], cancel).ConfigureAwait(false);
-            _failures[address] = response.Failure;
-            return response.IsYes;
+            var isDenied = _transport.WasDenied(address);
+            _failures[address] = response.Failure is { } failure ? failure with { IsDenied = isDenied } : null;
+            _hasAnswered |= response.Text is not null;
+
+            // A setup step may have yet to create the client's user. If none does, the client reports the denial.
+            return response.IsYes || (isDenied && !_hasAnswered && nodes[address].Place is { IsAddressOnly: false });
         }
 
         // Treat a TLS mismatch as ready, since waiting cannot fix it. The client hits the same mismatch and reports it.
@@ -103,6 +107,10 @@ internal sealed class ExternalProbe(
 
         return status;
     }
+
+    /// <summary>Reads a node's role and configuration. Throws the driver's exceptions.</summary>
+    public Task<NodeSurvey?> SurveyAsync(string address, CancellationToken cancel) =>
+        _transport.DriverOf(nodes[address]).SurveyAsync(cancel).WaitAsync(cancel);
 
     public void Forget(string address) => _reached[address] = false;
 

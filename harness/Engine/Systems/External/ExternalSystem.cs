@@ -303,6 +303,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
             Program = file.Client.Program is { } name ? file.Find(values.Expand(name)) ?? values.Expand(name) : null,
             Arguments = file.Client.ExpandArguments(values), Settings = file.Client.Expand(values),
             Directory = file.Here, Redact = Redact, Isolation = options.Isolation,
+            IsAttached = further is not { Count: > 0 },
             Http = file.Client.ToApi(file.Variables), Aliases = [.. further?.Values ?? []],
             Leader = file.Client.WritesToLeader ? new ClientsLeaderProbe(this, options.Nodes, further) : null,
             MaxValueBytes = options.MaxValueBytes, IsIncomplete = value => RecordValue.IsIncomplete(value),

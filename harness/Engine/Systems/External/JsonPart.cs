@@ -163,6 +163,12 @@ internal sealed class JsonPart
         var both = new JsonPart(_file, _line, Path, Kind);
         both._members.AddRange(other._members);
 
+        // The bundled probes that are now queries once used "send", which a file may still override.
+        if (_members.Exists(member => member.Name == "send"))
+        {
+            both._members.RemoveAll(member => member.Name == "query");
+        }
+
         // Insert each new key before the overriding key that follows it in the file, because the later key's value may
         // refer to the new key.
         List<(string Name, JsonPart Value)> added = [];

@@ -76,11 +76,13 @@ internal sealed class NodeValues
     /// <summary>Connects to this node with the client's driver and settings.</summary>
     public INodeQueries OpenQueries()
     {
-        var open = _file.Client.Kind.OpenQueries
+        // A description that replaces the client of a bundled store still inherits that store's queries.
+        var open = _file.Client.Kind.OpenQueries ?? ExternalSystems.Find(_file.Like ?? "")?.File.Client.Kind.OpenQueries
             ?? throw new UsageException("'query' requires a client of kind postgres, mysql, mongodb or resp; use 'command'");
         return open(new ExternalClientOptions
         {
-            Nodes = [Place!.Address], Seed = 0, Directory = _file.Here, Settings = ClientSettings,
+            IsAttached = Place!.IsAddressOnly,
+            Nodes = [Place.Address], Seed = 0, Directory = _file.Here, Settings = ClientSettings,
         });
     }
 

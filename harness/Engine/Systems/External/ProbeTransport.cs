@@ -11,6 +11,7 @@ internal sealed class ProbeTransport(ClientSecurity? security) : IDisposable
     private const int MaxRedirects = 5;
 
     private readonly ConcurrentDictionary<string, Lazy<INodeQueries>> _drivers = new();
+    private readonly ConcurrentDictionary<string, bool> _denials = new();
     private readonly HttpClient _http = new(new SocketsHttpHandler
     {
         UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(1), SslOptions = security?.Tls(),
@@ -57,7 +58,8 @@ internal sealed class ProbeTransport(ClientSecurity? security) : IDisposable
     public async Task<(string Text, string? Failure)> QueryAsync(
         NodeValues node, string query, CancellationToken cancel)
     {
-        var driver = _drivers.GetOrAdd(node.Place!.Address, _ => new Lazy<INodeQueries>(node.OpenQueries)).Value;
+        var driver = DriverOf(node);
+        _denials[node.Place!.Address] = false;
         try
         {
             return (await driver.QueryAsync(query, cancel).WaitAsync(cancel).ConfigureAwait(false), null);
@@ -65,10 +67,19 @@ internal sealed class ProbeTransport(ClientSecurity? security) : IDisposable
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             cancel.ThrowIfCancellationRequested();
-            var isMistake = driver.FaultOf(e).Mistake is not null;
-            return (e.GetBaseException().Message, isMistake ? "the login failed; check client.settings" : "the query failed");
+            var fault = (e as StoreFaultException)?.Fault ?? driver.FaultOf(e);
+            var isDenied = fault.Mistake is not null;
+            _denials[node.Place.Address] = isDenied;
+            return isDenied ? ("", ErrorPhrases.Printable(node.Redact("the server " + fault.Mistake)))
+                : (fault.Words ?? e.GetBaseException().Message, fault.Reason);
         }
     }
+
+    /// <summary>Returns true if the client's settings caused the last query at this address to fail.</summary>
+    public bool WasDenied(string address) => _denials.GetValueOrDefault(address);
+
+    public INodeQueries DriverOf(NodeValues node) =>
+        _drivers.GetOrAdd(node.Place!.Address, _ => new Lazy<INodeQueries>(node.OpenQueries)).Value;
 
     public void Dispose()
     {

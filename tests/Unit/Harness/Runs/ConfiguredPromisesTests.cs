@@ -1,0 +1,30 @@
+using Testbed.Clients.MySql;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Systems.External;
+using Testbed.Reports;
+
+namespace Testbed.Tests.Unit.Harness.Runs;
+
+public sealed class ConfiguredPromisesTests
+{
+    [Theory]
+    [InlineData("log_bin=ON", "linearizable, serializable", null)]
+    [InlineData("log_bin=OFF", "no-lost-writes, serializable", "log_bin")]
+    [InlineData("sync_binlog=0", "serializable", "sync_binlog=0")]
+    [InlineData("innodb_flush_log_at_trx_commit=2 log_bin=OFF", "serializable", "trx_commit=2")]
+    [InlineData("Slaves_connected=1", "serializable", "asynchronous")]
+    [InlineData("Slaves_connected=1 Rpl_semi_sync_master_status=ON", "linearizable, serializable", null)]
+    [InlineData("wsrep_on=ON wsrep_sync_wait=7 log_bin=OFF", "linearizable, read-committed", "Galera")]
+    [InlineData("wsrep_on=ON wsrep_sync_wait=1", "no-lost-writes, read-committed", "wsrep_sync_wait=1")]
+    public void An_attached_MariaDB_promises_only_what_its_variables_support(string set, string promised, string? named)
+    {
+        var variables = $"{set} read_only=OFF log_bin=ON sync_binlog=1".Split(' ').Select(pair => pair.Split('='))
+            .DistinctBy(pair => pair[0]).ToDictionary(pair => pair[0], pair => pair[1]);
+        var described = ExternalSystems.Find("mariadb")!.Facts.Promises;
+
+        var caveats = MySqlSurvey.Of(variables).Caveats;
+
+        Assert.Equal(promised, PromiseText.Of(ConfiguredPromises.Of(described, caveats)));
+        Assert.Contains(named ?? "no note", ConfiguredPromises.Note(described, caveats) ?? "no note", StringComparison.Ordinal);
+    }
+}
