@@ -96,7 +96,10 @@ internal class LoadSource : IAsyncDisposable
 
     /// <summary>Adds client failures and counters to the findings after the load ends.</summary>
     public virtual RunFindings Report(RunFindings found) =>
-        found.With(CauseKind.ClientFailed, Client.Fault) with { ClientCounters = Client.Counters() };
+        found.With(CauseKind.ClientFailed, Client.Fault) with
+        {
+            ClientCounters = Client.Counters(), Notes = [.. found.Notes, .. Client.Warnings],
+        };
 
     public virtual ValueTask DisposeAsync() => Client.DisposeAsync();
 
