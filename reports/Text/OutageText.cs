@@ -28,9 +28,17 @@ public static class OutageText
         }
 
         clauses.Add(Units.Count(outage.Failed, "operation") + " failed or unknown");
-        if (outage.LostWrites is long lost)
+        if (outage.LostWrites is long lost and > 0)
         {
-            clauses.Add(lost == 0 ? "no lost write seen" : $"at least {Units.Count(lost, "write")} LOST");
+            clauses.Add($"at least {Units.Count(lost, "write")} LOST");
+        }
+        else if (outage.StaleReads > 0)
+        {
+            clauses.Add($"{Units.Count(outage.StaleReads, "stale read")} followed, so writes may have been lost");
+        }
+        else if (outage.LostWrites == 0)
+        {
+            clauses.Add("no lost write seen");
         }
 
         return string.Join("; ", clauses);

@@ -27,12 +27,15 @@ public static class OutageCauses
     {
         // The checker does not date the losses of transactions, or those that a cluster declares.
         var losses = anomalies.Where(row => row.LostWrites > 0).ToList();
-        if (losses.Sum(row => row.LostWrites) != lostWrites)
+        var areDated = losses.Sum(row => row.LostWrites) == lostWrites;
+        return [.. outages.Select((outage, i) => outage with
         {
-            return outages;
-        }
+            LostWrites = areDated ? LostUntil(i) - LostUntil(i - 1) : null,
+            StaleReads = StaleFrom(i) - StaleFrom(i + 1),
+        })];
 
-        return [.. outages.Select((outage, i) => outage with { LostWrites = LostUntil(i) - LostUntil(i - 1) })];
+        long StaleFrom(int i) => i == outages.Count ? 0
+            : anomalies.Where(row => row.TNs >= outages[i].StartNs).Sum(row => row.StaleReads);
 
         long LostUntil(int i) => i < 0 ? 0 : losses.Where(row => row.TNs < outages[i].EndNs).Sum(row => row.LostWrites);
     }

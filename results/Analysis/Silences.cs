@@ -69,11 +69,15 @@ internal static class Silences
         return new Silence(period, isEvident, Math.Max(0, Math.Min(nextSent, period.Until) - lastProof));
     }
 
-    /// <summary>Removes a long pause of the harness from either end, since the store may have been up in it.</summary>
+    /// <summary>
+    /// Removes a long pause of the harness from either end, since the store may have been up in it. A short one stays,
+    /// because a busy machine often delays the harness just as it begins to handle failures.
+    /// </summary>
     private static Period Trim(Period period, List<Period> pauses)
     {
         var trimmed = period;
-        foreach (var pause in period.Among(pauses).Where(pause => pause.Length >= ShortestNanos))
+        var longPause = Math.Clamp(period.Length / 4, ShortestNanos, LoneWaitNanos);
+        foreach (var pause in period.Among(pauses).Where(pause => pause.Length >= longPause))
         {
             if (pause.From < trimmed.From + ShortestNanos)
             {

@@ -61,6 +61,17 @@ public sealed class RunRecorder : IDisposable
     /// <summary>The latest metrics for the status line. Thread-safe.</summary>
     public LiveMetrics Live => Volatile.Read(ref _live);
 
+    public string Phase
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _phases.Current;
+            }
+        }
+    }
+
     /// <summary>
     /// Whether to keep each operation's scheduled time and duration for <see cref="RunMetrics.Times"/>.
     /// </summary>

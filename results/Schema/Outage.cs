@@ -28,6 +28,9 @@ public sealed record Outage(long StartNs, long EndNs, long ReadNs, long WriteNs)
     /// <summary>The lost writes that were acknowledged since the previous outage. Null if unknown.</summary>
     public long? LostWrites { get; init; }
 
+    /// <summary>The stale reads until the next outage: the only trace of a lost write that was overwritten.</summary>
+    public long StaleReads { get; init; }
+
     /// <summary>The nodes that did not answer their status probe.</summary>
     public IReadOnlyList<string> Nodes { get => field ?? []; init; }
 

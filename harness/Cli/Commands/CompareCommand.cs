@@ -31,7 +31,7 @@ internal static class CompareCommand
             "harness compare --node-programs old/testbed-node,new/testbed-node --fail-on \"node-cpu>+10%\"");
         Flag[] lacked =
         [
-            Flags.Strategy, Flags.Certificates, Flags.Chaos, .. Flags.In(Flags.OfUpgrade), .. Flags.OfSummary,
+            Flags.Strategy, Flags.Certificates, Flags.Chaos, .. Flags.OfSingleRun,
         ];
         command.With(sides).With(CompareFlags.All.Select(flag => flag with { Section = "Comparison" })).With(
         [

@@ -16,6 +16,7 @@ internal sealed class GoodputLine
     public const char Undone = '▲';
 
     private const string Bars = "▁▂▃▄▅▆▇█";
+    private const int FirstOpenSeconds = 60;
     private const int Slots = 512;
     private const int TicksAtMost = 6;
 
@@ -27,7 +28,14 @@ internal sealed class GoodputLine
     /// <summary>Records a status sample. Ignores samples outside the warm-up and the measurement.</summary>
     public void Add(LiveStatus status)
     {
-        (_from, _until) = (-status.WarmupSeconds, status.TotalSeconds);
+        _from = -status.WarmupSeconds;
+        var isOpenEnded = double.IsInfinity(status.TotalSeconds);
+        _until = isOpenEnded ? Math.Max(_until, FirstOpenSeconds) : status.TotalSeconds;
+        while (isOpenEnded && status.Seconds > _until)
+        {
+            DoubleAxis();
+        }
+
         if (status.Seconds is not { } at || at < _from || at > _until)
         {
             return;
@@ -40,6 +48,14 @@ internal sealed class GoodputLine
         }
 
         _before = (at, status.Ok);
+    }
+
+    private void DoubleAxis()
+    {
+        _until += _until - _from;
+        var merged = _slots.Chunk(2).Select(two => (two[0].Ok + two[1].Ok, two[0].Seconds + two[1].Seconds)).ToArray();
+        Array.Clear(_slots);
+        merged.CopyTo(_slots, 0);
     }
 
     /// <summary>Returns the sparkline so far, and the goodput that a full bar represents.</summary>

@@ -29,7 +29,7 @@ internal static class StatusLine
     /// <summary>Formats the elapsed time and the total duration of the measurement phase.</summary>
     public static string Time(LiveStatus status) => status.Seconds is { } seconds
         ? string.Create(CultureInfo.InvariantCulture,
-            $"{Math.Round(Math.Min(seconds, status.TotalSeconds)) + 0.0,3:F0} s of {status.TotalSeconds:F0} s")
+            $"{Math.Round(Math.Min(seconds, status.TotalSeconds)) + 0.0,3:F0} s{Total(status)}")
         : "";
 
     /// <summary>Formats the progress of loading or reading back. Returns null in other phases.</summary>
@@ -57,6 +57,9 @@ internal static class StatusLine
         < 1_000_000 => string.Create(CultureInfo.InvariantCulture, $"{micros / 1_000:F0} ms"),
         _ => string.Create(CultureInfo.InvariantCulture, $"{micros / 1_000_000:F1} s"),
     };
+
+    private static string Total(LiveStatus status) => double.IsFinite(status.TotalSeconds)
+        ? string.Create(CultureInfo.InvariantCulture, $" of {status.TotalSeconds:F0} s") : "";
 
     private static void Add(List<string> parts, string name, double? micros)
     {

@@ -165,7 +165,7 @@ internal sealed class ClusterWatch : IDisposable
         _view.Status(new LiveStatus
         {
             Seconds = (now - origin) / 1e9,
-            TotalSeconds = _options.DurationNanos / 1e9,
+            TotalSeconds = _options.UntilInterrupted ? double.PositiveInfinity : _options.DurationNanos / 1e9,
             WarmupSeconds = _options.WarmupNanos / 1e9,
             Phase = live.Phase,
             OkPerSecond = live.GoodputPerSecond,

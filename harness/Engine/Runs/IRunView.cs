@@ -62,7 +62,7 @@ internal sealed record LiveStatus
     /// </summary>
     public required double? Seconds { get; init; }
 
-    /// <summary>The duration of the measurement in seconds.</summary>
+    /// <summary>The duration of the measurement in seconds, or infinity if Ctrl-C ends it.</summary>
     public required double TotalSeconds { get; init; }
 
     public double WarmupSeconds { get; init; }

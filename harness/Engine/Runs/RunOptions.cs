@@ -138,6 +138,11 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public long DurationNanos => Spec.Get(Flags.Duration);
 
+    public bool UntilInterrupted => Spec.Get(Flags.UntilInterrupted);
+
+    /// <summary>The duration to plan for. A run that waits for Ctrl-C usually ends long before its limit.</summary>
+    public long ExpectedNanos => UntilInterrupted ? Math.Min(DurationNanos, Flags.Duration.Default) : DurationNanos;
+
     /// <summary>The number of operations after which the measurement ends, or null for no limit.</summary>
     public long? OperationCount => Spec.Find(RunLength.OperationCount);
 

@@ -38,6 +38,9 @@ internal sealed class RunPhases(
     /// </summary>
     public RunFindings Found { get; private set; } = new();
 
+    /// <summary>Ends the measurement early, after which the run continues as usual.</summary>
+    public CancellationToken EndOfLoad { get; init; }
+
     /// <summary>A last-resort timeout for a fault that hangs despite the timeouts of its individual steps.</summary>
     private TimeSpan FaultDeadline =>
         TimeSpan.FromMinutes(options.Kind == ClusterKind.Process ? 1 : 10) + (4 * options.System.StartTimeout);
@@ -247,7 +250,7 @@ internal sealed class RunPhases(
         view.Phase(PhaseNames.WarmUp);
         watch.MeasuredFromNanos = _measuredFrom = warmupFrom + options.WarmupNanos;
         var executor = watch.Faults.Measured(_measuredFrom, MeasuredUntil);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation, EndOfLoad);
         using var restarts = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _clock.Time);
         using var faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(end.Token, restarts.Token);
         var faults = Task.WhenAll(
@@ -351,14 +354,14 @@ internal sealed class RunPhases(
     private async Task EndMeasuringAsync(Task<LoadReport> running)
     {
         // Operations still in flight at the end are recorded, but do not extend the measurement period.
-        await Task.WhenAny(running, _clock.DelayUntilAsync(MeasuredUntil, CancellationToken.None))
+        await Task.WhenAny(running, _clock.DelayUntilAsync(MeasuredUntil, EndOfLoad))
             .ConfigureAwait(false);
 
         // Exclude the time that generators spend comparing clocks after the last operation.
         var report = running.IsCompletedSuccessfully ? await running.ConfigureAwait(false) : null;
         var endNanos = report is { CountReached: true } ? report.EndNanos : _clock.NowNanos;
-        watch.Tracker.End(
-            running.IsCompleted ? Math.Clamp(endNanos, _measuredFrom, MeasuredUntil) : MeasuredUntil);
+        var isEarly = running.IsCompleted || EndOfLoad.IsCancellationRequested;
+        watch.Tracker.End(isEarly ? Math.Clamp(endNanos, _measuredFrom, MeasuredUntil) : MeasuredUntil);
         await watch.Sampler.SampleAsync(CancellationToken.None).ConfigureAwait(false);
         watch.Sampler.Measuring = false;
         watch.Cpu.End();

@@ -22,11 +22,13 @@ internal sealed class RunSession(
     private readonly DiskGuard _disk = new();
 
     /// <summary>Executes the run and returns its summary, even if it ended early.</summary>
-    public async Task<Summary> RunAsync(CancellationToken cancel)
+    public async Task<Summary> RunAsync(CancellationToken ctrlC)
     {
         using var recording = new RunRecording(options, workload, plan, directory, clock, _disk, dataSet?.Shared);
+        using var interruption = new Interruption(
+            () => options.UntilInterrupted && PhaseNames.IsMeasured(recording.Recorder.Phase), ctrlC);
         var outages = new OutageWatch(options, recording, view);
-        var found = await DriveAsync(recording, outages, cancel).ConfigureAwait(false);
+        var found = await DriveAsync(recording, outages, interruption).ConfigureAwait(false);
         var metrics = recording.Finish();
         view.Phase("check");
         using var history = _disk.Try(() => HistoryReader.Read(directory.HistoryPath));
@@ -41,7 +43,7 @@ internal sealed class RunSession(
             Metrics = metrics with { Outages = [.. metrics.Outages.Select(outages.Describe)] },
             FillsMisses = workload.Spec.FillsMisses,
             Schedule = plan.Faults,
-            Interrupted = cancel.IsCancellationRequested,
+            Interrupted = interruption.OfRun.IsCancellationRequested,
             StoppedBy = recording.FailFast?.Found,
             LinkProxy = plan.Faults.Any(fault => fault.Kind.NeedsLinkProxy),
         }, metrics.Corrupt);
@@ -49,8 +51,9 @@ internal sealed class RunSession(
     }
 
     /// <summary>Starts the cluster, runs all phases and tears the cluster down.</summary>
-    private async Task<RunFindings> DriveAsync(RunRecording recording, OutageWatch outages, CancellationToken cancel)
+    private async Task<RunFindings> DriveAsync(RunRecording recording, OutageWatch outages, Interruption interruption)
     {
+        var cancel = interruption.OfRun;
         using var ownCertificates = options.Tls ? new CertificateDirectory() : null;
         var certificates = options.Certificates ?? ownCertificates?.Path;
         RunPhases? phases = null;
@@ -61,7 +64,10 @@ internal sealed class RunSession(
             await DescribeAsync(cluster, cancel).ConfigureAwait(false);
             await using var load = LoadSource.Of(options, workload, cluster, certificates, recording);
             using var watch = new ClusterWatch(options, plan, cluster, recording, outages, view);
-            phases = new RunPhases(options, cluster, load, watch, recording, _crashes, view);
+            phases = new RunPhases(options, cluster, load, watch, recording, _crashes, view)
+            {
+                EndOfLoad = interruption.OfLoad,
+            };
             await phases.RunAsync(cancel).ConfigureAwait(false);
         }
         catch (ClusterStartException e)

@@ -218,6 +218,7 @@ internal sealed partial class RecomputedSummary
         Values["outages.0.length_ns"] = kinds.Max(kind => kind.Until - kind.From);
         Values["outages.0.unobserved_ns"] = kinds.MaxBy(kind => kind.Until - kind.From).Unobserved;
         Values["outages.0.failed"] = _all.Count(o => !o.IsOk);
+        Values["outages.0.stale_reads"] = Values["check.stale_reads"];
         Values["outages.0.lost_writes"] = Values["check.lost_writes"];
         Values["outages.0.fault_ids.0"] = (double)_summary["faults"]![0]!["id"]!;
         foreach (var (i, row) in _summary["outside_outages"]!.AsArray().Index())

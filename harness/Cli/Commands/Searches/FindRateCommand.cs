@@ -22,7 +22,7 @@ internal static class FindRateCommand
         };
         command.With(
         [
-            .. Flags.All.Except([.. Flags.In(Flags.OfUpgrade), .. Flags.OfSummary, Flags.MinGoodput]),
+            .. Flags.All.Except([.. Flags.OfSingleRun, Flags.MinGoodput]),
             Flags.MinGoodput with { IsHidden = true }, // Parsed only so that it can be rejected with an explanation.
             OptionSources.File,
         ]);

@@ -20,7 +20,7 @@ internal static class ShrinkCommand
         command.With([
             ShrinkOptions.TriesFlag with { Section = "Search" },
             ShrinkOptions.BudgetFlag with { Section = "Search" },
-            .. Flags.All.Except([.. Flags.In(Flags.OfUpgrade), .. Flags.OfSummary])]);
+            .. Flags.All.Except(Flags.OfSingleRun)]);
         return RerunCommand.Does(command, context, (directory, run, differences, cancel) =>
         {
             var options = ShrinkOptions.Of(directory, run);

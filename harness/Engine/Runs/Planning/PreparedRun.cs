@@ -18,8 +18,15 @@ internal sealed record PreparedRun(
     /// <summary>The data set that the run uses, or null if it loads its own records.</summary>
     public DataSet? DataSet { get; private init; }
 
-    public string FaultWord => Options.UpgradeTo is not null ? PhaseNames.Upgrade
-        : Plan.Faults.Count == 0 ? "healthy" : string.Concat(Words());
+    public string FaultWord => Options switch
+    {
+        { UpgradeTo: not null } => PhaseNames.Upgrade,
+        _ when Plan.Faults.Count > 0 => string.Concat(Words()),
+
+        // The directory is named before the run, and somebody else may take an attached store down.
+        { MayHoldOthersKeys: true } => "attached",
+        _ => "healthy",
+    };
 
     /// <summary>
     /// Prepares a run, querying the nodes if the cluster is attached. Throws the same errors as the run would.
@@ -91,7 +98,7 @@ internal sealed record PreparedRun(
             return options;
         }
 
-        var count = (long)Math.Ceiling(rate * ((options.WarmupNanos + options.DurationNanos) / 1e9));
+        var count = (long)Math.Ceiling(rate * ((options.WarmupNanos + options.ExpectedNanos) / 1e9));
         var properties = new Dictionary<string, string>(options.Properties)
         {
             ["operationcount"] = count.ToString(CultureInfo.InvariantCulture),

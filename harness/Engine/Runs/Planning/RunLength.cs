@@ -24,8 +24,13 @@ internal static class RunLength
     /// </summary>
     public static RunOptions Resolve(RunOptions options, WorkloadSpec workload)
     {
-        var isDurationTyped = options.Spec.IsExplicit(Flags.Duration);
+        var isDurationTyped = options.Spec.IsExplicit(Flags.Duration) || options.UntilInterrupted;
         var notes = new List<string>(options.Notes);
+        if (options.UntilInterrupted)
+        {
+            notes.Add("Ctrl-C ends the measurement; the run then reads every key back and gives its verdict");
+        }
+
         var nanos = options.DurationNanos;
         if (workload.MaxExecutionSeconds > 0)
         {

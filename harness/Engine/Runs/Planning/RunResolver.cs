@@ -21,6 +21,8 @@ internal static class RunResolver
     /// </summary>
     private const int TransactionClients = 10;
 
+    private const long LongestWatchNanos = 24 * 3_600_000_000_000;
+
     private const long DiskToFillBytes = 128L << 20;
 
     /// <summary>The default duration of an upgrade run. Each node may take seconds to restart.</summary>
@@ -118,6 +120,7 @@ internal static class RunResolver
 
         // Enable TLS by default on Kubernetes, where other workloads in the cluster can reach the nodes.
         Default(Flags.Tls, true, isOnKubernetes && run.System.HasManagedTls);
+        Default(Flags.Duration, LongestWatchNanos, run.UntilInterrupted);
         Default(Flags.Duration, UpgradeNanos, run.UpgradeTo is not null);
         Default(Flags.NodeProgram, spec.Get(Flags.UpgradeFrom), spec.Has(Flags.UpgradeFrom));
         return spec;

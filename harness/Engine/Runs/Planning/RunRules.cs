@@ -183,6 +183,11 @@ internal static class RunRules
     public static void CheckLoad(RunOptions run, WorkloadSpec workload)
     {
         CheckTransactions(run, workload);
+        ThrowIf(run.UntilInterrupted && (!run.MayHoldOthersKeys || run.Generators > 0),
+            "--until-interrupted requires --cluster attach and no --generators, because Ctrl-C also ends the "
+            + "processes that a run starts", Flags.UntilInterrupted);
+        ThrowIf(run.UntilInterrupted && !run.Spec.IsExplicit(Flags.Duration) && Flags.Schedule.Any(run.Spec.Has),
+            "--until-interrupted with faults requires a --duration to schedule them in", Flags.UntilInterrupted);
         ThrowIf(run.RatePerSecond is null && run.Spec.Has(Flags.Arrival),
             "--arrival requires a fixed rate and cannot be combined with --rate max", Flags.Arrival, Flags.Rate);
         ThrowIf(run.Generators > 0 && run.FailFast,

@@ -45,7 +45,7 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
     /// </summary>
     public static RunSize Planned(RunOptions options, WorkloadSpec workload)
     {
-        var offered = (options.RatePerSecond ?? 0) * (options.WarmupNanos + options.DurationNanos) / 1e9;
+        var offered = (options.RatePerSecond ?? 0) * (options.WarmupNanos + options.ExpectedNanos) / 1e9;
         offered += options.Precondition;
         var insertShare = workload.Weights[(int)OperationType.Insert] / workload.Weights.Sum();
         var loaded = workload.HasTransactions || options.DataSet is not null ? 0 : workload.InsertCount;

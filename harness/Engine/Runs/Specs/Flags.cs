@@ -189,6 +189,9 @@ internal static class Flags
         "Length of the measurement phase; -p operationcount=N can end it earlier.", 30_000_000_000,
         "operationcount or maxexecutiontime of your property file, or 30s");
 
+    public static readonly Flag<bool> UntilInterrupted = Add(OfLoad, "--until-interrupted", Forms.Switch,
+        "Measures a running store until Ctrl-C, then checks and reports as usual; --duration defaults to 24h.");
+
     public static readonly Flag<long> Warmup = Add(OfLoad, "--warmup", Forms.Duration(zeroAllowed: true),
         "Length of the warm-up before the measurement phase.", 5_000_000_000);
 
@@ -321,6 +324,9 @@ internal static class Flags
 
     /// <summary>The options that select the output format of a run's summary.</summary>
     public static Flag[] OfSummary => [Json, Markdown, JUnit];
+
+    /// <summary>The options that no series of runs has.</summary>
+    public static Flag[] OfSingleRun => [UntilInterrupted, .. In(OfUpgrade), .. OfSummary];
 
     public static Flag[] In(params string[] sections) => [.. s_all.Where(f => sections.Contains(f.Section))];
 

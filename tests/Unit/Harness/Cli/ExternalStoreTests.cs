@@ -38,6 +38,7 @@ public sealed class ExternalStoreTests : IDisposable
         ["--pause"] = ("1", ""), ["--pause-at"] = ("1s", "--pause 1"),
         ["--resume-at"] = ("9s", "--pause 1 --pause-at 1s"), ["--fault"] = ("pause:n1@5s", ""),
         ["--upgrade-to"] = ("new", ""), ["--upgrade-from"] = ("new", "--upgrade-to new"),
+        ["--until-interrupted"] = ("", "--cluster attach --nodes a:1 --duration 40s"),
         ["--results"] = ("there", ""),
         ["--label"] = ("l", ""), ["--limit"] = ("failed<1%", ""), ["--limits"] = ("limits", ""),
         ["--max-read-p99"] = ("1s", ""), ["--max-write-p99"] = ("1s", ""), ["--min-goodput"] = ("1", ""),
@@ -82,9 +83,9 @@ public sealed class ExternalStoreTests : IDisposable
         {
             var outcomes = new Dictionary<string, string?>();
 
-            // The run that is made again has a fault, and no store is upgraded beside one.
+            // The run that is made again has a fault, and no store is upgraded or attached beside one.
             foreach (var option in subcommand.Options.Where(o => o.Name is not ("--strategy" or "--strategies")
-                && (subcommand.Name, o.Name) is not ("rerun", "--upgrade-to" or "--upgrade-from")))
+                && (subcommand.Name, o.Name) is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted")))
             {
                 var (value, beside) = SampleOf(option);
                 var line = $"{subcommand.Name} {Commands[subcommand.Name]}";

@@ -126,18 +126,20 @@ public sealed class OutageTests
     public void Neither_a_generator_that_is_behind_nor_a_pause_within_an_outage_hides_it()
     {
         Send(at => at is >= 3000 and < 9000 ? Refused : Prompt, lag: 800);
+        _meter.AddPause(new Period(3010 * Ms, 3200 * Ms));
         _meter.AddPause(new Period(5000 * Ms, 6000 * Ms));
 
         Assert.Equal(6001 * Ms, Assert.Single(Outages).LengthNs);
     }
 
     [Fact]
-    public void A_lost_write_belongs_to_the_outage_after_its_acknowledgement()
+    public void A_lost_write_belongs_to_the_outage_after_it_and_a_stale_read_to_the_one_before()
     {
         Outage[] outages = [new(10, 20, 10, 10), new(50, 60, 10, 10), new(80, 90, 10, 10)];
-        AnomalyRow[] lost = [new(9, "", 0, 0, 2), new(70, "", 0, 0, 3)];
+        AnomalyRow[] lost = [new(9, "", 0, 0, 2), new(70, "", 4, 0, 3)];
 
         Assert.Equal([2, 0, 3], OutageCauses.WithLosses(outages, lost, 5).Select(outage => outage.LostWrites));
+        Assert.Equal([0, 4, 0], OutageCauses.WithLosses(outages, lost, 5).Select(outage => outage.StaleReads));
         Assert.All(OutageCauses.WithLosses(outages, [], 5), outage => Assert.Null(outage.LostWrites));
     }
 
