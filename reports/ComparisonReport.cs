@@ -118,12 +118,20 @@ public static class ComparisonReport
             return RefuseFor(model.Comparability);
         }
 
-        return Write(model, outDirectory, painter);
+        if (model.Pairs < 2 || LoadFigure.Of(CurveLabels.Of(model.Sides)) is not { HasSeveralLoads: true } curves)
+        {
+            return Write(model, outDirectory, painter);
+        }
+
+        ComparisonResult result = Write(model, outDirectory, painter, new ChartBlock(curves.Draw()));
+        return result with { Files = [.. result.Files, curves.WriteCsv(outDirectory)] };
     }
 
-    internal static ComparisonResult Write(ComparisonModel model, string outDirectory, ChartPainter? painter)
+    internal static ComparisonResult Write(
+        ComparisonModel model, string outDirectory, ChartPainter? painter, params Block[] first)
     {
         Document document = ComparisonDocument.Of(model);
+        document = document with { Blocks = [.. first, .. document.Blocks] };
         ComparisonResult result = new(document, outDirectory, "compare", painter);
         string csv = Path.Combine(outDirectory, "compare.csv");
         CsvRows.Write(csv, ComparisonDocument.Rows(model));

@@ -71,6 +71,11 @@ public static class SweepReport
             result = result with { Files = [.. result.Files, data] };
         }
 
+        if (LoadFigure.Of(model) is { } curves)
+        {
+            result = result with { Files = [.. result.Files, curves.WriteCsv(outDirectory)] };
+        }
+
         // Rendering PNGs takes about a second per pair, and the HTML pages contain the charts anyway.
         ChartPainter? ofPairs =
             model.Plan is { Axes: [] } or { Sides.Count: 2, Axes: [{ Sizes.Count: > 0 }] } ? painter : null;

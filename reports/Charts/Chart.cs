@@ -21,6 +21,9 @@ internal sealed record Chart(
     /// paper, and the panels share their axis labels and the first panel's legend.
     /// </summary>
     public bool IsForPrint { get; init; }
+
+    /// <summary>True if the chart is also written as an SVG file, which supports only lines and texts.</summary>
+    public bool HasSvgFile { get => field || IsForPrint; init; }
 }
 
 internal sealed record Panel

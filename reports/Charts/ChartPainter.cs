@@ -11,8 +11,8 @@ public abstract class ChartPainter
     internal abstract string Svg(Chart chart);
 
     /// <summary>
-    /// Writes each chart as <c>name.png</c>, and a figure for print also as <c>name.svg</c>. Returns the paths. Writes
-    /// no files if the painter is null.
+    /// Writes each chart as <c>name.png</c>, and some also as <c>name.svg</c>. Returns the paths. Writes no files if
+    /// the painter is null.
     /// </summary>
     internal static List<string> Write(ChartPainter? painter, IEnumerable<Chart> charts, string directory)
     {
@@ -24,7 +24,7 @@ public abstract class ChartPainter
     {
         string png = Path.Combine(directory, chart.Name + ".png");
         File.WriteAllBytes(png, Png(chart));
-        if (!chart.IsForPrint)
+        if (!chart.HasSvgFile)
         {
             return [png];
         }

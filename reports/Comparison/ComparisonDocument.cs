@@ -46,7 +46,7 @@ internal static class ComparisonDocument
         Provenance.Runs(model.Sides) with { FoldedIn = Media.Page },
         Provenance.HowToRead(
         [
-            "The unit of sampling is a run on a fresh cluster, not an operation: each "
+            $"The unit of sampling is a run on {RunWords.ClusterOf(model.Runs.Select(run => run.Run.Manifest))}, not an operation: each "
             + "run contributes one value per metric.",
             "The runs of a pair share a seed and are adjacent in time, so slow drift of the machine cancels out.",
             "A store without a leader loses arbitrary nodes when the other side loses its leader or a follower.",

@@ -5,8 +5,8 @@ using SkiaSharp;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Writes the lines and texts of a figure for print as a standalone SVG file, in the layout of its PNG. The page's SVG
-/// needs the page's styles, and Skia's SVG output loses dashes.
+/// Writes the lines and texts of a chart as a standalone SVG file, in the layout of its PNG. The page's SVG needs the
+/// page's styles, and Skia's SVG output loses dashes.
 /// </summary>
 internal sealed class PrintSvg
 {
@@ -19,9 +19,20 @@ internal sealed class PrintSvg
         ChartLayout layout = ChartLayout.Of(chart);
         PrintSvg figure = new();
         figure.Add("rect", ("width", layout.Width), ("height", layout.Height), ("fill", "white"));
-        figure.Legend(chart.Panels[0].Legend, layout.Panels[^1].Data.Right);
+        if (chart.IsForPrint)
+        {
+            figure.Legend(chart.Panels[0].Legend, layout.Panels[^1].Data.Right, ChartLayout.Margin);
+        }
+        else
+        {
+            figure.Text(chart.Title, ChartLayout.Margin, ChartLayout.TitleBaseline, "start")
+                .Add(new XAttribute("font-size", 19), new XAttribute("font-weight", "bold"));
+            figure.Text(chart.Subtitle, ChartLayout.Margin, ChartLayout.SubtitleBaseline, "start", Tone.Muted);
+        }
+
         foreach (PlacedPanel placed in layout.Panels)
         {
+            figure.Legend(placed.Panel.Legend, placed.Header.Right, placed.Header.Bottom - ChartLayout.LegendLift);
             figure.Axes(placed);
             figure.Marks(placed);
         }
@@ -36,9 +47,8 @@ internal sealed class PrintSvg
         return root + "\n";
     }
 
-    private void Legend(IEnumerable<LegendEntry> entries, double right)
+    private void Legend(IEnumerable<LegendEntry> entries, double right, double y)
     {
-        const double y = ChartLayout.Margin;
         using SKFont font = ReportFont.Of(12, bold: false);
         foreach (LegendEntry entry in entries.Reverse())
         {
@@ -53,7 +63,8 @@ internal sealed class PrintSvg
     {
         Panel panel = placed.Panel;
         Rect area = placed.Data;
-        Text(panel.Title, area.Left, area.Top - ChartLayout.LegendLift, "start").SetAttributeValue("font-weight", "bold");
+        double baseline = placed.Header.Top + ChartLayout.HeaderHeight - ChartLayout.LegendLift;
+        Text(panel.Title, placed.Header.Left, baseline, "start").SetAttributeValue("font-weight", "bold");
         Text(panel.Y.Label, -(area.Top + area.Bottom) / 2, area.Left - panel.LeftPadding + 22, "middle", Tone.Muted)
             .SetAttributeValue("transform", "rotate(-90)");
         Line(new([area.Left, area.Left, area.Right], [area.Top, area.Bottom, area.Bottom], Tone.Muted) { Width = 0.8 });
@@ -62,6 +73,11 @@ internal sealed class PrintSvg
             double y = placed.Y(tick.Position);
             Line(new([area.Left, area.Right], [y, y], Tone.Muted) { Width = 0.8, Opacity = 0.25 });
             Text(tick.Label, area.Left - 6, y + 4, "end");
+        }
+
+        foreach (double x in panel.X.Grid ? panel.X.Ticks.Select(tick => placed.X(tick.Position)) : [])
+        {
+            Line(new([x, x], [area.Top, area.Bottom], Tone.Muted) { Width = 0.8, Opacity = 0.25 });
         }
 
         if (placed.XLabels)

@@ -36,7 +36,7 @@ internal static class RateDocument
                 new Section("Runs", Runs(search), new LabelledList(Provenance.Again(search.Again))),
                 Provenance.HowToRead(
                 [
-                    "Each dot is a run on a fresh cluster, with its whole history checked. Runs whose load could "
+                    $"Each dot is a run on {RunWords.ClusterOf([m])}, with its whole history checked. Runs whose load could "
                     + "not be offered in full are omitted. If a rate was tried more than once, the line goes "
                     + "through the median.",
                     "Latency is measured from the intended start and covers all offered operations. An unanswered "

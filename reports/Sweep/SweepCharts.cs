@@ -26,6 +26,7 @@ internal static class SweepCharts
         IEnumerable<string> bytes = model.Plan.HasSizes ? OverSizes.Select(metric => metric.Key) : SweepMetrics.Totals;
         Chart[] charts =
         [
+            .. LoadFigure.Of(model) is { } curves ? [curves.Draw()] : Array.Empty<Chart>(),
             .. NodesDownFigure.Of(model) is { } figure ? [figure.Draw()] : Array.Empty<Chart>(),
             Of(model, "sweep-cost", "Latency and cost", model.Metrics.Where(m => m.Metric.IsPrimary)
                 .OrderBy(m => m.Metric.Name is "node-cpu" or "goodput")),

@@ -35,6 +35,7 @@ internal static class SweepDocument
                     In = Media.Brief,
                 },
                 .. SweepCharts.All(model).Select(chart => new ChartBlock(chart)),
+                new Section("Points of the curves", LoadFigure.Of(model) is { } curves ? [curves.PointTable()] : []),
                 new Section("Metrics", Metrics(model, [null, .. isFirst[true]]),
                     new Paragraphs([.. SweepText.Notes(model)], ParagraphStyle.Notes)),
                 Section.Appendix("More metrics", Metrics(model, isFirst[false])),
@@ -48,7 +49,7 @@ internal static class SweepDocument
                 Provenance.NotTested(model.Runs),
                 Provenance.HowToRead(
                 [
-                    "Every run uses a fresh cluster. Each round covers all cells, and runs from the same round are paired.",
+                    $"Every run uses {RunWords.ClusterOf(model.Runs.Select(run => run.Run.Manifest))}. Each round covers all cells, and runs from the same round are paired.",
                     .. model.Metrics.Where(m => m.Meaning.Length > 0).DistinctBy(m => m.Meaning)
                         .Select(m => $"{ChartNames.Sentence(m.Label.TrimStart('-', ' '))}: {m.Meaning}"),
                     "Off by: how far a measured value is outside its predicted range; 0 % if it is inside.",

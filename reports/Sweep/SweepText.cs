@@ -29,11 +29,15 @@ internal static class SweepText
     }
 
     /// <summary>Counts the runs by verdict, as in "3 VALID, 1 VOID".</summary>
-    public static string Verdicts(IEnumerable<SweepRun> runs) =>
-        string.Join(", ", runs.CountBy(run => run.Findings.Standing.Word).Select(word => $"{word.Value} {word.Key}"));
+    public static string Verdicts(IEnumerable<SweepRun> runs) => Verdicts(runs.Select(run => run.Findings));
+
+    public static string Verdicts(IEnumerable<Findings> runs) =>
+        string.Join(", ", runs.CountBy(run => run.Standing.Word).Select(word => $"{word.Value} {word.Key}"));
 
     /// <summary>Describes the settings shared by all runs.</summary>
-    public static string Conditions(SweepModel model) => string.Join(" · ", model.Runs
+    public static string Conditions(SweepModel model) => Conditions(model.Runs);
+
+    public static string Conditions(IEnumerable<Findings> runs) => string.Join(" · ", runs
         .Select(run => run.Run.Manifest)
         .Select(m => (IEnumerable<string>)
         [

@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -28,6 +29,10 @@ internal static class RunWords
     /// <summary>Formats the load, durability and cluster type for a subtitle.</summary>
     public static string Conditions(Manifest m) =>
         Load(m) + (m.Nodes == 0 ? "" : $" · durability {m.Durability} · {m.Cluster} cluster");
+
+    /// <summary>Says whether the runs of a series are independent of each other.</summary>
+    public static string ClusterOf(IEnumerable<Manifest> runs) => runs.Any(m => m.Cluster == ClusterKind.Attach.Name())
+        ? "a running store (as earlier runs left it)" : "a fresh cluster";
 
     public static string Line(Manifest m) => $"{Store(m)} · {Workload(m)} · {Conditions(m)} · seed {m.Seed}";
 

@@ -43,6 +43,21 @@ public sealed partial record FigureRow(
     [CsvColumn("low")] double? Low,
     [CsvColumn("high")] double? High);
 
+/// <summary>A row of <c>latency-goodput.csv</c>: the latency of one operation at one point of a curve.</summary>
+/// <param name="GoodputPerS">The goodput of all operations together.</param>
+[CsvRecord]
+public sealed partial record LoadPointRow(
+    [CsvColumn("label")] string Label,
+    [CsvColumn("workload")] string Workload,
+    [CsvColumn("operation")] string Operation,
+    [CsvColumn("clients")] int? Clients,
+    [CsvColumn("rate_per_s")] double? RatePerS,
+    [CsvColumn("runs")] int Runs,
+    [CsvColumn("goodput_per_s")] double? GoodputPerS,
+    [CsvColumn("latency_mean_us")] double? LatencyMeanUs,
+    [CsvColumn("latency_p50_us")] double? LatencyP50Us,
+    [CsvColumn("latency_p99_us")] double? LatencyP99Us);
+
 /// <summary>
 /// A row of <c>sweep.csv</c>: one metric of one run, with the statistics over all runs of the same cell and side.
 /// </summary>

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Testbed.Harness.Cli.Plans;
 using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Results;
@@ -17,7 +18,8 @@ internal static class CompareCommand
             HelpName = "BASELINE CANDIDATE",
             Arity = ArgumentArity.ZeroOrMore,
             Description = "Two runs, or two comma-separated lists of runs. Specify each as " + RunChoice.Forms
-                + ", or a directory that holds runs.",
+                + ", or a directory that holds runs. One directory, three or more runs, or the directories of sweeps "
+                + "are charted as latency over goodput.",
         };
         var command = new CliCommand(
             "compare",
@@ -31,41 +33,47 @@ internal static class CompareCommand
             "harness compare --node-programs old/testbed-node,new/testbed-node --fail-on \"node-cpu>+10%\"");
         Flag[] lacked =
         [
-            Flags.Strategy, Flags.Certificates, Flags.Chaos, .. Flags.OfSingleRun,
+            Flags.Strategy, Flags.Chaos, .. Flags.OfSingleRun,
         ];
         command.With(sides).With(CompareFlags.All.Select(flag => flag with { Section = "Comparison" })).With(
         [
-            .. Flags.All.Except(lacked).Select(flag => flag == Flags.ValueSize ? CompareFlags.Sizes
-                : flag == Flags.Cluster ? CompareFlags.Cluster : flag),
+            .. Flags.All.Except(lacked).Select(flag => flag == Flags.ValueSize ? CompareFlags.Sizes : flag),
             OptionSources.File,
         ]);
-        return command.Does(context, (spec, parse, cancel) =>
+        return command.Does(context, async (spec, parse, cancel) =>
         {
             var makesRuns = CompareOptions.MakesRuns(spec);
-            var options = (parse.GetValue(sides) ?? []) switch
+            var names = parse.GetValue(sides) ?? [];
+            UsageException.ThrowIf(makesRuns && names.Length > 0, "specify either two runs or --strategies, not both");
+            var finished = new ComparedRuns(context, spec.Get(Flags.Results));
+            var options = makesRuns ? CompareOptions.Of(spec, context.ForRuns(parse))
+                : OfFinished(names, finished, spec, context.ForRuns(parse));
+            try
             {
-                [] when makesRuns => CompareOptions.Of(spec, context.ForRuns(parse)),
-                _ when makesRuns => throw new UsageException("specify either two runs or --strategies, not both"),
-                [var baseline, var candidate] => CompareOptions.Of(
-                    Runs(baseline, context), Runs(candidate, context), spec, context.ForRuns(parse)),
-                _ => throw new UsageException("compare needs two runs, or stores to benchmark, such as --strategies raft,ecc"),
-            };
-            return context.MakeAsync(
-                options.Run, () => DryRun.ShowAsync(options, context, cancel),
-                view => context.Compare(options, view, cancel), makesRuns ? spec.PlacesLine : null);
+                return await context.MakeAsync(
+                    options.Run, () => DryRun.ShowAsync(options, context, cancel),
+                    view => context.Compare(options, view, cancel), makesRuns ? spec.PlacesLine : null)
+                    .ConfigureAwait(false);
+            }
+            catch (ResultsException) when (finished.NotFound is { } where)
+            {
+                throw new UsageException(where);
+            }
         });
     }
 
-    private static string[] Runs(string side, CliContext context) =>
-        [.. side.Split(',', StringSplitOptions.RemoveEmptyEntries)
-            .SelectMany(run => RunChoice.Find(run, context) is { } found ? [found] : In(run, context))];
-
-    /// <summary>Expands a directory of runs into its runs, oldest first. Returns any other path unchanged.</summary>
-    private static IEnumerable<string> In(string path, CliContext context)
+    private static CompareOptions OfFinished(string[] names, ComparedRuns finished, RunSpec spec, RunContext context)
     {
-        var full = Path.GetFullPath(path, context.DirectoryPath);
-        return PartialFile.Existing(Path.Combine(full, "manifest.json")) is null
-            && RunDirectory.List(full) is { Count: > 0 } runs
-            ? runs.Reverse().Select(run => run.FullPath) : [path];
+        var groups = Array.ConvertAll(names, finished.Read);
+        if (groups is [var baseline, var candidate] && !finished.HasSeries)
+        {
+            return CompareOptions.Of(baseline.Directories, candidate.Directories, spec, context);
+        }
+
+        UsageException.ThrowIf(groups.Sum(group => group.Directories.Count) < 2,
+            finished.NotFound ?? "compare needs two runs, or stores to benchmark, such as --strategies raft,ecc");
+        UsageException.ThrowIf(spec.IsMeant(CompareFlags.FailOn),
+            "--fail-on needs one baseline and one candidate; other finished runs are only charted", CompareFlags.FailOn);
+        return CompareOptions.Of([], [], spec, context) with { Charted = groups };
     }
 }

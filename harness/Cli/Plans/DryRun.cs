@@ -3,6 +3,7 @@ using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Series;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Gate;
 using Testbed.Harness.Series.Hunting;
@@ -60,6 +61,7 @@ internal static class DryRun
         Write(context, [.. PlanText.Of(run),
             ("runs", FormattableString.Invariant(
                 $"about {SearchedRun.TypicalCount}; this is the first, the others differ in rate and seed")),
+            .. SeriesRecords.Plan([options]).Select(line => ("runs", line)),
             ("directory", directory),
             ("takes", PlanText.Time(SearchedRun.TypicalCount * PlanText.SecondsOf(run)))]);
         return await JudgeAsync(run, context, cancel).ConfigureAwait(false);
@@ -86,6 +88,13 @@ internal static class DryRun
         var root = options.Run.ResultsRoot;
         ResultsRoot.RequireReachable(root);
         var directory = ("directory", Path.Combine(root, "compare-TIME"));
+        if (options.Charted.Count > 0)
+        {
+            var charted = options.Charted.SelectMany(group => group.Directories).Select(RunData.Load);
+            Write(context, [.. charted.Select(run => ("chart", run.DirectoryPath)), directory]);
+            return ExitCodes.Ok;
+        }
+
         if (options.Strategies.Count == 0)
         {
             var refusal = ComparisonReport.Refusal(options.Baseline, options.Candidate, options.Force);
@@ -116,7 +125,8 @@ internal static class DryRun
             seconds = Math.Max(seconds, options.BudgetNanos / 1e9);
         }
 
-        Write(context, [("runs", count), directory, ("takes", PlanText.Time(seconds))]);
+        var records = SeriesRecords.Plan([.. options.Cells.SelectMany(cell => cell)]).Select(line => ("runs", line));
+        Write(context, [("runs", count), .. records, directory, ("takes", PlanText.Time(seconds))]);
         foreach (var run in runs)
         {
             var exitCode = await JudgeAsync(run, context, cancel).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;
 using Testbed.Reports;
@@ -21,6 +22,12 @@ internal static class CompareExecutor
         using var series = new RunSeries("compare", options.Run.ResultsRoot, SeriesPurpose.Measuring, host);
         var view = series.View;
         var rules = new ComparisonRules { FailOn = options.FailOn };
+        if (options.Charted.Count > 0)
+        {
+            return Say(options, view, series.DirectoryPath, ExitCodes.Ok, CurveReport.Write(
+                options.Charted, series.DirectoryPath, summary => Held(summary, options.Run.Thresholds), view.Painter));
+        }
+
         if (options.Plan is not { } plan)
         {
             view.Phase("report");
@@ -30,13 +37,24 @@ internal static class CompareExecutor
                 summary => Held(summary, options.Run.Thresholds), rules, view.Painter));
         }
 
+        await using var records = new SeriesRecords([.. options.Cells.SelectMany(cell => cell)], series);
+        options = options.WithEachRun(records.Supply);
         if (options.Rounds is { } rounds)
         {
-            return await CompareInRoundsAsync(options, rounds, rules, series).ConfigureAwait(false);
+            await records.LoadAsync().ConfigureAwait(false);
+            return await CompareInRoundsAsync(options, rounds, rules, series, records).ConfigureAwait(false);
+        }
+
+        if (options.Run.Spec.Get(CompareFlags.Vary).Any(variation => variation.Option.Flag == Flags.Clients)
+            && options.Cells.All(cell => cell.All(run => run.RatePerSecond is not null)))
+        {
+            view.Note("at a fixed rate, more clients do not add load; for latency over goodput, add --rate max");
         }
 
         using var progress = CompareProgress.Open(options, series);
+        await records.LoadAsync().ConfigureAwait(false);
         var runs = await MakeRunsAsync(options, plan, progress, series).ConfigureAwait(false);
+        await records.CleanUpAsync().ConfigureAwait(false);
         var worst = runs.Select(run => run.Run.Summary.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
         var goesOn = runs.RemoveAll(run => IsInterrupted(run.Run)) > 0 && progress.Count > 0
             && CompareProgress.CanGoOn(options);
@@ -56,7 +74,7 @@ internal static class CompareExecutor
 
     /// <summary>Runs rounds until the result is conclusive, the budget is spent, or a run is unusable.</summary>
     private static async Task<int> CompareInRoundsAsync(
-        CompareOptions options, RoundPlan plan, ComparisonRules rules, RunSeries series)
+        CompareOptions options, RoundPlan plan, ComparisonRules rules, RunSeries series, SeriesRecords records)
     {
         // An undecided --fail-on rule adds rounds, so the sample size then depends on the data.
         rules = rules with { IsJudgedOnce = rules.FailOn.Count == 0 };
@@ -91,6 +109,7 @@ internal static class CompareExecutor
             }
         }
 
+        await records.CleanUpAsync().ConfigureAwait(false);
         if (last.FirstOrDefault(run => run.Summary.ExitCode == ExitCodes.Invalid) is { } wrong)
         {
             // Report only the violation: performance is irrelevant if the store returns wrong results.

@@ -1,3 +1,4 @@
+using Testbed.Clients.Urls;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Systems;
@@ -29,14 +30,14 @@ internal static class CompareFlags
         "--side",
         new ValueForm<Variant>(
             "STORE [OPTION=VALUE ...]",
-            (text, directory) => Variant.Read(new VariedOption(Flags.Strategy), text, directory),
+            (text, directory) => Variant.Read(MainOptionOf(text), text, directory),
             side => [side.Text]).Many(),
-        "Another store to compare, with its own options, such as \"ecc code=5,1\"; repeatable.")
+        "Another store to compare, by name or URL, with its own options, such as \"ecc code=5,1\"; repeatable.")
     { Default = [] };
 
     public static readonly Flag<IReadOnlyList<Variation>> Vary = new(
         "--vary", new ValueForm<Variation>("OPTION=A,B,...", Variation.Read, each => [each.ToString()]).Many(),
-        "Sweeps an option of run for every store, such as kill=0,1,2; at most two options. Use ; between values that "
+        "Sweeps an option of run or a client setting for every store, such as kill=0,1,2 or client.write_concern=1,majority; at most two options. Use ; between values that "
         + "contain commas.")
     { Default = [] };
 
@@ -81,14 +82,10 @@ internal static class CompareFlags
         + $"against what the design predicts; with {Sweep.Defaults} by default.")
     { Default = [], Section = Flags.OfWorkload };
 
-    /// <summary>Replaces <see cref="Flags.Cluster"/>, because <c>compare</c> does not support <c>attach</c>.</summary>
-    public static readonly Flag Cluster = Flags.Cluster with
-    {
-        Help = "What the nodes run in: child processes, containers, or Kubernetes Pods.",
-        Typed = Flags.Cluster.Typed with { Placeholder = "process|docker|kubernetes", Words = [] },
-    };
-
     public static Flag[] All => [Systems, Sides, Vary, Programs, Repeat, Budget, Soak, FailOn, Force];
+
+    private static VariedOption MainOptionOf(string side) =>
+        new(StoreUrl.IsUrl(side.Trim().Split(' ')[0]) ? Flags.Nodes : Flags.Strategy);
 
     private static FailRule Rule(string text)
     {

@@ -20,6 +20,9 @@ internal sealed record CompareOptions
 
     public IReadOnlyList<string> Candidate { get; init; } = [];
 
+    /// <summary>Finished runs to chart as latency over goodput, instead of a baseline and a candidate.</summary>
+    public IReadOnlyList<RunGroup> Charted { get; init; } = [];
+
     /// <summary>
     /// The first run of each side in each cell of <see cref="Plan"/>, baseline first. Empty when comparing finished
     /// runs.
@@ -109,15 +112,14 @@ internal sealed record CompareOptions
         // The first variation changes fastest.
         var cells = variations.Aggregate<Variation, Variant[][]>([[]], (before, variation) =>
             [.. from value in variation.Values from cell in before select (Variant[])[.. cell, value]]);
-        SystemDescription SystemOf(Variant[] cell, Variant side) =>
-            cell.Append(side).First(each => each.Spec.Has(Flags.Strategy)).Spec.Get(Flags.Strategy);
+        SystemDescription SystemOf(Variant[] cell, Variant side) => StoreOf(spec, cell, side, context);
         List<SystemDescription> systems = [.. from cell in cells from side in sides select SystemOf(cell, side)];
         ThrowIf(spec.Has(Flags.NodeProgram) && !systems.Any(system => system.UsesBundledNode)
             && systems.DistinctBy(system => system.Program).Count() > 1,
             "--node-program names one program, and these stores have different ones; name both with "
             + "--node-programs", Flags.NodeProgram);
 
-        var plan = new SweepPlan(LabelsOf(sides), [.. variations.Select(variation => variation.Axis)]);
+        var plan = new SweepPlan(LabelsOf(sides, systems), [.. variations.Select(variation => variation.Axis)]);
         RunOptions RunOf(int cell, int side, ulong? seed)
         {
             Variant[] variants = [sides[side], .. cells[cell]];
@@ -129,8 +131,7 @@ internal sealed record CompareOptions
             own = SideOf(own, systems, SystemOf(cells[cell], sides[side]), flag => sides[side].Spec.Has(flag)
                 || (IsExplicit(flag) && systems.All(system => Overrides.Lacked(system).Contains(flag))));
             own = programs.Count > 0 ? own.With(Flags.NodeProgram, programs[side]) : own;
-            ThrowIf(own.Get(Flags.Cluster) == ClusterKind.Attach,
-                "compare starts fresh clusters; --cluster attach is for run", Flags.Cluster);
+            CheckVaried(own, variations);
             try
             {
                 return RunResolver.Resolve(
@@ -156,6 +157,39 @@ internal sealed record CompareOptions
         {
             Cells = runs, Run = runs[0][0], Plan = plan, RunOf = (cell, side, seed) => RunOf(cell, side, seed),
         };
+    }
+
+    /// <summary>Returns these options with a change that applies to every run.</summary>
+    public CompareOptions WithEachRun(Func<RunOptions, RunOptions> change) =>
+        this with { RunOf = (cell, side, seed) => change(RunOf(cell, side, seed)) };
+
+    /// <summary>Returns the store that the user named, or else the one that a URL or YCSB's login implies.</summary>
+    private static SystemDescription StoreOf(RunSpec spec, Variant[] cell, Variant side, RunContext context)
+    {
+        var given = spec.Has(CompareFlags.Systems) || spec.Has(CompareFlags.Sides) ? [.. cell, side] : cell;
+        var own = cell.Prepend(side).Aggregate(spec, (lower, variant) => variant.Over(lower));
+        var naming = Array.Find(given, each => each.Spec.Has(Flags.Strategy))?.Spec
+            ?? ConnectionResolver.Resolve(own, context.DirectoryPath);
+        return naming.Get(Flags.Strategy);
+    }
+
+    private static bool IsAttached(RunSpec spec) =>
+        spec.Get(Flags.Cluster) == ClusterKind.Attach || spec.Get(Flags.Nodes)?.Url is not null;
+
+    /// <summary>Rejects variations that may not change what their labels say.</summary>
+    private static void CheckVaried(RunSpec run, List<Variation> variations)
+    {
+        foreach (var variation in variations)
+        {
+            var name = variation.TypedName;
+            ThrowIf(variation.Option.Flag == Flags.Level && IsAttached(run),
+                "the harness cannot change the durability of a running store; vary a client setting, or let it start the nodes",
+                CompareFlags.Vary);
+            var isOfNodes = run.Get(Flags.Strategy).NamedSettings.ContainsKey(name);
+            ThrowIf(variation.Option.Flag == Flags.ClientSetting && isOfNodes,
+                $"{name} may be a setting of the client or of the nodes; write client.{name}=A,B or setting={name}=A,{name}=B",
+                CompareFlags.Vary);
+        }
     }
 
     private static bool IsNative(RunOptions run) =>
@@ -221,10 +255,10 @@ internal sealed record CompareOptions
     }
 
     /// <summary>Returns the shortest labels that distinguish the compared configurations.</summary>
-    private static string[] LabelsOf(List<Variant> sides)
+    private static string[] LabelsOf(List<Variant> sides, List<SystemDescription> systems)
     {
         string[] Labels(Func<SystemDescription, string> name) =>
-            [.. sides.Select(side => side.Label(name(side.Spec.Get(Flags.Strategy))))];
+            [.. sides.Zip(systems, (side, system) => side.Label(name(system)))];
         var titles = Labels(system => system.Facts.Title);
         return Array.Find([titles, Labels(system => system.Name)], labels => labels.Distinct().Count() == sides.Count)
             ?? (sides.Count == 2 ? ["baseline", "candidate"] : [.. titles.Select((title, i) => $"{title} {i + 1}")]);
@@ -242,12 +276,12 @@ internal sealed record CompareOptions
         var started = all.Where(each => each.MaxNodes > 0).DefaultIfEmpty(system);
         var nodes = spec.Find(Flags.Code)?.Nodes ?? Math.Max(
             started.Min(each => each.DefaultNodes), started.Max(each => each.MinNodes));
-        if (!spec.Has(Flags.Nodes) && system.MaxNodes > 0 && nodes != system.DefaultNodes)
+        if (!IsAttached(spec) && !spec.Has(Flags.Nodes) && system.MaxNodes > 0 && nodes != system.DefaultNodes)
         {
             spec = spec.With(Flags.Nodes, new NodeChoice(nodes, []));
         }
 
-        if (!spec.Has(Flags.Level))
+        if (!IsAttached(spec) && !spec.Has(Flags.Level))
         {
             var levels = Array.FindAll(
                 Enum.GetValues<Durability>(),
@@ -264,7 +298,7 @@ internal sealed record CompareOptions
             spec = spec.Without([.. lacked.Where(flag => !stays(flag))]);
         }
 
-        if (system.MaxNodes == 0 && all.Any(each => each.MaxNodes > 0))
+        if (!IsAttached(spec) && system.MaxNodes == 0 && all.Any(each => each.MaxNodes > 0))
         {
             spec = spec.Without(Flags.Nodes, Flags.BasePort);
         }

@@ -1,16 +1,21 @@
 using System.Text.RegularExpressions;
+using Testbed.Clients;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems.External;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Series.Comparing;
 
-/// <summary>A run option or workload property that is varied in a comparison.</summary>
+/// <summary>A run option, workload property or client setting that is varied in a comparison.</summary>
 internal sealed record VariedOption(Flag Flag, string? Property = null)
 {
     public string Name => Property ?? Flag.Name[2..];
 
+    public bool IsSecret => Property is not null && Secrets.IsSecretName(Property);
+
     /// <summary>
-    /// Parses an option name (<c>rate</c>, <c>--rate</c>) or a workload property (<c>p.recordcount</c>).
+    /// Parses an option name (<c>rate</c>, <c>--rate</c>), a workload property (<c>p.recordcount</c>) or a client
+    /// setting (<c>client.write_concern</c>). A client setting needs its prefix only if an option has the same name.
     /// </summary>
     public static VariedOption Read(string text)
     {
@@ -20,13 +25,33 @@ internal sealed record VariedOption(Flag Flag, string? Property = null)
             return new VariedOption(Flags.Properties, property);
         }
 
-        var flag = Flags.Find("--" + name.ToLowerInvariant()) ?? Flags.Find("-" + name) ?? throw new FormatException(
-            $"unknown run option '{name}'"
-            + (Suggestions.Hint(name, Flags.All.Select(each => each.Name[2..])) is { Length: > 0 } hint
-                ? hint : $"; for a workload property, write p.{name}"));
+        if (name.Split('.', 2) is ["client", { Length: > 0 } setting])
+        {
+            return new VariedOption(Flags.ClientSetting, FindSetting(setting) ?? setting);
+        }
+
+        if ((Flags.Find("--" + name.ToLowerInvariant()) ?? Flags.Find("-" + name)) is not { } flag)
+        {
+            return new VariedOption(Flags.ClientSetting, FindSetting(name) ?? throw Unknown(name));
+        }
+
         return flag.Section == Flags.OfOutput || flag == Flags.Results
             ? throw new FormatException($"{flag.Name} must be the same for all runs of a comparison")
             : new VariedOption(flag);
+    }
+
+    private static IEnumerable<string> ClientSettings =>
+        ClientKind.BuiltIn.SelectMany(kind => kind.Settings).Distinct();
+
+    private static string? FindSetting(string name) =>
+        ClientSettings.FirstOrDefault(setting => JsonPart.Plain(setting) == JsonPart.Plain(name));
+
+    private static FormatException Unknown(string name)
+    {
+        var advice = name is "threads" or "threadcount" ? "; for YCSB's threads, vary clients with --rate max"
+            : Suggestions.Hint(name, Flags.All.Select(each => each.Name[2..]).Concat(ClientSettings));
+        return new FormatException($"unknown run option '{name}'"
+            + (advice.Length > 0 ? advice : $"; for a workload property, write p.{name}"));
     }
 }
 
@@ -35,7 +60,7 @@ internal sealed record VariedOption(Flag Flag, string? Property = null)
 /// option, optionally followed by extra options, as in <c>ecc code=5,1</c>.
 /// </summary>
 /// <param name="Text">The original text.</param>
-/// <param name="Settings">The main option, followed by the extra options.</param>
+/// <param name="Settings">The main option, followed by the extra options, as labels show them.</param>
 /// <param name="Name">The label given with <c>as=NAME</c>, if any.</param>
 internal sealed partial record Variant(
     string Text, IReadOnlyList<(VariedOption Option, string Text)> Settings, RunSpec Spec, string? Name)
@@ -65,10 +90,12 @@ internal sealed partial record Variant(
                     setting.Option.Flag, setting.Option.Property is { } name ? $"{name}={setting.Text}" : setting.Text,
                     Origin.Given),
                 directory);
+            var shown = settings.ConvertAll(setting => (setting.Option, WithoutPassword(setting.Text)));
+            shown.RemoveAll(setting => setting.Option.IsSecret);
             return settings.Where(setting => !setting.Option.Flag.Form.IsRepeatable).CountBy(setting => setting.Option)
                 .All(option => option.Value == 1)
-                ? new Variant(text.Trim(), settings, spec, Array.Find(further, pair => pair[0] == "as")?[1])
-                : throw Forms.Wrong(text, "sets an option twice");
+                ? new Variant(text.Trim(), shown, spec, Array.Find(further, pair => pair[0] == "as")?[1])
+                : throw Forms.Wrong(Passwords.Hide(text), "sets an option twice");
         }
         catch (UsageException e)
         {
@@ -94,6 +121,9 @@ internal sealed partial record Variant(
         .Select(each => each.Option.Flag == Flags.Code ? $"({each.Text})" : $"{each.Option.Name}={each.Text}")
         .Prepend(first));
 
+    private static string WithoutPassword(string text) =>
+        Passwords.Hide(text).Replace($"{{{Passwords.Placeholder}}}", "***", StringComparison.Ordinal);
+
     [GeneratedRegex(@"\s+(?=-{0,2}[a-z][\w.-]*=)")]
     private static partial Regex NextOption();
 }
@@ -102,6 +132,9 @@ internal sealed partial record Variant(
 internal sealed record Variation(VariedOption Option, IReadOnlyList<Variant> Values)
 {
     public const int MaxValues = 16;
+
+    /// <summary>The option's name as the user wrote it, with any prefix.</summary>
+    public string TypedName { get; private init; } = Option.Name;
 
     public bool IsOfSizes => Values.All(value => value.Spec.Has(Flags.ValueSize)) && Option.Flag == Flags.ValueSize;
 
@@ -134,6 +167,11 @@ internal sealed record Variation(VariedOption Option, IReadOnlyList<Variant> Val
         }
 
         var (option, separator) = (VariedOption.Read(name), list.Contains(';') ? ';' : ',');
+        if (option.IsSecret)
+        {
+            throw new FormatException($"{option.Name} cannot vary, because reports show the values; give each --side its own");
+        }
+
         Variation read;
         try
         {
@@ -145,12 +183,12 @@ internal sealed record Variation(VariedOption Option, IReadOnlyList<Variant> Val
                 e.Message.Split('\n')[0] + "; separate values that contain commas with semicolons, as in \"code=5,3;5,1\"", e);
         }
 
+        read = read with { TypedName = name.Trim().TrimStart('-') };
         var count = read.Values.Count;
         return count is < 2 or > MaxValues || read.Values.DistinctBy(value => value.Spec).Count() < count
-            ? throw Forms.Wrong(text, $"must list 2 to {MaxValues} distinct values")
+            ? throw Forms.Wrong(Passwords.Hide(text), $"must list 2 to {MaxValues} distinct values")
             : read.IsOfSizes ? read with { Values = [.. read.Values.OrderBy(v => v.Spec.Get(Flags.ValueSize))] } : read;
     }
 
-    public override string ToString() =>
-        $"{(Option.Property is null ? "" : "p.")}{Option.Name}={string.Join(';', Values.Select(value => value.Text))}";
+    public override string ToString() => $"{TypedName}={string.Join(';', Values.Select(value => value.Text))}";
 }

@@ -223,7 +223,8 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     {
         var counts = _runs.GroupBy(run => run.Kind).Select(same =>
             Invariant($"{same.Count()}{Words(same.Key)} of {Lengths(same.Select(run => run.DurationNanos))} per side"));
-        return $"rounds: {string.Join(", ", counts)}. Each is one pair of runs on fresh clusters."
+        var stores = _plan.Sides.Any(side => side.Kind == ClusterKind.Attach) ? "running stores" : "fresh clusters";
+        return $"rounds: {string.Join(", ", counts)}. Each is one pair of runs on {stores}."
             + (_plan.HasKillRounds ? " Rows that mention no kill or state come from the rounds without faults." : "");
     }
 

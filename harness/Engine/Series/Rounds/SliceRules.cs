@@ -68,6 +68,7 @@ internal static class SliceRules
     private static string? WhyNot(RunOptions run) => run switch
     {
         { Kind: ClusterKind.Kubernetes } => "the nodes run on Kubernetes",
+        { Kind: ClusterKind.Attach } => "the sides may share a running store, which must serve only one at a time",
         { Generators: > 0 } => "the load comes from --generators",
         { BasePort: > 0 } => "--base-port gives all clusters the same ports",
         { NodeCpus: not null } => "an idle node would accumulate unused --node-cpus quota",

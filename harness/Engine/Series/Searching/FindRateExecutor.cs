@@ -6,7 +6,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Searching;
 
-/// <summary>Implements <c>harness find-rate</c>. Tries rates on fresh clusters until the search converges.</summary>
+/// <summary>Implements <c>harness find-rate</c>. Tries rates until the search converges.</summary>
 internal static class FindRateExecutor
 {
     /// <summary>
@@ -24,6 +24,8 @@ internal static class FindRateExecutor
         using var series = new RunSeries("find-rate", options.ResultsRoot, SeriesPurpose.Measuring, host);
         var search = new RateSearch(options.RatePerSecond
             ?? throw new ArgumentException("a starting rate is required", nameof(options)));
+        await using var records = new SeriesRecords([options], series);
+        await records.LoadAsync().ConfigureAwait(false);
         var runs = new List<RateRun>();
         Manifest? manifest = null;
         int? exitCode = null;
@@ -39,6 +41,7 @@ internal static class FindRateExecutor
 
             var label = string.Create(CultureInfo.InvariantCulture, $"run {runs.Count + 1}: {rate:#,0.##} operations/s");
             var run = SearchedRun.At(options, rate, runs.Count, Path.Combine(series.DirectoryPath, "runs"));
+            run = records.Supply(run);
             var step = new SeriesStep(label, run) { IsConclusive = summary => ResultOf(summary, runs) is not null };
             var made = (await series.MakeAsync(step).ConfigureAwait(false)).Run;
             if (ResultOf(made.Summary, runs) is not { } result)
@@ -53,6 +56,7 @@ internal static class FindRateExecutor
             search.Add(result == RateResult.Met);
         }
 
+        await records.CleanUpAsync().ConfigureAwait(false);
         exitCode ??= search.Met is null ? ExitCodes.Missed : ExitCodes.Ok;
         if (manifest is null)
         {

@@ -20,6 +20,32 @@ public sealed class CompareCommandTests
     }
 
     [Fact]
+    public async Task Runs_are_looked_up_in_the_given_results_directory_and_a_miss_names_it()
+    {
+        using var cli = new CliRun();
+        var mine = Path.Combine(cli.DirectoryPath, "mine");
+        string[] made = [Run(mine, 0), Run(mine, 1)];
+
+        Assert.Equal(0, await cli.Run("compare", "--results", "mine", Path.GetFileName(made[0]), "latest"));
+        Assert.Equal(made, cli.Comparison!.Baseline.Concat(cli.Comparison.Candidate));
+        Assert.Equal(64, await cli.Run("compare", "--results", "mine", "other", "latest", "--dry-run"));
+        Assert.Contains($"no run in {mine} or ", cli.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task One_directory_or_three_runs_are_charted()
+    {
+        using var cli = new CliRun();
+        string[] made = [.. Enumerable.Range(0, 3).Select(i => Run(Path.Combine(cli.DirectoryPath, "study"), i))];
+
+        Assert.Equal(0, await cli.Run("compare", "study"));
+        Assert.Equal(made, cli.Comparison!.Charted.Single().Directories);
+        Assert.Equal(0, await cli.Run(["compare", .. made]));
+        Assert.Equal(3, cli.Comparison.Charted.Count);
+        Assert.Equal(64, await cli.Run("compare", "study", "--fail-on", "goodput<-5%"));
+    }
+
+    [Fact]
     public async Task Options_that_change_nothing_for_finished_runs_are_taken_as_in_the_first_release()
     {
         using var cli = new CliRun();

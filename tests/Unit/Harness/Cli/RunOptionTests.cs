@@ -315,12 +315,12 @@ public sealed class RunOptionTests
     }
 
     [Fact]
-    public async Task Comparisons_start_their_own_clusters()
+    public async Task Sides_of_a_comparison_never_load_a_running_store_at_the_same_time()
     {
         using var cli = new CliRun();
-        Assert.Equal(64, await cli.Run(
-            "compare", "--strategies", "raft,ecc", "--cluster", "attach", "--nodes", "a:1"));
-        Wording.Hold(cli.ErrorLines[0]);
+        Assert.Equal(0, await cli.Run(
+            "compare", "--strategies", "raft,raft", "--cluster", "attach", "--nodes", "a:1"));
+        Assert.Contains("running store", cli.Comparison!.Rounds!.WhyWhole, StringComparison.Ordinal);
     }
 
     [Fact]

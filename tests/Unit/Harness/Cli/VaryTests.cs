@@ -21,6 +21,44 @@ public sealed class VaryTests : IDisposable
 
     public void Dispose() => _cli.Dispose();
 
+    [Theory]
+    [InlineData("--systems mongodb --vary client.write_concern=1,majority")]
+    [InlineData("--systems mongodb --vary write_concern=1,majority")]
+    [InlineData("--nodes mongodb://a/db?w=2 --vary write-concern=1,majority")]
+    [InlineData("--cluster attach -p mongodb.url=mongodb://a/db --vary write_concern=1,majority")]
+    public async Task A_client_setting_varies_on_started_and_on_running_stores(string typed)
+    {
+        var options = await OptionsAsync(typed.Split(' '));
+
+        Assert.Equal(["1", "majority"], options.Cells.Select(cell => cell.Single().ClientSettings["write_concern"]));
+        Assert.Equal("write_concern majority", options.Plan!.NameOf(1, 0));
+    }
+
+    [Theory]
+    [InlineData("--side", "redis://:hunter2@a", "--side", "postgres://me:hunter2@b/db")]
+    [InlineData("--side", "redis nodes=redis://:hunter2@a", "--side", "redis://b password=hunter2")]
+    [InlineData("--side", "redis://a p.redis.password=hunter2", "--side", "redis://b client-setting=password=hunter2")]
+    [InlineData("--vary", "nodes=redis://:hunter2@a;postgres://me@b/db?password=hunter2")]
+    public async Task A_password_reaches_the_client_but_no_label(params string[] words)
+    {
+        var options = await OptionsAsync(words);
+
+        Assert.All(options.Cells.SelectMany(cell => cell), run => Assert.Equal("hunter2", run.ClientSettings["password"]));
+        string[] labels = [.. options.Plan!.Sides, .. options.Plan.Axes.SelectMany(axis => axis.Values)];
+        Assert.DoesNotContain("hunter2", string.Concat(labels), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("password=hunter2,hunter3", "cannot vary")]
+    [InlineData("durability=os,fsync", "cannot change the durability")]
+    [InlineData("write_concern=1,majority", "has no setting")]
+    public async Task A_variation_that_cannot_apply_to_a_running_store_is_refused(string variation, string reason)
+    {
+        Assert.Equal(ExitCodes.Usage, await _cli.Run("compare", "--nodes", "redis://a", "--vary", variation));
+        Assert.Contains(reason, _cli.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter", _cli.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Every_side_runs_in_every_cell_with_the_options_that_are_its_own()
     {

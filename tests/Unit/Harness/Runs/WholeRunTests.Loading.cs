@@ -19,8 +19,8 @@ public sealed partial class WholeRunTests
         Assert.InRange(summary.Load.DurationNs, 500 * Milli, phase.EndNs - phase.StartNs - Second);
         var page = HtmlWriter.Write(RunDocument.Of(RunData.Load(directory.FullPath), withCharts: false));
         Assert.Matches("500 records in .*/s; mean .*, p99 ", page);
-        Assert.Matches(@"load  [1-9]\d* of 500 records", string.Join('\n', _view.Statuses.Select(StatusLine.Of)));
-        Assert.DoesNotContain(_view.Statuses, status => status is { Phase: PhaseNames.Steady, Records: not null });
+        Assert.Matches(@" [1-9]\d* of 500 records", string.Join('\n', _view.Statuses.Select(StatusLine.Of)));
+        Assert.DoesNotContain(_view.Statuses, status => status is { Seconds: > 0 and < 1, Records: not null });
     }
 
     [Fact]

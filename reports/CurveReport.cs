@@ -1,0 +1,71 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>Reports finished runs of any number of stores as curves of latency over goodput.</summary>
+public static class CurveReport
+{
+    /// <summary>Writes the page, the chart and its points. A run that is named twice counts once.</summary>
+    /// <param name="judge">Applies the current thresholds to a finished run.</param>
+    /// <param name="painter">Renders the PNG and SVG files, or null to skip them.</param>
+    public static ComparisonResult Write(
+        IReadOnlyList<RunGroup> groups, string outDirectory, Func<Summary, Summary> judge, ChartPainter? painter)
+    {
+        IEnumerable<(string Source, Findings Run)> named =
+            from source in groups
+            from run in source.Directories.Select(RunData.Load)
+            select (source.Name, new Findings(run with { Summary = judge(run.Summary) }));
+        (string Label, Findings Run)[] runs = [.. CurveLabels.Of([.. named.DistinctBy(r => r.Run.Run.Manifest.RunId)])];
+        if (LoadFigure.Of(runs) is not { } figure)
+        {
+            return new ComparisonResult("nothing to chart: none of these runs has usable measurements; see: harness list");
+        }
+
+        return ResultsException.Guard(outDirectory, () =>
+        {
+            ComparisonResult result = new(DocumentOf(figure, runs), outDirectory, LoadFigure.Name, painter);
+            return result with
+            {
+                Files = [.. result.Files, figure.WriteCsv(outDirectory)],
+                Runs = [.. runs.Select(each => each.Run.Run.Summary)],
+            };
+        });
+    }
+
+    private static Document DocumentOf(LoadFigure figure, (string Label, Findings Run)[] labelled)
+    {
+        Findings[] runs = [.. labelled.Select(each => each.Run)];
+        (string Word, Look? Look)? spoiled = ComparisonModel.Spoiled([], runs);
+        string conditions = SweepText.Conditions(runs);
+        return new Document(figure.Title, $"{figure.Title}, {Units.Count(runs.Length, "run")}: {SweepText.Verdicts(runs)}")
+        {
+            Subtitle = conditions, Word = spoiled?.Word ?? "MEASURED", Look = spoiled?.Look,
+            NeedsWord = spoiled is not null,
+            Remarks = [.. NoiseText.Cautions(runs.Select(run => run.Run.Summary))],
+            Blocks =
+            [
+                new Paragraphs([conditions.Replace(" · ", "; ", StringComparison.Ordinal)]) { In = Media.Brief },
+                new ChartBlock(figure.Draw()) { HasTitle = false },
+                new Section("Points", figure.PointTable(),
+                    new Paragraphs([.. Cautions(figure, runs).Distinct().Select(why => $"caution: {why}")], ParagraphStyle.Notes)),
+                Provenance.Runs(labelled),
+                Provenance.NotTested(runs),
+                Provenance.Of(runs[0].Run.Manifest, "Provenance of the first run"),
+            ],
+        };
+    }
+
+    /// <summary>Names the differences between curves that share a panel, and the runs that did not pass.</summary>
+    private static IEnumerable<string> Cautions(LoadFigure figure, Findings[] runs)
+    {
+        List<string> cautions = [];
+        foreach (IGrouping<string, LoadCurve> curves in figure.Curves.GroupBy(curve => curve.Workload))
+        {
+            RunData[] firsts = [.. curves.Select(curve => curve.Points[0].Runs[0].Run)];
+            Comparability found = Comparability.Of(firsts, firsts);
+            cautions.AddRange([.. found.Refusals, .. found.Cautions]);
+        }
+
+        return [.. cautions, .. Comparability.NotGood(runs.Select(run => run.Run))];
+    }
+}
