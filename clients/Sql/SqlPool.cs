@@ -173,10 +173,10 @@ internal sealed class SqlPool : IDisposable
     /// <summary>Opens a session. Returns null if the server refuses it although it has accepted others.</summary>
     private async Task<SqlSession?> TryOpenAsync(CancellationToken cancel)
     {
-        var session = new SqlSession(this, _source.CreateConnection());
+        SqlSession? session = null;
         try
         {
-            await session.Connection.OpenAsync(cancel).ConfigureAwait(false);
+            session = new SqlSession(this, await _source.OpenConnectionAsync(cancel).ConfigureAwait(false));
             var keepsStatements = await _dialect.SetUpAsync(session, _options, cancel).ConfigureAwait(false);
             session.Prepares = _prepares ?? keepsStatements;
             AvoidsPreparing = _prepares is null && !keepsStatements;
@@ -186,7 +186,7 @@ internal sealed class SqlPool : IDisposable
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            _ = session.CloseAsync();
+            _ = session?.CloseAsync();
             cancel.ThrowIfCancellationRequested();
             var fault = _dialect.FaultOf(e);
             var isEmpty = Volatile.Read(ref _open) == 0;
