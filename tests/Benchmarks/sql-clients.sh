@@ -15,8 +15,10 @@ cat >kv.lua <<'LUA'
 function thread_init()
   connection = sysbench.sql.driver():connect()
   local is_put = os.getenv("OPERATION") == "put"
-  statement = connection:prepare(is_put and "INSERT INTO testbed_kv VALUES (?, ?) ON DUPLICATE KEY UPDATE v = VALUES(v)"
-    or "SELECT CONCAT(@@read_only) NOT IN ('0', 'OFF'), (SELECT v FROM testbed_kv WHERE k = ?)")
+  local read_only = "CONCAT(@@read_only) NOT IN ('0', 'OFF')"
+  statement = connection:prepare(is_put
+    and "INSERT INTO testbed_kv VALUES (IF(~0 + (" .. read_only .. "), ?, NULL), ?) ON DUPLICATE KEY UPDATE v = VALUES(v)"
+    or "SELECT " .. read_only .. ", (SELECT v FROM testbed_kv WHERE k = ?)")
   key = statement:bind_create(sysbench.sql.type.CHAR, 8)
   value = is_put and statement:bind_create(sysbench.sql.type.CHAR, 1024)
   if value then statement:bind_param(key, value) else statement:bind_param(key) end
