@@ -31,7 +31,7 @@ public sealed class EmbeddedStoreTests : IDisposable
 
     public void Dispose() => _files.Dispose();
 
-    [Theory]
+    [Theory, Concurrent]
     [InlineData("fsync", false)]
     [InlineData("os", true)]
     public async Task Sqlite_loses_commits_at_a_power_failure_only_where_it_does_not_sync_them(string level, bool loses)
@@ -51,7 +51,7 @@ public sealed class EmbeddedStoreTests : IDisposable
         Assert.Empty(results.Orphans());
     }
 
-    [Fact]
+    [Fact, Concurrent]
     public async Task A_class_is_a_node_that_finds_its_directory_again_and_is_disposed_at_an_orderly_stop()
     {
         var system = StoreSpec.Embedded<SavedAtDisposal>().Description;
@@ -107,7 +107,7 @@ public sealed class EmbeddedStoreTests : IDisposable
         Assert.Contains("the file is locked", failure.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Concurrent]
     public async Task A_read_is_retried_after_a_transient_error()
     {
         var system = Script(Init + """

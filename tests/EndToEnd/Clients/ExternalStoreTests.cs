@@ -45,7 +45,7 @@ public sealed class ExternalStoreTests
         Assert.Equal((Outcome.Unknown, "too few replicas confirmed the write"), (put.Outcome, put.Reason));
     }
 
-    [Fact]
+    [Fact, Concurrent]
     public async Task A_client_of_redis_follows_the_primary_to_another_node()
     {
         RealStore.Require("redis-server", "redis-server");

@@ -118,7 +118,7 @@ public sealed class RunTests
         Assert.Equal("invalid", results.Run.ReadVerdict()!.Result);
     }
 
-    [Fact]
+    [Fact, Concurrent]
     public async Task A_run_that_fails_fast_heals_and_ends_at_the_first_violation()
     {
         using var results = new ResultsDirectory();

@@ -11,6 +11,7 @@ namespace Testbed.Tests.EndToEnd.Nodes;
 /// programs of the commit in their name: three nodes at level os, of ecc with k = 2, stopped by SIGTERM. Each
 /// was written until its log had been released up to a checkpoint, and a little more: <see cref="Expected"/>.
 /// </summary>
+[Concurrent]
 public sealed class StoredDataTests : IDisposable
 {
     private readonly ScratchDirectory _directory = new();
