@@ -20,6 +20,10 @@ internal sealed class StoreCall(KvOperation operation)
     /// <summary>The value that a compare-and-set expects, or null if the key must be absent.</summary>
     public byte[]? Expected { get; } = operation.ExpectsValue ? operation.Expected.ToArray() : null;
 
+    /// <summary>The records of a batch, which are not copied. Null for an operation on one key.</summary>
+    public IReadOnlyList<KvEntry>? Batch { get; } =
+        operation is BatchWrite { Records.Count: > 1 } batch ? batch.Records : null;
+
     public int ScanLimit { get; } = operation.ScanLimit;
 
     public int TimeoutMillis { get; } = (int)Math.Clamp(operation.TimeoutMicros / 1000, 1, int.MaxValue);

@@ -128,9 +128,9 @@ internal sealed class Explain(HistoryTexts? texts)
                 $"That result had been overwritten {Span(ageNanos ?? 0)} before the read began"),
             _ => (ViolationKind.LostAcknowledgedWrite, "That was the key's last read, and it does not reflect a newer write"),
         };
+        var unwritten = newer?.Process == SharedRecords.OtherProcess ? "No run deletes records." : "The result is the initial value.";
         return Make(kind, read, witness, ageNanos, null, $"{Sentence(read)} {why}: {proof}. "
-            + (origin is { } write ? $"The result comes from an earlier operation: {Clause(write)}."
-                : "The result is the initial value."),
+            + (origin is { } write ? $"The result comes from an earlier operation: {Clause(write)}." : unwritten),
             newer?.InvokeNanos);
     }
 

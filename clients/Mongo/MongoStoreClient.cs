@@ -6,7 +6,7 @@ using Testbed.Operations;
 namespace Testbed.Clients.Mongo;
 
 /// <summary>A MongoDB client that stores each key as a document. Only replica reads go to secondaries.</summary>
-internal sealed class MongoStoreClient : RoutingClient
+internal sealed class MongoStoreClient : RoutingClient, IBatchClient
 {
     private const string Collection = "testbed_kv";
 
@@ -80,8 +80,15 @@ internal sealed class MongoStoreClient : RoutingClient
             return (await ReadAsync(node, call, cancel).ConfigureAwait(false), null);
         }
 
-        var command = WriteOf(call).Add("writeConcern", _concerns.Write(call.TimeoutMillis));
-        var response = await RunAsync(node, command, call, isWrite: true, cancel).ConfigureAwait(false);
+        Task<BsonDocument> WriteAsync(BsonDocument command) =>
+            RunAsync(node, command.Add("writeConcern", _concerns.Write(call.TimeoutMillis)), call, isWrite: true, cancel);
+        if (call.Batch is not null)
+        {
+            var fault = await MongoBatches.WriteAsync(Collection, call, WriteAsync).ConfigureAwait(false);
+            return fault is null ? (new ClientAnswer(Outcome.Ok) { Node = node }, null) : (null, fault);
+        }
+
+        var response = await WriteAsync(WriteOf(call)).ConfigureAwait(false);
         if (response.TryGetValue("writeConcernError", out var concern))
         {
             return (null, MongoFaults.Unconfirmed(concern));

@@ -43,6 +43,9 @@ internal sealed partial class MySqlDialect : SqlDialect
 
     public override string Append => Upsert + "CONCAT(v, VALUES(v))";
 
+    // The check in the first row fails the whole statement on a read-only node.
+    public override string PutMany(string moreRows) => $"INSERT {Row}{moreRows} ON DUPLICATE KEY UPDATE v = VALUES(v)";
+
     public override string Begin(string level) => $"SET TRANSACTION ISOLATION LEVEL {level}; START TRANSACTION";
 
     public override StoreFault FaultOf(Exception exception) => MySqlFaults.Of(exception);

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Npgsql;
 using Testbed.Clients.Sql;
+using Testbed.Operations;
 
 namespace Testbed.Clients.Postgres;
 
@@ -29,6 +30,12 @@ internal sealed class PostgresDialect : SqlDialect
     public override string PutIfAbsent => Insert + "NOTHING";
 
     public override string Append => Insert + "UPDATE SET v = testbed_kv.v || excluded.v";
+
+    public override string PutMany(string moreRows) =>
+        $"INSERT INTO testbed_kv VALUES (?, ?){moreRows} ON CONFLICT (k) DO UPDATE SET v = excluded.v";
+
+    public override Task<bool> TryCopyAsync(SqlSession session, IReadOnlyList<KvEntry> records) =>
+        PostgresCopy.TryInsertAsync((NpgsqlConnection)session.Connection, records);
 
     public override string Begin(string level) => $"BEGIN ISOLATION LEVEL {level}";
 

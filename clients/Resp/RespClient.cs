@@ -11,7 +11,7 @@ namespace Testbed.Clients.Resp;
 /// <see cref="RespRoutes"/> for the exceptions. Writes are retried only after an error that proves they had no effect;
 /// see <see cref="RespFault"/>.
 /// </summary>
-internal sealed class RespClient : ExternalClient
+internal sealed class RespClient : ExternalClient, IBatchClient
 {
     public const string SentinelsSetting = "sentinels";
 
@@ -35,6 +35,7 @@ internal sealed class RespClient : ExternalClient
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _background;
     private volatile bool _wasAdmitted;
+    private volatile bool _isCluster;
     private long _repeats;
 
     public RespClient(ExternalClientOptions options)
@@ -81,6 +82,9 @@ internal sealed class RespClient : ExternalClient
         WaitSetting, SentinelsSetting, ServiceSetting, SentinelPasswordSetting, RoutingClient.DatabaseSetting,
         ExternalClientOptions.ReplicaReadsSetting, .. ClientSecurity.Settings,
     ];
+
+    /// <summary>Redis Cluster refuses commands whose keys are in different slots.</summary>
+    public bool AcceptsBatches => _wasAdmitted && !_isCluster;
 
     public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>
     {
@@ -185,6 +189,7 @@ internal sealed class RespClient : ExternalClient
 
     private bool IsUsable(RespRole role)
     {
+        _isCluster = role.Slots is not null;
         _wasAdmitted = true;
         if (role.Slots is null || _replicas == 0)
         {

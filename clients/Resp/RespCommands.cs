@@ -8,6 +8,7 @@ internal static class RespCommands
 {
     private static readonly byte[] Get = [.. "GET"u8], Set = [.. "SET"u8], Delete = [.. "DEL"u8];
     private static readonly byte[] SetIfAbsent = [.. "SETNX"u8], Eval = [.. "EVAL"u8], OneKey = [.. "1"u8];
+    private static readonly byte[] SetMany = [.. "MSET"u8];
 
     private static readonly byte[] Swap = """
         if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
@@ -20,6 +21,7 @@ internal static class RespCommands
     public static RespCall Send(RespConnection to, KvOperation it, long deadline, bool isAsked) => it.Kind switch
     {
         RequestKind.Get => to.Send(deadline, isAsked, Get, it.Key),
+        _ when it is BatchWrite { Records.Count: > 1 } batch => to.Send(deadline, isAsked, WordsOf(batch)),
         RequestKind.Put => to.Send(deadline, isAsked, Set, it.Key, it.Value),
         RequestKind.Delete => to.Send(deadline, isAsked, Delete, it.Key),
         _ when it.ExpectsValue => to.Send(deadline, isAsked, Eval, Swap, OneKey, it.Key, it.Expected, it.Value),
@@ -34,4 +36,8 @@ internal static class RespCommands
         (RequestKind.CompareAndSet, ':') => reply.Number == 0 ? Outcome.PreconditionFailed : Outcome.Ok,
         _ => null,
     };
+
+    private static ReadOnlyMemory<byte>[] WordsOf(BatchWrite batch) => batch.Kind == RequestKind.Put
+        ? [SetMany, .. batch.Records.SelectMany(record => new[] { record.Key, record.Value })]
+        : [Delete, .. batch.Records.Select(record => record.Key)];
 }

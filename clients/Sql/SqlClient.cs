@@ -9,7 +9,7 @@ namespace Testbed.Clients.Sql;
 /// A client that stores its keys in one table of a SQL database. Only replica reads go to standbys, because a standby
 /// cannot guarantee that a read sees every commit.
 /// </summary>
-internal sealed class SqlClient : RoutingClient
+internal sealed class SqlClient : RoutingClient, IBatchClient
 {
     private const string IsolationSetting = "isolation";
     private const string RepeatableRead = "REPEATABLE READ";
@@ -122,6 +122,8 @@ internal sealed class SqlClient : RoutingClient
                 RequestKind.Get => await GetAsync(session, call, cancel).ConfigureAwait(false),
                 RequestKind.Scan => await ScanAsync(session, call, cancel).ConfigureAwait(false),
                 RequestKind.Transaction => await TransactAsync(session, call, cancel).ConfigureAwait(false),
+                _ when call.Batch is not null =>
+                    await SqlBatches.WriteAsync(_dialect, session, call, cancel).ConfigureAwait(false),
                 _ => await WriteAsync(session, call, cancel).ConfigureAwait(false),
             };
             if (answer is { } found)

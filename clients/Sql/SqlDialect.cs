@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Testbed.Operations;
 
 namespace Testbed.Clients.Sql;
 
@@ -39,6 +40,13 @@ internal abstract class SqlDialect
 
     /// <summary>The statement that inserts a key and a value, or appends to the value.</summary>
     public abstract string Append { get; }
+
+    /// <summary>Returns the statement <see cref="Put"/> with further rows, each preceded by a comma.</summary>
+    public abstract string PutMany(string moreRows);
+
+    /// <summary>Inserts new records with the database's bulk protocol. Returns false if it inserted none.</summary>
+    public virtual Task<bool> TryCopyAsync(SqlSession session, IReadOnlyList<KvEntry> records) =>
+        Task.FromResult(false);
 
     /// <summary>Returns the statement that begins a transaction.</summary>
     public abstract string Begin(string level);

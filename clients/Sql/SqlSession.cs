@@ -33,9 +33,12 @@ internal sealed class SqlSession(SqlPool pool, DbConnection connection) : IDispo
     /// <summary>True if the connection must be closed after the current request.</summary>
     public bool IsRetired { get; set; }
 
-    public Task<SqlResult> RunAsync(string sql, object[] values, CancellationToken cancel)
+    public Task<SqlResult> RunAsync(string sql, object[] values, CancellationToken cancel) =>
+        AwaitAsync(ExecuteAsync(sql, values), cancel);
+
+    /// <summary>Waits for a statement that was just started on the connection.</summary>
+    public Task<T> AwaitAsync<T>(Task<T> statement, CancellationToken cancel)
     {
-        var statement = ExecuteAsync(sql, values);
         _statement = statement;
         return statement.WaitAsync(cancel);
     }

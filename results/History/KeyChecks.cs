@@ -109,11 +109,14 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
     public IEnumerable<HistoryOperation> OperationsOf(OperationStore operations, long key) =>
         (dataSet?.InferWrites(operations.Of(key)) ?? []).Concat(operations.Of(key));
 
-    /// <summary>Removes the inferred writes from the counts, which describe the run's own operations.</summary>
-    public CheckCounts WithoutInferred(CheckCounts counts) => counts with
+    /// <summary>
+    /// Removes the inferred writes from the counts, which describe the run's own operations. Lost writes may include
+    /// loaded records, and must not outnumber the acknowledged ones.
+    /// </summary>
+    public CheckCounts WithoutInferred(CheckCounts counts) => dataSet is null ? counts : counts with
     {
         Operations = counts.Operations - _inferredSettled - _inferredUnknown,
-        AcknowledgedWrites = Math.Max(0, counts.AcknowledgedWrites - _inferredSettled),
+        AcknowledgedWrites = Math.Max(counts.LostWrites, counts.AcknowledgedWrites - _inferredSettled),
         IndefiniteWrites = Math.Max(0, counts.IndefiniteWrites - _inferredUnknown),
         IndefiniteSeen = Math.Max(0, counts.IndefiniteSeen - _inferredUnknown),
     };

@@ -23,7 +23,10 @@ internal static class LoadCommand
             "harness load --nodes redis://127.0.0.1:6379 --data-set users --remove");
         Flag[] flags =
         [
-            Flags.DataSet with { Help = "Name of the data set." }, Flags.Strategy, Flags.Nodes, Flags.Cluster,
+            Flags.DataSet with { Help = "Name of the data set." },
+            Flags.Nodes with { Help = "URL of the store, or the node addresses for --cluster attach.", DefaultText = null },
+            Flags.Strategy with { Help = "Name or description file of the store.", DefaultText = "from the URL, or a built-in store" },
+            Flags.Cluster with { Help = "Must be attach if --nodes is not a URL.", DefaultText = "attach with a URL" },
             Flags.ClientSetting, Flags.Certificates, Flags.Records, Flags.ValueSize,
             Flags.Workload with { Help = "Workload or property file that gives the number, size and names of the records." },
             Flags.Properties,

@@ -43,6 +43,11 @@ internal static class ReplicaCheck
                 cluster.Count == 1 ? "there is only one node" : "the client cannot query individual nodes");
         }
 
+        if (options.DataSet is not null && load.Own.WrittenKeyCount == 0)
+        {
+            return ReplicaComparison.NotCompared("the run wrote no record");
+        }
+
         if (options.Context.HasSilentReplicas)
         {
             return ReplicaComparison.NotCompared("only one node answered reads in the trial round");

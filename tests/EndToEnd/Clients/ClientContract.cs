@@ -1,5 +1,6 @@
 using System.Text;
 using Testbed.Client;
+using Testbed.Clients;
 using Testbed.Operations;
 
 namespace Testbed.Tests.EndToEnd.Clients;
@@ -19,6 +20,11 @@ internal static class ClientContract
         }
 
         await CanCarryOutManyAtOnceAsync(client);
+        if (client is IBatchClient { AcceptsBatches: true })
+        {
+            await CanWriteBatchesAsync(client);
+        }
+
         if (canScan)
         {
             await CanScanAsync(client);
@@ -42,6 +48,26 @@ internal static class ClientContract
         await SucceedsAsync(client.DeleteAsync(Bytes("key"), WaitTimeout));
         Assert.Equal(Outcome.NotFound, (await client.GetAsync(Bytes("key"), WaitTimeout)).Outcome);
         Assert.True((await client.DeleteAsync(Bytes("key"), WaitTimeout)).Outcome is Outcome.Ok or Outcome.NotFound);
+    }
+
+    private static async Task CanWriteBatchesAsync(IKvClient client)
+    {
+        await SendAsync(RequestKind.Put, "old", "batch1", "batch2", "batch3");
+        await SendAsync(RequestKind.Put, "new", "batch0", "batch1", "batch4");
+        await SendAsync(RequestKind.Delete, "", "batch3", "batch5");
+
+        await HasAsync(client, Bytes("batch1"), Bytes("new"));
+        await HasAsync(client, Bytes("batch2"), Bytes("old"));
+        await HasAsync(client, Bytes("batch4"), Bytes("new"));
+        Assert.Equal(Outcome.NotFound, (await client.GetAsync(Bytes("batch3"), WaitTimeout)).Outcome);
+        await SendAsync(RequestKind.Delete, "", "batch0", "batch1", "batch2", "batch4");
+
+        async Task SendAsync(RequestKind kind, string value, params string[] keys)
+        {
+            KvEntry[] records = [.. keys.Select(key => new KvEntry(Bytes(key), Bytes(value)))];
+            var answer = await new BatchWrite(kind, records, WaitTimeout).SendAsync(client);
+            Assert.True(answer.Outcome == Outcome.Ok, answer.Reason);
+        }
     }
 
     private static async Task CanCompareAndSetAsync(IKvClient client)

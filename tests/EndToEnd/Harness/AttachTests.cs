@@ -102,6 +102,31 @@ public sealed class AttachTests : IDisposable
         }
     }
 
+    [Fact, Concurrent]
+    public async Task Runs_with_generators_and_scans_share_a_data_set_whose_removal_leaves_nothing()
+    {
+        await using var cluster = await RunningCluster.StartAsync("raft", _directory);
+        string[] load = ["load", "--cluster", "attach", "--nodes", string.Join(',', cluster.Addresses), "--data-set", "d"];
+        using var results = new ResultsDirectory();
+
+        await SucceedsAsync(HarnessProcess.RunAsync([.. load, "--records", "200"]));
+        await Task.WhenAll(
+            SucceedsAsync(cluster.RunAsync(results, "--data-set", "d", "--workload", "a", "--generators", "2")),
+            SucceedsAsync(cluster.RunAsync(results, "--data-set", "d", "--workload", "e", "-p", "updateproportion=1")));
+        await SucceedsAsync(HarnessProcess.RunAsync([.. load, "--remove"]));
+
+        await using var client = NodeTests.Connect("raft", cluster.Addresses);
+        var left = await client.ScanAsync(default, 10, TimeSpan.FromSeconds(20));
+        Assert.Equal(Outcome.Ok, left.Outcome);
+        Assert.Empty(left.Entries!);
+
+        static async Task SucceedsAsync(Task<(int ExitCode, string Out, string Error)> command)
+        {
+            var (exitCode, output, error) = await command;
+            Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
+        }
+    }
+
     /// <summary>Five node processes that no harness started.</summary>
     private sealed class RunningCluster(string[] addresses, StartedNode[] processes) : IAsyncDisposable
     {

@@ -88,7 +88,7 @@ internal sealed record DataSet(
         }
     }
 
-    /// <summary>Adds or updates a writer. If the list is full, an old writer is dropped, preferably an idle one.</summary>
+    /// <summary>Adds or updates a writer. A full list drops an old writer, preferably an idle one.</summary>
     public DataSet With(DataSetWriter writer)
     {
         var writers = Writers.Select(other => other.Id == writer.Id ? writer : other).ToList();

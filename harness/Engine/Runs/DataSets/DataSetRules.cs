@@ -6,7 +6,7 @@ using static Testbed.Harness.UsageException;
 
 namespace Testbed.Harness.Runs.DataSets;
 
-/// <summary>Decides whether a workload can run on a data set, and fills in the options that the data set implies.</summary>
+/// <summary>Decides whether a workload can run on a data set, and fills in the options that it implies.</summary>
 internal static class DataSetRules
 {
     private static readonly string[] KeyProperties = ["insertorder", "zeropadding"];

@@ -60,7 +60,7 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
             notes.Add("WARNING: the end of the run was not recorded in the store: " + e.Message);
         }
 
-        if (latest.Writers.Any(MayHaveOverlapped))
+        if (latest.Writers.Concat(set.Writers).Any(MayHaveOverlapped))
         {
             notes.Add("another run on the data set overlapped this one, or was killed shortly before; "
                 + "its load may have affected the measurements");

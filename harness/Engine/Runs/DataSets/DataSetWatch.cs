@@ -5,8 +5,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs.DataSets;
 
 /// <summary>
-/// Adapts the streaming check of <c>--fail-fast</c>, which starts from an empty store, to a data set. A settled value is
-/// presented as the initial absence. Reads of other foreign values are left to the check of the whole history.
+/// Adapts the streaming check of <c>--fail-fast</c>, which starts from an empty store, to a data set. A settled value
+/// is presented as the initial absence. Reads of other foreign values are left to the check of the whole history.
 /// </summary>
 internal sealed class DataSetWatch(
     SharedRecords shared, bool allowsMisses, Func<HistoryEvent, StreamingViolation?> watch)

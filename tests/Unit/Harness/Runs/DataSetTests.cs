@@ -73,7 +73,8 @@ public sealed class DataSetTests : IDisposable
         await RunAsync(VerdictKind.Valid, "--workload a");
         var before = late.Values.Sum(queue => queue.Count);
 
-        _store.Write = (key, value) => late.TryGetValue(key, out var queue) && queue.TryDequeue(out var old) ? old : value;
+        _store.Write = (key, value) =>
+            late.TryGetValue(key, out var queue) && queue.TryDequeue(out var old) ? old : value;
         await RunAsync(VerdictKind.Valid, "--workload a --fail-fast true");
 
         Assert.True(late.Values.Sum(queue => queue.Count) < before);
@@ -215,7 +216,7 @@ public sealed class DataSetTests : IDisposable
     private Task<string> RemoveAsync(bool force = false) =>
         DataSetRemover.RemoveAsync(Options(""), View, force, Cancel);
 
-    /// <summary>Executes a run, and requires the verdict from the run and from a check of its history file alone.</summary>
+    /// <summary>Executes a run, and requires the verdict from it and from a check of its history file.</summary>
     private async Task<Summary> RunAsync(VerdictKind expected, string options)
     {
         var run = await RunExecutor.MakeAsync(Options(options), View, Cancel);
