@@ -4,7 +4,7 @@ using Testbed.Operations;
 
 namespace Testbed.Clients.Postgres;
 
-/// <summary>Inserts records with <c>COPY</c>. It is one statement, so it is atomic and works through a pooler.</summary>
+/// <summary>Inserts records with <c>COPY</c>, which is atomic and works through a pooler.</summary>
 internal static class PostgresCopy
 {
     /// <summary>Returns false, and inserts nothing, if a key exists or the server has no binary COPY.</summary>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Testbed.Client;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Reports;
@@ -29,7 +30,17 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
         await using var store = await DataSetStore.ConnectAsync(options, cancel).ConfigureAwait(false);
         var set = await store.ReadAsync(cancel).ConfigureAwait(false)
             ?? throw new UsageException($"the store has no data set '{store.Name}'; nothing was removed", Flags.DataSet);
-        set = await store.BeginRemovalAsync(set, RequireUnused, cancel).ConfigureAwait(false);
+        try
+        {
+            set = await store.BeginRemovalAsync(set, RequireUnused, cancel).ConfigureAwait(false);
+        }
+        catch (AttachException e)
+        {
+            // A full store accepts only deletes. No run may find a description whose records are partly gone.
+            await store.DeleteAsync(set, cancel).ConfigureAwait(false);
+            view.Note($"{e.Message}; its description was deleted first, so an interruption leaves keys that begin with '{set.Prefix}'");
+        }
+
         foreach (var writer in set.Writers)
         {
             if (writer.InsertsFrom is { } first)
@@ -43,7 +54,7 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
         var records = new DataSetRemover(store, set.KeysOf(), view);
         var end = await records.FindEndAsync(set.Load.Records, set.Records, cancel).ConfigureAwait(false);
         await records.DeleteAsync(0, end, cancel).ConfigureAwait(false);
-        await store.EndRemovalAsync(cancel).ConfigureAwait(false);
+        await store.DeleteAsync(set, cancel).ConfigureAwait(false);
         return $"removed data set '{store.Name}' with its {Units.Count(end, "record")}";
 
         void RequireUnused(DataSet stored) => UsageException.ThrowIf(

@@ -76,19 +76,15 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
         },
         cancel);
 
-    public async Task EndRemovalAsync(CancellationToken cancel)
+    /// <summary>Deletes the description of a data set, if it still exists.</summary>
+    public async Task DeleteAsync(DataSet set, CancellationToken cancel)
     {
         // Confirm by reading, because a server that lacks the delete route also responds with "not found".
         var since = Stopwatch.StartNew();
-        while (true)
+        while (await ReadAsync(cancel).ConfigureAwait(false) is { } stored && stored.Prefix == set.Prefix)
         {
-            var result = await client.DeleteAsync(Key, Timeout).ConfigureAwait(false);
-            if (await ReadAsync(cancel).ConfigureAwait(false) is not { IsBeingRemoved: true })
-            {
-                return;
-            }
-
-            await PauseAsync(since, result.Reason ?? "deleted keys can still be read", cancel).ConfigureAwait(false);
+            var deleted = await client.DeleteAsync(Key, Timeout).ConfigureAwait(false);
+            await PauseAsync(since, deleted.Reason ?? "deleted keys can still be read", cancel).ConfigureAwait(false);
         }
     }
 

@@ -189,6 +189,18 @@ public sealed class DataSetTests : IDisposable
         Assert.Equal(6, _store.Values.Count);
     }
 
+    [Slow]
+    [Fact]
+    public async Task A_data_set_can_be_removed_from_a_store_that_it_has_filled()
+    {
+        await LoadAsync("--records 5");
+        _store.IsFull = true;
+
+        await RemoveAsync();
+
+        Assert.Empty(_store.Values);
+    }
+
     [Fact]
     public async Task The_list_of_writers_is_bounded_and_keeps_the_loader_and_the_latest_run()
     {
@@ -243,6 +255,8 @@ public sealed class DataSetTests : IDisposable
     {
         public ConcurrentDictionary<string, byte[]> Values { get; set; } = [];
 
+        public bool IsFull { get; set; }
+
         /// <summary>Chooses the value that the write of a record stores.</summary>
         public Func<string, byte[], byte[]> Write { get; set; } = (_, value) => value;
 
@@ -253,6 +267,11 @@ public sealed class DataSetTests : IDisposable
 
         public Task WriteAsync(string key, byte[] value, CancellationToken cancel)
         {
+            if (IsFull)
+            {
+                throw new OperationFailedException("out of memory");
+            }
+
             Values[key] = key == Description ? value : Write(key, value);
             return Task.CompletedTask;
         }
@@ -261,6 +280,6 @@ public sealed class DataSetTests : IDisposable
 
         public Task<bool> CompareAndSetAsync(string key, byte[]? expected, byte[] value, CancellationToken cancel) =>
             Task.FromResult(Values.TryGetValue(key, out var stored) && stored.AsSpan().SequenceEqual(expected)
-                && Values.TryUpdate(key, value, stored));
+                && !IsFull && Values.TryUpdate(key, value, stored));
     }
 }
