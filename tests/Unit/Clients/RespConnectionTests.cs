@@ -170,8 +170,8 @@ public sealed class RespConnectionTests : IDisposable
         using var slow = new ScriptedPeer();
         var heard = new TaskCompletionSource<RespRole>();
         using var node = new RespNode(
-            slow.Address, 0, new ClientSecurity(new ExternalClientOptions { Nodes = [], Seed = 1 }), heard.TrySetResult,
-            () => { }, slow.Timeout);
+            slow.Address, 0, new RespLogin(new ExternalClientOptions { Nodes = [], Seed = 1 }), heard.TrySetResult,
+            _ => { }, slow.Timeout);
 
         await slow.ExpectAsync(Asking + Asking);
         await slow.WriteAsync(Answer + Answer);
