@@ -6,6 +6,9 @@ public static class SeriesJudge
     /// <summary>The minimum number of main rounds for a pass: two ABBA sequences.</summary>
     public const int MinGateRounds = 4;
 
+    /// <summary>The number of kill rounds that a comparison runs before its second main round.</summary>
+    public const int MinKillRounds = 4;
+
     /// <summary>
     /// The minimum number of main rounds in a comparison. Fewer can agree by chance and give a misleadingly narrow
     /// interval.
@@ -66,6 +69,11 @@ public static class SeriesJudge
             return share.Kind == RoundKind.Main ? Urgency.FirstRound : Urgency.None;
         }
 
+        if (share is { Kind: RoundKind.Kill, Done: < MinKillRounds })
+        {
+            return Urgency.FewKillRounds;
+        }
+
         bool hasOpenCheck = state.Candidates.SelectMany(samples => samples.Checks)
             .Any(check => check.Round == share.Kind && check.State == FailState.Open);
         if (hasOpenCheck || share.Done < Math.Max(share.Planned, share.Required))
@@ -73,14 +81,11 @@ public static class SeriesJudge
             return share.Kind == RoundKind.Soak ? Urgency.LongRound : Urgency.Precision;
         }
 
-        if (share.Kind != RoundKind.Main)
-        {
-            return Urgency.None;
-        }
-
-        IEnumerable<MetricOutcome> outcomes =
-            state.Candidates.SelectMany(samples => PairedComparison.Compare(samples.Metrics, state.Rules));
-        return share.Done < MinComparisonRounds || outcomes.Any(NeedsPairs) ? Urgency.Precision : Urgency.None;
+        IEnumerable<MetricOutcome> outcomes = state.Candidates
+            .SelectMany(samples => PairedComparison.Compare(samples.Metrics, state.Rules))
+            .Where(outcome => outcome.Metric.Round == share.Kind);
+        bool hasFew = share is { Kind: RoundKind.Main, Done: < MinComparisonRounds };
+        return hasFew || outcomes.Any(NeedsPairs) ? Urgency.Precision : Urgency.None;
     }
 
     private static bool NeedsPairs(MetricOutcome outcome) =>

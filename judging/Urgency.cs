@@ -20,6 +20,9 @@ internal enum Urgency
     /// <summary>There are too few main rounds for a pass.</summary>
     FewMainRounds,
 
+    /// <summary>A comparison has too few kill rounds for a verdict on the failover.</summary>
+    FewKillRounds,
+
     /// <summary>A metric looks clearly worse, so a few more pairs may end the series.</summary>
     Suspicion,
 

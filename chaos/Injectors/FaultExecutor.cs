@@ -44,7 +44,14 @@ public sealed class FaultExecutor(
     /// <summary>
     /// The end time of the phase, on the run's clock. Both active faults and waits for trigger events end by this time.
     /// </summary>
-    public long EndNanos { get; init; } = long.MaxValue;
+    public long EndNanos { get => field + HeldNanos; init; } = long.MaxValue;
+
+    /// <summary>
+    /// Makes the plan wait for failovers and recoveries. Requires <see cref="EndNanos"/>. If null, times are fixed.
+    /// </summary>
+    public ScheduleHold? Hold { get; init; }
+
+    private long HeldNanos => Hold?.HeldNanos ?? 0;
 
     /// <summary>The current record of each fault, ordered by id. Faults that are not due yet are omitted.</summary>
     public IReadOnlyList<FaultRecord> Records
@@ -60,12 +67,17 @@ public sealed class FaultExecutor(
 
     /// <summary>
     /// Runs the whole plan. Cancellation leaves active faults in place, so always call <see cref="HealAllAsync"/>
-    /// afterwards.
+    /// afterwards. With a <see cref="Hold"/>, completes only at the postponed end of the phase.
     /// </summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         // Faults run concurrently, so that a slow restart does not delay the next fault.
         await Task.WhenAll(plan.Faults.Select(f => RunOneAsync(f, cancel))).ConfigureAwait(false);
+        if (Hold is not null)
+        {
+            await WaitUntilAsync(EndNanos, cancel).ConfigureAwait(false);
+            await AwaitRecoveryAsync(long.MaxValue, cancel).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Heals all active faults concurrently. Call it after <see cref="RunAsync"/> has completed.</summary>
@@ -79,7 +91,9 @@ public sealed class FaultExecutor(
 
     private async Task RunOneAsync(PlannedFault fault, CancellationToken cancel)
     {
-        await WaitUntilAsync(originNanos + fault.AtNanos, cancel).ConfigureAwait(false);
+        await WaitUntilAsync(() => originNanos + fault.AtNanos + HeldNanos, cancel).ConfigureAwait(false);
+        await AwaitRecoveryAsync(fault.AtNanos, cancel).ConfigureAwait(false);
+        fault = fault.Later(HeldNanos);
         var record = fault.Trigger is { } trigger
             ? await ApplyAtEventAsync(fault, trigger, cancel).ConfigureAwait(false)
             : await ApplyAsync(Request(fault), null, null, cancel).ConfigureAwait(false);
@@ -89,10 +103,43 @@ public sealed class FaultExecutor(
         }
 
         await WaitUntilAsync(heal, cancel).ConfigureAwait(false);
+        if (AwaitsSuccessor(fault))
+        {
+            await Hold!.AwaitSuccessorAsync(cancel).ConfigureAwait(false);
+            var waited = nowNanos() - heal;
+            heal += waited;
+            record = record with { HealRequestedNanos = heal, PlannedHealNanos = record.PlannedHealNanos + waited };
+            Update(record);
+        }
+
         // Never schedule healing before the fault was observed. A restart has zero duration, so it is healed as soon as
         // the node has stopped.
         var wanted = Math.Max(heal, record.ObservedNanos ?? 0);
         await HealAsync(record with { HealRequestedNanos = wanted }, cancel).ConfigureAwait(false);
+    }
+
+    private bool AwaitsSuccessor(PlannedFault fault) =>
+        Hold is { HasSuccessor: not null } && fault.Kind is { TakesAway: true, EndsAtOnce: false };
+
+    /// <summary>
+    /// Waits for the recovery from the faults that the plan heals by the given time, unless an earlier fault has
+    /// already waited for them.
+    /// </summary>
+    private Task AwaitRecoveryAsync(long atNanos, CancellationToken cancel)
+    {
+        if (Hold is null)
+        {
+            return Task.CompletedTask;
+        }
+
+        var previous = plan.Faults.Select(each => each.AtNanos).Where(at => at < atNanos).DefaultIfEmpty().Max();
+        var healed = plan.Faults
+            .Where(each => each.Kind.TakesAway && each.HealAtNanos > previous && each.HealAtNanos <= atNanos)
+            .Select(each => each.Id).ToList();
+        return Hold.AwaitRecoveryAsync(() => healed.Except(Failed()), cancel);
+
+        IEnumerable<int> Failed() =>
+            Records.Where(r => r.State is FaultState.NotApplied or FaultState.NotHealed).Select(r => r.Fault.Id);
     }
 
     private FaultRecord Request(PlannedFault fault) => new()
@@ -220,7 +267,8 @@ public sealed class FaultExecutor(
             };
         }
 
-        Update(record);
+        // If the healing waits for a successor, its time is not known yet.
+        Update(AwaitsSuccessor(record.Fault) ? record with { HealRequestedNanos = null } : record);
         RaiseIf(record.State == FaultState.Applied, EventKind.FaultStart, record);
         return record;
     }
@@ -239,7 +287,8 @@ public sealed class FaultExecutor(
             // further.
             var repetition = plan.Faults
                 .Where(next => next.Kind == record.Fault.Kind && next.Target == record.Fault.Target)
-                .Select(next => originNanos + next.AtNanos).Where(at => at >= heal).DefaultIfEmpty(EndNanos).Min();
+                .Select(next => originNanos + next.AtNanos + HeldNanos)
+                .Where(at => at >= heal).DefaultIfEmpty(EndNanos).Min();
             return record with { HealRequestedNanos = Math.Min(heal + delay, Math.Min(repetition, EndNanos)) };
         }
 
@@ -365,10 +414,12 @@ public sealed class FaultExecutor(
         }
     }
 
-    private async Task WaitUntilAsync(long atNanos, CancellationToken cancel)
+    private Task WaitUntilAsync(long atNanos, CancellationToken cancel) => WaitUntilAsync(() => atNanos, cancel);
+
+    private async Task WaitUntilAsync(Func<long> atNanos, CancellationToken cancel)
     {
         // Wait in steps, because one long delay would drift from the run's clock.
-        for (var left = atNanos - nowNanos(); left > 0; left = atNanos - nowNanos())
+        for (var left = atNanos() - nowNanos(); left > 0; left = atNanos() - nowNanos())
         {
             var delay = TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerMillisecond, ((left - 1) / 100) + 1));
             await Task.Delay(delay < LongestDelay ? delay : LongestDelay, _time, cancel)

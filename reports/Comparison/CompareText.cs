@@ -16,7 +16,9 @@ internal static class CompareText
                 : $"; too many operations failed for {string.Join(", ", unanswered)}")
             + Rules(model)
             + (spoiled == 0 ? "" : $"; {spoiled} of {model.Runs.Count()} runs had problems, see the cautions");
-        return Finding(model) + (clauses.Length == 0 && model.Pairs >= PairedComparison.MinPairs ? "." : clauses);
+        string opening = FailoverSummary.Of(model) is { } failover ? failover.Sentences + " " : "";
+        return opening + Finding(model)
+            + (clauses.Length == 0 && model.Pairs >= PairedComparison.MinPairs ? "." : clauses);
     }
 
     /// <summary>Returns a metric's label without commas, for use in a comma-separated list.</summary>
@@ -45,7 +47,7 @@ internal static class CompareText
             MetricVerdict stored = model.Outcomes
                 .FirstOrDefault(o => o.Metric.Key == "stored_payload_per_logical")?.Verdict
                 ?? MetricVerdict.Inconclusive;
-            return $"{who}, no verdict"
+            return (model.HasKillRounds ? "The runs without kills are too few for a verdict" : $"{who}, no verdict")
                 + (facts.Length == 0 ? "" : ": " + facts)
                 + (stored == MetricVerdict.Inconclusive ? "" : $"; stored bytes (an exact count): {Word(stored)}");
         }

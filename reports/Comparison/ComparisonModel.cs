@@ -58,7 +58,7 @@ internal sealed class ComparisonModel
 
     /// <summary>The metrics as <c>compare.csv</c> names them.</summary>
     public IEnumerable<Metric> MetricsOfFile =>
-        pairs.Contains(RoundKind.Kill) ? Metrics.SelectMany(RoundMetrics.WithAndWithoutKills) : Metrics;
+        HasKillRounds ? Metrics.SelectMany(RoundMetrics.WithAndWithoutKills) : Metrics;
 
     public IReadOnlyList<MetricOutcome> Outcomes { get; }
 
@@ -92,7 +92,7 @@ internal sealed class ComparisonModel
         {
             CheckScope.EachKind => pairs.Select(kind => In(kind.Key)),
             CheckScope.AllRounds => [new(check, margin, RoundKind.Main, pairs.SelectMany(kind => kind))],
-            CheckScope.FollowerKill => [In(pairs.Contains(RoundKind.Kill) ? RoundKind.Kill : RoundKind.Main)],
+            CheckScope.FollowerKill => [In(HasKillRounds ? RoundKind.Kill : RoundKind.Main)],
             CheckScope.LeaderKill => [In(RoundKind.LeaderKill)],
             _ when Rules.HasBudget || Soaks.Any() => [In(RoundKind.Soak)],
 
@@ -109,6 +109,8 @@ internal sealed class ComparisonModel
 
     public IEnumerable<RunPair> MainPairs => pairs[RoundKind.Main];
 
+    public bool HasKillRounds => pairs.Contains(RoundKind.Kill);
+
     public bool IsSliced => MainPairs.First().IsSliced;
 
     /// <summary>The stalls of all operations. If they are split by victim, the leader comes first.</summary>
@@ -117,10 +119,18 @@ internal sealed class ComparisonModel
 
     /// <summary>The numbers of pairs, in the words that all outputs use.</summary>
     public string PairCount => Units.Count(Pairs, "pair") + " of runs"
-        + (pairs.Contains(RoundKind.Kill) ? $", and {pairs[RoundKind.Kill].Count()} more with kills" : "");
+        + (HasKillRounds ? $", and {pairs[RoundKind.Kill].Count()} more with kills" : "");
 
-    public IEnumerable<RunPair> PairsOf(Metric metric) =>
-        pairs[metric.Round].Where(pair => metric.KillsLeader is null || pair.KillsLeader == metric.KillsLeader);
+    public IEnumerable<RunPair> PairsOf(Metric metric)
+    {
+        // A comparison restarts a leader as soon as it has a successor, so its degraded phase is only the election.
+        if (metric is { IsDegraded: true, Round: RoundKind.Kill } && !Rules.IsGate)
+        {
+            return pairs[metric.Round].Where(pair => pair.KillsLeader != true);
+        }
+
+        return pairs[metric.Round].Where(pair => metric.KillsLeader is null || pair.KillsLeader == metric.KillsLeader);
+    }
 
     /// <summary>
     /// Estimates how many more operations per side the metric needs to reach its target precision. Returns null if it
@@ -129,7 +139,8 @@ internal sealed class ComparisonModel
     public long? OperationsLacking(MetricOutcome outcome)
     {
         Metric metric = MetricOf(outcome);
-        if (metric.Precision is not double precision || outcome.PairsLacking(precision) is not int lacking)
+        if (metric is not { Precision: double precision, IsOfFaults: false }
+            || outcome.PairsLacking(precision) is not int lacking)
         {
             return null;
         }
@@ -172,6 +183,9 @@ internal sealed class ComparisonModel
 
     public string IntervalNote => Pairs switch
     {
+        < PairedComparison.MinPairs when HasKillRounds =>
+            $"rows without kills have only {Units.Count(Pairs, "pair")}, and a verdict needs "
+            + $"{PairedComparison.MinPairs}; use a longer --budget, or leave out --kill.",
         <= 1 => $"one pair: no interval. Run more pairs ({HowToGet(4)}) for a verdict on timings; "
             + "stored bytes are exact and get a verdict if all pairs agree.",
         < PairedComparison.MinPairs =>

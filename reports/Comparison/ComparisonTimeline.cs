@@ -161,12 +161,10 @@ internal sealed class ComparisonTimeline
         ];
     }
 
-    private string Victim(Overlay overlay) => overlay.Stall is null ? "" : model.MetricOf(overlay.Stall).KillsLeader switch
-    {
-        true => ", leader killed",
-        false => ", follower killed",
-        null => "",
-    };
+    /// <summary>Returns the part of the stall's label that names the killed role, if it has one.</summary>
+    private string Victim(Overlay overlay) =>
+        overlay.Stall is { } stall && model.MetricOf(stall).Parent is { } whole
+            ? stall.Metric.Label[whole.Label.Length..] : "";
 
     /// <summary>The runs of one column.</summary>
     /// <param name="Stall">The row of the table that the runs measure, or null if there is none.</param>

@@ -17,9 +17,9 @@ internal static class KeyMetrics
         ];
         MetricOutcome?[] wanted =
         [
+            .. model.Stalls.Take(1), model.Find(RoundMetrics.CatchUp),
             model.Find(Metrics.Memory), stored, model.Find(Metrics.TotalCpu) ?? model.Find(Metrics.NodeCpu),
-            Goodput(model), model.Find(Metrics.HitRatio), .. latencies, .. model.Stalls.Take(1),
-            model.Find(RoundMetrics.CatchUp),
+            Goodput(model), model.Find(Metrics.HitRatio), .. latencies,
         ];
         MetricOutcome[] rows = [.. wanted.OfType<MetricOutcome>()];
         MetricOutcome?[] dispensable = [stored, .. latencies.Where(o => o.Metric.IsTail).Reverse()];

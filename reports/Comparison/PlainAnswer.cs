@@ -8,8 +8,10 @@ internal static class PlainAnswer
     /// <summary>Returns the summary without a final period, so that the caller can append clauses.</summary>
     public static string Of(ComparisonModel model)
     {
+        // The headline has already stated the first stall if it opens with the failover.
+        bool isStated = FailoverSummary.Of(model) is not null;
         MetricOutcome[] quoted =
-            [.. model.Stalls.Where((o, i) => i == 0 || o.Verdict is MetricVerdict.Better or MetricVerdict.Worse)];
+            [.. model.Stalls.Where((o, i) => i == 0 ? !isStated : IsChanged(o))];
         return Changes(model) + (Stalls(model, quoted) is { } stalls ? ". " + stalls : "");
     }
 
@@ -30,10 +32,12 @@ internal static class PlainAnswer
             return null;
         }
 
+        string instead = model.Sides.Where(side => !side.Run.Run.Manifest.SystemFacts.HasLeader)
+            .Select(side => $" (any node of {side.Side})").FirstOrDefault("");
         string cause = model.MetricOf(first).KillsLeader switch
         {
-            true => "Killing the leader stalls",
-            false => "Killing a follower stalls",
+            true => $"Killing the leader{instead} stalls",
+            false => $"Killing a follower{instead} stalls",
             null => "The faults stall",
         };
         return $"{cause} clients for {Values(model, first)}{Doubt(first)}" + string.Concat(
@@ -100,6 +104,9 @@ internal static class PlainAnswer
 
         return outcome.Ratio is null ? name : $"{name} ({Units.Times(outcome.Ratio)})";
     }
+
+    private static bool IsChanged(MetricOutcome outcome) =>
+        outcome.Verdict is MetricVerdict.Better or MetricVerdict.Worse;
 
     private static string Doubt(MetricOutcome outcome) =>
         outcome.Verdict == MetricVerdict.Inconclusive ? " (inconclusive)" : "";

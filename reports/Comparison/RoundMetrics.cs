@@ -11,25 +11,14 @@ internal sealed record RunPair(Findings Baseline, Findings Candidate)
     /// Whether a kill hit the leader. Null if neither side has a known leader, nothing was killed, or the sides differ.
     /// </summary>
     public bool? KillsLeader { get; } =
-        new[] { KilledLeader(Baseline.Run), KilledLeader(Candidate.Run) }.OfType<bool>().Distinct().ToList()
+        new[] { LeaderKills.AreIn(Baseline.Run), LeaderKills.AreIn(Candidate.Run) }.OfType<bool>().Distinct().ToList()
             is [var same] ? same : null;
 
     public bool IsSliced => Baseline.Run.Summary.Slices is not null && Candidate.Run.Summary.Slices is not null;
 
     /// <summary>Returns true if the fault with this id killed the leader of either side.</summary>
     public bool IsLeaderKill(int id) =>
-        LeaderKills(Baseline.Run).Concat(LeaderKills(Candidate.Run)).Any(kill => kill.Id == id);
-
-    private static bool? KilledLeader(RunData run) =>
-        Kills(run).Any() && Leaders(run).Any() ? LeaderKills(run).Any() : null;
-
-    private static IEnumerable<FaultRow> LeaderKills(RunData run) =>
-        Kills(run).Where(kill => Leaders(run).LastOrDefault(row => row.TNs <= kill.AppliedNs)?.Node == kill.Node);
-
-    private static IEnumerable<FaultRow> Kills(RunData run) =>
-        run.Faults.Where(row => row.Kind == FaultKinds.Kill.Name && row.AppliedNs is not null);
-
-    private static IEnumerable<NodeRow> Leaders(RunData run) => run.Nodes.Where(row => row.Role == "leader");
+        LeaderKills.Of(Baseline.Run).Concat(LeaderKills.Of(Candidate.Run)).Any(kill => kill.Id == id);
 }
 
 /// <summary>Defines the additional metrics measured in kill rounds and saturation rounds.</summary>
@@ -85,7 +74,27 @@ internal static class RoundMetrics
                 select Degraded(metric) with { Precision = null });
         }
 
-        return [.. all.SelectMany(metric => ByVictim(metric, pairs[metric.Round]))];
+        all = [.. all.SelectMany(metric => ByVictim(metric, pairs[metric.Round]))];
+        if (!rules.IsGate)
+        {
+            FavourFailover(all);
+        }
+
+        return all;
+    }
+
+    /// <summary>
+    /// Gives the stall that the kill rounds are made for half of the secondary metrics' alpha, and a target precision.
+    /// </summary>
+    private static void FavourFailover(List<Metric> all)
+    {
+        int place = all.FindIndex(metric =>
+            metric is { Round: RoundKind.Kill, IsMixture: false } && (metric.Parent ?? metric).Key == Stall);
+        if (place >= 0)
+        {
+            double others = all.Where((m, i) => i != place && !m.IsPrimary && !m.IsCounted).Sum(m => m.AlphaWeight);
+            all[place] = all[place] with { AlphaWeight = others, Precision = Metrics.TailPrecision };
+        }
     }
 
     /// <summary>
@@ -157,12 +166,18 @@ internal static class RoundMetrics
         }
 
         Metric split = AtKills(metric, pairs);
-        return
+        string[] led =
         [
-            metric with { IsMixture = true },
-            Variant(split, "leader", "leader killed") with { KillsLeader = true },
-            Variant(split, "follower", "follower killed") with { KillsLeader = false },
+            .. RunsOf(pairs.Take(1)).Select(run => run.Run.Manifest.SystemFacts)
+                .Where(store => store.HasLeader).Select(store => store.Title),
         ];
+        string owner = led is [string only] ? only + "'s " : "";
+        Metric[] byRole =
+        [
+            Variant(split, "leader", owner + "leader killed") with { KillsLeader = true },
+            Variant(split, "follower", owner + "follower killed") with { KillsLeader = false },
+        ];
+        return [metric with { IsMixture = true }, .. byRole.Where(each => victims.Contains(each.KillsLeader))];
     }
 
     /// <summary>

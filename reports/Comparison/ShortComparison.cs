@@ -10,7 +10,8 @@ internal static class ShortComparison
     public static Document Of(ComparisonModel model, Document whole)
     {
         MetricOutcome[] chosen = [.. model.Outcomes.Where(o => IsChosen(model, o)).OrderBy(o => PlaceOf(model, o))];
-        ILookup<bool, MetricOutcome> isOpen = chosen.ToLookup(IsUndecided);
+        ILookup<bool, MetricOutcome> isOpen =
+            chosen.ToLookup(o => IsUndecided(o) && !model.Stalls.Take(1).Contains(o));
         List<string> notes = [];
         if (isOpen[true].Any())
         {
@@ -31,6 +32,7 @@ internal static class ShortComparison
             Blocks =
             [
                 new Paragraphs([ComparisonDocument.Setting(model)]),
+                .. FailoverSummary.Blocks(model),
                 ComparisonDocument.Ratios(model, isOpen[false]).Text("verdict", o => CompareText.Word(o.Verdict)),
                 new Paragraphs(notes),
             ],
@@ -63,13 +65,13 @@ internal static class ShortComparison
         return metric.IsPrimary && (metric.Round == RoundKind.Main || outcome.Verdict == MetricVerdict.Worse);
     }
 
-    /// <summary>Returns the sort key: costs first, then latency percentiles by operation, then fault metrics.</summary>
+    /// <summary>Returns the sort key: fault metrics first, then costs, then latency percentiles by operation.</summary>
     private static (int Group, bool IsWrite, int PerMille) PlaceOf(ComparisonModel model, MetricOutcome outcome) =>
         model.MetricOf(outcome) switch
         {
             { Latency: { } latency, Round: RoundKind.Main } =>
                 (1, OperationNames.IsWrite(latency.Operation), latency.Point.PerMille),
-            { IsOfFaults: true } or { Round: not RoundKind.Main } or { Key: RoundMetrics.CatchUp } => (2, false, 0),
+            { IsOfFaults: true } or { Round: not RoundKind.Main } or { Key: RoundMetrics.CatchUp } => (-1, false, 0),
             _ => (0, false, 0),
         };
 

@@ -10,4 +10,8 @@ public static class BuildWords
         "jit" => "JIT-compiled",
         _ => build,
     };
+
+    /// <summary>Abbreviates a commit hash, but keeps the suffix that marks uncommitted changes.</summary>
+    internal static string ShortSource(string source) => string.Join('.', source.Split('.').Select((part, i) =>
+        i == 0 && part.Length > 7 && part.All(char.IsAsciiHexDigit) ? part[..7] : part));
 }

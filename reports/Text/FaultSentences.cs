@@ -62,6 +62,12 @@ internal static class FaultSentences
     /// </summary>
     public static IEnumerable<string> Around(Findings findings)
     {
+        if (LeaderKills.WithoutSuccessor(findings.Run).FirstOrDefault() is { } kill)
+        {
+            yield return $"no failover: no successor was seen in the {Units.Nanos(kill.HealRequestedNs - kill.AppliedNs)} "
+                + $"for which the leader {kill.Node} was down; to wait longer, raise --failover-wait";
+        }
+
         if (findings.Run.Summary.Upgrade is { } upgrade)
         {
             yield return Upgrade(upgrade);
@@ -200,15 +206,10 @@ internal static class FaultSentences
 
     private static string Upgrade(UpgradeMetrics upgrade)
     {
-        // Abbreviate the commit hash, but keep the suffix that marks uncommitted changes.
-        static string Name(string source) =>
-            string.Join(
-                '.', source.Split('.').Select((part, i) =>
-                    i == 0 && part.Length > 7 && part.All(char.IsAsciiHexDigit) ? part[..7] : part));
         return $"{upgrade.Upgraded} of {upgrade.Nodes} nodes were upgraded one by one"
             + (upgrade.To.Length == 0 ? ""
-                : (upgrade.From == "unknown" ? "" : $" from {Name(upgrade.From)}")
-                    + $" to {Name(upgrade.To)}")
+                : (upgrade.From == "unknown" ? "" : $" from {BuildWords.ShortSource(upgrade.From)}")
+                    + $" to {BuildWords.ShortSource(upgrade.To)}")
             + (upgrade.TookNs is long took ? $", in {Units.Nanos(took)}" : "")
             + (upgrade.SlowestNs is long longest
                 ? $"; the slowest caught up {Units.Nanos(longest)} after it began serving" : "");

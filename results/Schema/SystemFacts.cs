@@ -51,6 +51,10 @@ public sealed record SystemFacts
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HidesCatchUp { get; init; }
 
+    /// <summary>The declared election timeout as text for reports, or null if it is unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ElectionTimeout { get; init; }
+
     /// <summary>Caveats for comparing this system with others, or null if there are none.</summary>
     public string? Notes { get; init; }
 

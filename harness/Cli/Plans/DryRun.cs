@@ -127,6 +127,11 @@ internal static class DryRun
 
         var records = SeriesRecords.Plan([.. options.Cells.SelectMany(cell => cell)]).Select(line => ("runs", line));
         Write(context, [("runs", count), .. records, directory, ("takes", PlanText.Time(seconds))]);
+        if (options.Rounds is { } rounds && BudgetAdvice.BeforeStart(rounds, options.BudgetNanos) is { } advice)
+        {
+            Write(context, [("note", advice)]);
+        }
+
         foreach (var run in runs)
         {
             var exitCode = await JudgeAsync(run, context, cancel).ConfigureAwait(false);

@@ -66,6 +66,15 @@ internal sealed class ClusterWatch : IDisposable
             options.Tolerance, options.Level == Durability.Memory,
             id => CatchUp.CaughtUpNanos(id) is not null);
         Faults = new PhaseFaults(plan, cluster, () => clock.NowNanos, Tracker, guard, Healed, clock.Time);
+        if (options.FailoverWaitNanos > 0)
+        {
+            Hold = new ScheduleHold(
+                options.FailoverWaitNanos, () => clock.NowNanos, clock.Time, recorder.CountSuccesses, HasRecovered)
+            {
+                HasSuccessor = options.System.Facts.HasLeader && options.Tolerance > 0 ? HasSuccessor : null,
+            };
+        }
+
         Slices = clock is SliceClock sliced ? new SlicedRun(options, plan, sliced, this) : null;
         Upgrade = options.UpgradeTo is null ? null
             : new RollingUpgrade(options, cluster, Tracker, CatchUp, () => clock.NowNanos, clock.Time);
@@ -80,6 +89,14 @@ internal sealed class ClusterWatch : IDisposable
     public CpuWatch Cpu { get; }
 
     public PhaseFaults Faults { get; }
+
+    /// <summary>Implements <c>--failover-wait</c>. Null if the schedule's times are fixed.</summary>
+    public ScheduleHold? Hold { get; }
+
+    /// <summary>The most time that <see cref="Hold"/> can add to the measurement.</summary>
+    public long MaxHeldNanos => Hold?.MaxNanos(_plan.Faults.Count) ?? 0;
+
+    private long HeldNanos => Hold?.HeldNanos ?? 0;
 
     /// <summary>The time-slicing state, or null if the run does not alternate with other runs.</summary>
     public SlicedRun? Slices { get; }
@@ -136,7 +153,7 @@ internal sealed class ClusterWatch : IDisposable
     private TimeSpan SampleInterval()
     {
         // Sample frequently so that thresholds on a metric's peak catch brief spikes, and an outage its nodes.
-        if (Upgrade is not null || _watchesPeaks || _outages.IsSuspected)
+        if (Hold is { IsHolding: true } || Upgrade is not null || _watchesPeaks || _outages.IsSuspected)
         {
             return SamplePace.Frequent;
         }
@@ -148,8 +165,24 @@ internal sealed class ClusterWatch : IDisposable
         var isCatchingUp = caughtUpNanos is null || caughtUpNanos > Sampler.LastBeganNanos;
         var isElecting = _options.System.Facts.HasLeader && Tracker.Records.Any(record => record.TookEffect)
             && !Sampler.Last.Any(row => row.Role == "leader");
-        var interval = SamplePace.At(measuredNanos, _plan, isStarting || isCatchingUp || isElecting);
+        var interval = SamplePace.At(measuredNanos - HeldNanos, _plan, isStarting || isCatchingUp || isElecting);
         return _options.Round == RoundKind.Soak && interval > SamplePace.OfSoak ? SamplePace.OfSoak : interval;
+    }
+
+    /// <summary>
+    /// Returns true if the fault's nodes have caught up, and a later sample shows no rival leaders. A deposed Redis
+    /// primary, for example, is ready long before it becomes a replica.
+    /// </summary>
+    private bool HasRecovered(int fault) =>
+        CatchUp.CaughtUpNanos(fault) is { } caughtUp
+        && Sampler.Last.All(row => row.TNs > caughtUp + SamplePace.Frequent.TotalNanoseconds)
+        && (_options.System.Facts.IsSharded || Sampler.Last.Count(row => row.Role == "leader") <= 1);
+
+    private bool HasSuccessor()
+    {
+        var away = Tracker.Records.Where(record => record is { State: FaultState.Applied, Fault.Kind.TakesAway: true })
+            .SelectMany(record => record.Away(_options.Nodes));
+        return Sampler.Last.Where((row, node) => row.Role == "leader" && !away.Contains(node)).Any();
     }
 
     private void Healed(int fault, int node) => CatchUp.Begin(fault, node, _catchUpEnd.Token);
@@ -165,7 +198,8 @@ internal sealed class ClusterWatch : IDisposable
         _view.Status(new LiveStatus
         {
             Seconds = (now - origin) / 1e9,
-            TotalSeconds = _options.UntilInterrupted ? double.PositiveInfinity : _options.DurationNanos / 1e9,
+            TotalSeconds = _options.UntilInterrupted ? double.PositiveInfinity
+                : (_options.DurationNanos + HeldNanos) / 1e9,
             WarmupSeconds = _options.WarmupNanos / 1e9,
             Phase = live.Phase,
             OkPerSecond = live.GoodputPerSecond,

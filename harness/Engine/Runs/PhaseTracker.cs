@@ -129,7 +129,10 @@ internal sealed class PhaseTracker(
                 view.FaultEvent((at - record.RequestedNanos + record.Fault.AtNanos) / 1e9, text);
             }
 
-            FollowPhase(record);
+            if (record.State != before?.State)
+            {
+                FollowPhase(record);
+            }
 
             // Ignore a full disk here. The file is written again at the end of the run, and the error is reported then.
             var rows = Rows(record.RequestedNanos - record.Fault.AtNanos);

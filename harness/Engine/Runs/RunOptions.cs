@@ -175,6 +175,9 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
         Faults = Spec.Get(Flags.Fault),
     };
 
+    /// <summary>The limit of each wait for a successor or a recovery, or 0 if the schedule does not wait.</summary>
+    public long FailoverWaitNanos => Faults.IsEmpty ? 0 : Spec.Get(Flags.FailoverWait);
+
     public bool AllowOutage => Spec.Get(Flags.AllowOutage);
 
     public string? UpgradeTo => Spec.Get(Flags.UpgradeTo);

@@ -45,7 +45,10 @@ internal sealed class RunPhases(
     private TimeSpan FaultDeadline =>
         TimeSpan.FromMinutes(options.Kind == ClusterKind.Process ? 1 : 10) + (4 * options.System.StartTimeout);
 
-    private long MeasuredUntil => _measuredFrom + options.DurationNanos;
+    private long PlannedUntil => _measuredFrom + options.DurationNanos;
+
+    /// <summary>The latest end of the measurement. A schedule that waits for failovers ends the load itself.</summary>
+    private long MeasuredUntil => PlannedUntil + watch.MaxHeldNanos;
 
     /// <summary>
     /// True if retrying reads is pointless, because the cluster is LOST or too many nodes have crashed.
@@ -249,7 +252,7 @@ internal sealed class RunPhases(
         recording.Recorder.SetPhase(PhaseNames.WarmUp, warmupFrom);
         view.Phase(PhaseNames.WarmUp);
         watch.MeasuredFromNanos = _measuredFrom = warmupFrom + options.WarmupNanos;
-        var executor = watch.Faults.Measured(_measuredFrom, MeasuredUntil);
+        var executor = watch.Faults.Measured(_measuredFrom, PlannedUntil, watch.Hold);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation, EndOfLoad);
         using var restarts = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _clock.Time);
         using var faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(end.Token, restarts.Token);
@@ -259,7 +262,8 @@ internal sealed class RunPhases(
         var running = load.RunAsync(warmupFrom, MeasuredUntil - warmupFrom, _measuredFrom, end.Token);
         var room = new CapacityWatch(options, load.Own, recording).WatchAsync(running, end);
         var futility = new FutilityWatch(options, cluster, load, watch.Tracker, recording).WatchAsync(running, end);
-        await Task.WhenAll(EndMeasuringAsync(running), _footprint.WatchDataAsync(running)).ConfigureAwait(false);
+        var held = EndHeldLoadAsync(faults, running, end);
+        await Task.WhenAll(held, EndMeasuringAsync(running), _footprint.WatchDataAsync(running)).ConfigureAwait(false);
 
         // After Ctrl-C, active faults need healing only in an attached cluster. Any other cluster is torn down.
         var healing = options.Kind == ClusterKind.Attach ? CancellationToken.None : cancel;
@@ -331,6 +335,14 @@ internal sealed class RunPhases(
         // If the cluster died without any fault, the run is VOID and the final read would only time out.
         var hasEnded = cluster.HasTooFewLeft && !watch.Tracker.Records.Any(fault => fault.TookEffect);
         return !_violation.IsCancellationRequested && !Found.WasGivenUp && !hasEnded;
+    }
+
+    private async Task EndHeldLoadAsync(Task faults, Task running, CancellationTokenSource end)
+    {
+        if (watch.Hold is not null && await Task.WhenAny(faults, running).ConfigureAwait(false) == faults)
+        {
+            await end.CancelAsync().ConfigureAwait(false);
+        }
     }
 
     private async Task BeginMeasuringAsync(FaultExecutor executor, CancellationToken cancel)

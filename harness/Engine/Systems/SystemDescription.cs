@@ -72,6 +72,9 @@ internal abstract class SystemDescription
     /// <summary>The default rate of <c>harness run</c> for a slow store, or null for the usual default.</summary>
     public virtual int? DefaultRate => null;
 
+    /// <summary>The longest time that the store may take to replace its leader, or null if it declares none.</summary>
+    public virtual long? MaxFailoverNanos => null;
+
     public virtual bool RunsInContainers => true;
 
     /// <summary>True if one node must be started specially after all nodes were down.</summary>

@@ -24,8 +24,8 @@ internal sealed class PhaseFaults(
     public bool AreIn(FaultPhase phase) => plan.Faults.Any(fault => fault.Phase == phase);
 
     /// <summary>Creates the executor for the faults scheduled in the measurement phase.</summary>
-    public FaultExecutor Measured(long fromNanos, long untilNanos = long.MaxValue) =>
-        ExecutorOf(PlanOf(FaultPhase.Measured, 0), fromNanos, log, untilNanos);
+    public FaultExecutor Measured(long fromNanos, long untilNanos = long.MaxValue, ScheduleHold? hold = null) =>
+        ExecutorOf(PlanOf(FaultPhase.Measured, 0), fromNanos, log, untilNanos, hold);
 
     /// <summary>
     /// Returns true if a required fault of the measurement phase is missing from the given fault records.
@@ -109,8 +109,9 @@ internal sealed class PhaseFaults(
         }
     }
 
-    private FaultExecutor ExecutorOf(FaultPlan part, long originNanos, IFaultLog told, long endNanos = long.MaxValue) =>
-        new(part, nodes, nowNanos, told, originNanos, time, guard) { EndNanos = endNanos };
+    private FaultExecutor ExecutorOf(
+        FaultPlan part, long originNanos, IFaultLog told, long endNanos = long.MaxValue, ScheduleHold? hold = null) =>
+        new(part, nodes, nowNanos, told, originNanos, time, guard) { EndNanos = endNanos, Hold = hold };
 
     private FaultPlan PlanOf(FaultPhase phase, long laterNanos) => plan with
     {

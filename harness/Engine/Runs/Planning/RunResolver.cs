@@ -71,6 +71,7 @@ internal static class RunResolver
         var refusal = plan.Faults.Select(fault => FaultSupport.WhyNot(fault, run)).OfType<string>().FirstOrDefault();
         UsageException.ThrowIf(refusal is not null, $"--fault: {refusal}", Flags.Fault);
         RunRules.CheckThresholds(run, workload, plan);
+        run = SlowFailover.Resolve(run, plan);
         if (run.NodeDiskBytes is null && plan.Faults.Any(fault => fault.Kind == FaultKinds.DiskFull))
         {
             run = run.With(run.Spec.Derive(Flags.NodeDisk, DiskToFillBytes));

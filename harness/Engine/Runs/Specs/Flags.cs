@@ -244,6 +244,10 @@ internal static class Flags
         + "stores only) or an action from the store description. TARGET is a node number, any, all, leader, follower, or same "
         + "(the node that triggered the event). EVENT is " + EventKinds.Forms + "; repeatable.", []);
 
+    public static readonly Flag<long> FailoverWait = Add(OfFaults, "--failover-wait", Forms.Duration(zeroAllowed: true),
+        "Keeps a leader down until it has a successor, and delays later faults until the cluster has recovered. Each "
+        + "wait lasts at most this long, and extends the run.");
+
     public static readonly Flag<bool> AllowOutage = Add(OfFaults, "--allow-outage", Forms.Switch,
         "Permits more unavailable nodes than the cluster tolerates.");
 
@@ -320,7 +324,7 @@ internal static class Flags
     public static IReadOnlyList<Flag> All => s_all;
 
     /// <summary>The options that define the fault schedule.</summary>
-    public static Flag[] Schedule => [.. In(OfFaults).Where(flag => flag != AllowOutage)];
+    public static Flag[] Schedule => [.. In(OfFaults).Where(flag => flag != AllowOutage && flag != FailoverWait)];
 
     /// <summary>The options that select the output format of a run's summary.</summary>
     public static Flag[] OfSummary => [Json, Markdown, JUnit];

@@ -79,6 +79,7 @@ internal static class CompareExecutor
         // An undecided --fail-on rule adds rounds, so the sample size then depends on the data.
         rules = rules with { IsJudgedOnce = rules.FailOn.Count == 0 };
         series.StartBudget(options.BudgetNanos);
+        Warn(BudgetAdvice.BeforeStart(plan, options.BudgetNanos));
         var rounds = new RoundSeries(
             plan, (side, round) => options.RunOf(0, side, plan.Sides[side].Seed + (ulong)round), series);
         var last = await rounds.MakeTrialAsync().ConfigureAwait(false);
@@ -95,6 +96,7 @@ internal static class CompareExecutor
             : rounds.Decide(rules, ComparisonSamples.From(options.Plan!, runs, rules)).Next;
         for (var round = 0; last.All(run => Counts(run.Summary)) && Next() is { } kind; round++)
         {
+            var begun = series.Elapsed.TotalSeconds;
             last = await rounds.MakeAsync(kind).ConfigureAwait(false);
             worst = last.Select(run => run.Summary.ExitCode).Aggregate(worst, ExitCodes.Worse);
             if (last.Count == 0 || !last.All(run => Counts(run.Summary)))
@@ -106,6 +108,10 @@ internal static class CompareExecutor
             if (kind == RoundKind.Soak)
             {
                 soaks.Judge(runs);
+            }
+            else if (kind == RoundKind.Kill && rounds.CountOf(kind) == 1)
+            {
+                Warn(BudgetAdvice.Of(options.BudgetNanos, begun, series.Elapsed.TotalSeconds - begun));
             }
         }
 
@@ -122,6 +128,14 @@ internal static class CompareExecutor
         worst = series.Cancel.IsCancellationRequested ? ExitCodes.Worse(worst, ExitCodes.Interrupted) : worst;
         rules = rules with { Method = rounds.Method, Cautions = [.. cutShort, .. soaks.Cautions] };
         return Report(options, runs, rules, series, worst);
+
+        void Warn(string? advice)
+        {
+            if (advice is not null)
+            {
+                series.View.Note(advice);
+            }
+        }
     }
 
     private static bool Counts(Summary run) => run.ExitCode is ExitCodes.Ok or ExitCodes.Missed && run.Verdict.Counts();

@@ -53,7 +53,7 @@ internal sealed class CompareSoaks(SweepPlan plan, RoundSeries rounds)
         if (_disagreement is not null)
         {
             rounds.StopSlicing(_disagreement);
-            runs.RemoveAll(run => run.Run.Manifest.Round != RoundKind.Soak);
+            runs.RemoveAll(run => !rounds.IsInRealTime(run.Run.Manifest.Round));
         }
 
         List<RunData> Last(RoundKind kind) =>

@@ -16,6 +16,9 @@ internal sealed class Battery(HuntScope scope)
     private const long UsualElectionNanos = 3_700 * Milli;
     private const long SlowElectionNanos = 15 * Second;
 
+    /// <summary>The further wait for a successor if the store declares none. Patroni's defaults need 40 s.</summary>
+    private const long DefaultWaitNanos = 30 * Second;
+
     /// <summary>Optional faults start no later, so a slow store gets fewer faults instead of a very long run.</summary>
     private const long LastStartNanos = 11 * Second;
 
@@ -36,6 +39,8 @@ internal sealed class Battery(HuntScope scope)
     public IReadOnlyList<BatteryResult> Results => [.. _tests.Select(test => test.Result)];
 
     private HuntCluster Cluster => scope.Clusters[0];
+
+    private long WaitNanos => Cluster.MaxFailoverNanos ?? DefaultWaitNanos;
 
     /// <summary>Returns the run of the next test that is due, or null if the search may use this run.</summary>
     public Trial? Next(StoreKnowledge known, ulong seed)
@@ -61,6 +66,7 @@ internal sealed class Battery(HuntScope scope)
             Faults = schedule.Faults,
             DurationNanos = end / Milli * Milli,
             AllowsOutage = allowsOutage,
+            FailoverWaitNanos = !test.Kind.EndsNode && AwaitsSuccessor(known) ? WaitNanos : null,
             RatePerSecond = Math.Max(MinRate, Math.Round(rate / 10) * 10),
             Theme = test.Result.Name,
             BatteryFault = test.Kind,
@@ -172,6 +178,14 @@ internal sealed class Battery(HuntScope scope)
     private static bool NeedsSlowElection(StoreKnowledge known) =>
         known.Failovers is { NeedLongerFault: true, LongestVacancyNanos: < SlowElectionNanos / 2 };
 
+    /// <summary>Returns true if the failover time is unknown, and the store has shown or declared a long one.</summary>
+    private bool AwaitsSuccessor(StoreKnowledge known)
+    {
+        var isUntried = known.Failovers is { MedianNanos: null, LongestVacancyNanos: null };
+        var isDeclaredSlow = Cluster.MaxFailoverNanos > SlowElectionNanos;
+        return Cluster.HasElections && (NeedsSlowElection(known) || (isUntried && isDeclaredSlow));
+    }
+
     private void Retry(Test test, string? obstacle)
     {
         test.Result = test.Result with { Remark = obstacle };
@@ -187,7 +201,7 @@ internal sealed class Battery(HuntScope scope)
     {
         var failover = Pace.Of(known, Cluster.Limits.Nodes).FailoverNanos;
         long[] lengths = [(2 * failover) + (Second / 2), 3 * failover / 2];
-        if (Cluster.HasElections && NeedsSlowElection(known))
+        if (AwaitsSuccessor(known))
         {
             lengths = [SlowElectionNanos];
         }

@@ -174,6 +174,7 @@ internal sealed class HuntOptions
             .With(Flags.Clients, _limits.WhyOneWriter is null ? null : 1)
             .With(Flags.Duration, trial.DurationNanos, null)
             .With(Flags.Fault, trial.Faults.Count > 0 ? trial.Faults : null)
+            .With(Flags.FailoverWait, trial.FailoverWaitNanos)
             .With(Flags.AllowOutage, trial.AllowsOutage ? true : null);
 
         // Set the rate only as a default, so that a workload with scans or transactions can override it.
@@ -237,6 +238,7 @@ internal sealed class HuntOptions
                select new HuntCluster(level, limits, system.CanRejoin)
                {
                    NeedsOperator = system.NeedsBootstrap && nodes > 1,
+                   MaxFailoverNanos = system.MaxFailoverNanos,
                },
         ];
     }

@@ -98,6 +98,9 @@ internal sealed record HuntCluster(Durability Level, FaultLimits Limits, bool Ca
     /// <summary>True if failures beyond the tolerance can leave the nodes waiting for an operator.</summary>
     public bool NeedsOperator { get; init; }
 
+    /// <inheritdoc cref="Systems.SystemDescription.MaxFailoverNanos"/>
+    public long? MaxFailoverNanos { get; init; }
+
     /// <summary>
     /// Explains why a fault is skipped: it cannot be injected, or the store need not survive it. Returns null if the
     /// fault can be used.
@@ -142,6 +145,9 @@ internal sealed record Trial(HuntCluster Cluster, HuntLoad Load, ClientMode Mode
     public double? RatePerSecond { get; init; }
 
     public bool AllowsOutage { get; init; }
+
+    /// <summary>The value of <c>--failover-wait</c>, or null if the faults have fixed lengths.</summary>
+    public long? FailoverWaitNanos { get; init; }
 
     /// <summary>The fault kind of the battery's test that this run performs, or null for any other run.</summary>
     public FaultKind? BatteryFault { get; init; }

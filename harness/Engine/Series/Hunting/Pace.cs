@@ -22,7 +22,7 @@ internal sealed record Pace(long FailoverNanos, long RestartNanos, long RunNanos
     public static Pace Of(StoreKnowledge known, int nodes)
     {
         var failover = nodes == 1 ? MinFailoverNanos
-            : Math.Clamp(known.Failovers.MedianNanos ?? Second, MinFailoverNanos, 10 * Second);
+            : Math.Clamp(known.Failovers.MedianNanos ?? Second, MinFailoverNanos, 60 * Second);
         var restart = Math.Clamp(known.RestartNanos ?? known.StartNanos ?? (Second / 2), 100 * Milli, 10 * Second);
         var seconds = Math.Clamp(RecoveriesPerRun * (failover + restart) / Second, 6, nodes == 1 ? 10 : 16);
         seconds = Math.Max(seconds, MinFailoversPerRun * failover / Second);

@@ -14,13 +14,9 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
     private const long Milli = 1_000_000;
     private const long FirstKillNanos = 100 * Milli;
     private const long BetweenKillsNanos = 50 * Milli;
-    private const long RepeatedNanos = 5_000 * Milli;
 
-    /// <summary>
-    /// The time allowed for an election. The built-in Raft detects closed connections to the leader, so it does not
-    /// wait for a timeout.
-    /// </summary>
-    private const long QuickElectionNanos = 200 * Milli;
+    /// <summary>One wave of minimal length, for a schedule that waits for the successor and the recovery.</summary>
+    public static KillWaves Shortest(int kills) => new(1, (100 * Milli) + (kills * BetweenKillsNanos), 200 * Milli);
 
     /// <summary>
     /// Plans a single wave of kills that keeps the nodes down long enough to measure degraded performance.
@@ -31,34 +27,6 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
         var degradedNanos = (isQuick ? 700 : 6_000) * Milli;
         var downNanos = PhaseTracker.TransientNanos + (kills * BetweenKillsNanos) + degradedNanos;
         return new KillWaves(1, downNanos, (isQuick ? 500 : 2_000) * Milli);
-    }
-
-    /// <summary>
-    /// Plans as many short waves as fit in a round, with time to recover between them. Returns null if fewer than two
-    /// fit.
-    /// </summary>
-    public static KillWaves? Repeated(int kills, long recoveryNanos)
-    {
-        var pauseNanos = ((recoveryNanos * 5 / 4 / Milli) + 100) * Milli;
-        var waves = new KillWaves(1, QuickElectionNanos + ((kills - 1) * BetweenKillsNanos), pauseNanos);
-        var count = (int)(RepeatedNanos / waves.PeriodNanos(kills));
-        return count > 1 ? waves with { Count = count } : null;
-    }
-
-    /// <summary>
-    /// Returns the longest time that a restarted node took to catch up. Returns null if any node was not seen to catch
-    /// up.
-    /// </summary>
-    public static long? RecoveryNanos(IEnumerable<FinishedRun> round)
-    {
-        List<long?> times =
-        [
-            .. from run in round
-               from row in run.Run.Faults
-               let fault = run.Summary.Faults.FirstOrDefault(each => each.Id == row.Id)
-               select fault?.CaughtUpNs - row.HealRequestedNs,
-        ];
-        return times.Contains(null) ? null : times.Max();
     }
 
     /// <summary>Returns true if writes resumed within a second of every kill in the round.</summary>
@@ -80,7 +48,10 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
                 var role = killsLeader && i == kills - 1 ? "leader" : "follower";
                 var target = run.System.Facts.HasLeader ? role : "any";
                 var at = DurationText.Format(FirstKillNanos + (wave * PeriodNanos(kills)) + (i * BetweenKillsNanos));
-                faults.Add($"kill:{target}@{at} for {DurationText.Format(DownNanos)}");
+
+                // The first wave is still a sample if the cluster does not recover in time for another.
+                var condition = wave == 0 ? "" : " if possible";
+                faults.Add($"kill:{target}@{at} for {DurationText.Format(DownNanos)}{condition}");
             }
         }
 

@@ -21,11 +21,6 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     private const long SaturatedNanos = 700 * Milli;
     private const long QuietNanos = 200 * Milli;
 
-    /// <summary>The number of kill rounds for the built-in stores. A third of them do not kill the leader.</summary>
-    private const int QuickKillRounds = 9;
-
-    private const int RoundsPerVictim = 4;
-
     /// <summary>
     /// True for a gate, which adds saturation rounds and kills only followers in its regular kill rounds.
     /// </summary>
@@ -50,7 +45,11 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <summary>
     /// The reason why the compared configurations run sequentially, or null if they alternate in time slices.
     /// </summary>
-    public string? WhyWhole { get; init; } = SliceRules.WhyNot(Sides, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+    public string? WhyWhole
+    {
+        get => field ?? (WaitsInMainRounds ? "the faults wait for a failover" : null);
+        init;
+    } = SliceRules.WhyNot(Sides, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     /// <summary>The default length of the measurement phase in a main round that is not time-sliced.</summary>
     public long WholeRunNanos { get; init; } = WholeNanos;
@@ -58,8 +57,11 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <summary>The plan for soak rounds, or null if disabled.</summary>
     public SoakPlan? Soak { get; init; }
 
-    /// <summary>The longest recovery time in the last kill round, or null if unknown.</summary>
-    public long? RecoveryNanos { get; init; }
+    /// <inheritdoc cref="ComparedKills.WaveNanos"/>
+    public long? WaveNanos { get; init; }
+
+    /// <summary>The kill rounds of a comparison. Null for a gate, and if there are none.</summary>
+    public ComparedKills? Kills => HasKillRounds && !IsGate ? new ComparedKills(Sides, WaveNanos) : null;
 
     /// <summary>True if all sides replaced their leader within a second in the last round that killed it.</summary>
     public bool ElectsQuickly { get; init; }
@@ -72,7 +74,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// </summary>
     public bool HasKillRounds => IsLengthFree && !HasFailRules && Sides.All(side =>
         side is { Faults.Kill: > 0, AllowOutage: false }
-        && !Flags.Schedule.Except([Flags.Kill]).Any(side.Spec.IsExplicit));
+        && !Flags.Schedule.Except(FlagsOfKillRounds).Any(side.Spec.IsExplicit));
 
     public IEnumerable<RoundShare> Shares
     {
@@ -81,7 +83,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
             yield return new RoundShare(RoundKind.Main, Weight: 3) { Required = 1 };
             if (HasKillRounds)
             {
-                yield return IsGate ? new RoundShare(RoundKind.Kill, Weight: 2) : ComparedKills;
+                yield return Kills?.Share ?? new RoundShare(RoundKind.Kill, Weight: 2);
             }
 
             if (IsGate && Sides[0] is { RatePerSecond: not null, OperationCount: null })
@@ -116,19 +118,10 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <summary>True if main rounds are shortened. Otherwise they run exactly as the user specified.</summary>
     private bool HasShortRounds => IsLengthFree && (HasKillRounds || Sides.All(side => side.Faults.IsEmpty));
 
-    /// <summary>True if some kill rounds kill the leader.</summary>
-    private bool HitsLeader => !IsGate && Sides.Any(side => side.System.Facts.HasLeader);
+    private Flag[] FlagsOfKillRounds =>
+        !IsGate && ComparedKills.CanHitRole(Sides) ? [Flags.Kill, Flags.KillRole] : [Flags.Kill];
 
-    /// <summary>
-    /// True if a round can have several waves of kills. The built-in stores elect and restart in under a second; others
-    /// may take several seconds.
-    /// </summary>
-    private bool RepeatsKills => HitsLeader && Sides.All(side => side.System.UsesBundledNode);
-
-    /// <summary>A comparison has a fixed number of kill rounds, so that Student's t applies to them.</summary>
-    private RoundShare ComparedKills => RepeatsKills
-        ? new RoundShare(RoundKind.Kill, Weight: 4) { Planned = QuickKillRounds, Required = 1 }
-        : new RoundShare(RoundKind.Kill, Weight: 2) { Planned = (HitsLeader ? 2 : 1) * RoundsPerVictim, Required = 1 };
+    private bool WaitsInMainRounds => !HasKillRounds && Sides.Any(side => side.FailoverWaitNanos > 0);
 
     /// <summary>The kinds of rounds that give samples.</summary>
     public IEnumerable<RoundKind> Kinds => Shares.Select(share => share.Kind);
@@ -148,7 +141,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         }
 
         var isSliced = WhyWhole is null;
-        var healthy = run.Spec.Without([.. Flags.Schedule, .. Flags.In(Flags.OfThresholds)]);
+        var healthy = run.Spec.Without([.. Flags.Schedule, Flags.FailoverWait, .. Flags.In(Flags.OfThresholds)]);
         if (!run.Spec.IsExplicit(Flags.Warmup))
         {
             // A gate's trial round uses the long warm-up to find out whether the short one is enough.
@@ -159,7 +152,8 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         var spec = kind switch
         {
             RoundKind.Trial => healthy.With(Flags.Duration, Math.Min(run.DurationNanos, SlicedNanos)),
-            RoundKind.Kill => WithKills(healthy, run, index),
+            RoundKind.Kill => Kills?.AddTo(healthy, run, index)
+                ?? KillWaves.Single(run.Faults.Kill, isQuick: true).AddTo(healthy, run, killsLeader: false),
             RoundKind.Soak => Soak!.AddTo(healthy, run),
             RoundKind.LeaderKill => KillWaves.Single(run.Faults.Kill, run.System.UsesBundledNode || ElectsQuickly)
                 .AddTo(healthy, run, killsLeader: true),
@@ -174,18 +168,4 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         .Without(Flags.Arrival)
         .With(Flags.Rate, double.PositiveInfinity)
         .With(Flags.Duration, WhyWhole is null ? SaturatedNanos : SlicedNanos);
-
-    private RunSpec WithKills(RunSpec healthy, RunOptions run, int index)
-    {
-        var kills = run.Faults.Kill;
-        if (!RepeatsKills)
-        {
-            return KillWaves.Single(kills, isQuick: !HitsLeader).AddTo(healthy, run, HitsLeader && index % 2 == 0);
-        }
-
-        // Rounds that kill only followers measure the degraded state, and show how soon a kill can be repeated.
-        var killsLeader = index is not (0 or 2 or 4);
-        var repeated = killsLeader && RecoveryNanos is { } recovery ? KillWaves.Repeated(kills, recovery) : null;
-        return (repeated ?? KillWaves.Single(kills, isQuick: true)).AddTo(healthy, run, killsLeader);
-    }
 }

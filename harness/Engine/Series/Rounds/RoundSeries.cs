@@ -101,12 +101,12 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     public void StopSlicing(string why)
     {
         _plan = _plan with { WhyWhole = why, WholeRunNanos = _plan.Soak!.Nanos };
-        foreach (var share in _plan.Shares.Where(share => share.Kind != RoundKind.Soak))
+        foreach (var share in _plan.Shares.Where(share => !IsInRealTime(share.Kind)))
         {
             _shares[share.Kind] = share;
         }
 
-        _runs.RemoveAll(round => round.Kind != RoundKind.Soak);
+        _runs.RemoveAll(round => !IsInRealTime(round.Kind));
         series.View.Note(WholeRuns(why));
     }
 
@@ -135,9 +135,9 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         var seconds = (series.Elapsed - begun).TotalSeconds;
         _shares[kind] = share with { Done = share.Done + 1, Seconds = share.Seconds + seconds };
         _count++;
-        if (kind == RoundKind.Kill)
+        if (kind == RoundKind.Kill && _plan.Kills is { } kills)
         {
-            _plan = _plan with { RecoveryNanos = KillWaves.RecoveryNanos(runs) };
+            _plan = _plan with { WaveNanos = kills.WaveNanosAfter(share.Done, runs.Select(run => run.Run)) };
         }
 
         if (kind == RoundKind.LeaderKill)
@@ -168,6 +168,9 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         }
     }
 
+    /// <summary>Returns true for the kinds of rounds that are never time-sliced.</summary>
+    public bool IsInRealTime(RoundKind kind) => kind == RoundKind.Soak || (kind == RoundKind.Kill && !_plan.IsGate);
+
     public int CountOf(RoundKind kind) => _shares.GetValueOrDefault(kind)?.Done ?? 0;
 
     private void NoteChange(string sentence)
@@ -186,7 +189,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
             MakeRuns = kind switch
             {
                 RoundKind.Soak when _plan.Soak!.IsSideBySide => SideBySideRound.MakeAsync,
-                not RoundKind.Soak when IsSliced => SlicedRound.MakeAsync,
+                _ when IsSliced && !IsInRealTime(kind) => SlicedRound.MakeAsync,
                 _ => null,
             },
             MaxAttempts = kind == RoundKind.Trial ? 1 : MaxAttempts,
@@ -221,8 +224,9 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
 
     private string Counts()
     {
-        var counts = _runs.GroupBy(run => run.Kind).Select(same =>
-            Invariant($"{same.Count()}{Words(same.Key)} of {Lengths(same.Select(run => run.DurationNanos))} per side"));
+        var counts = _runs.GroupBy(run => run.Kind).Select(same => same.Key == RoundKind.Kill && !_plan.IsGate
+            ? Invariant($"{same.Count()} with kills in real time, in which each kill waits for recovery from the last")
+            : Invariant($"{same.Count()}{Words(same.Key)} of {Lengths(same.Select(run => run.DurationNanos))} per side"));
         var stores = _plan.Sides.Any(side => side.Kind == ClusterKind.Attach) ? "running stores" : "fresh clusters";
         return $"rounds: {string.Join(", ", counts)}. Each is one pair of runs on {stores}."
             + (_plan.HasKillRounds ? " Rows that mention no kill or state come from the rounds without faults." : "");

@@ -19,6 +19,12 @@ internal static class ShortRun
             fault.Phase == FaultPhase.Measured && fault.HealAtNanos > end ? fault with { HealAtNanos = end } : fault);
         var (placed, nanos) = Shorten([.. ending], end);
         var spec = run.Spec.WithFaults([.. placed.Select(FaultText.Of)]);
+        if (run.FailoverWaitNanos > 0)
+        {
+            // The printed command must name a wait that was only derived from --kill.
+            spec = spec.With(Flags.FailoverWait, run.FailoverWaitNanos);
+        }
+
         return run.With(spec.With(Flags.Duration, nanos));
     }
 

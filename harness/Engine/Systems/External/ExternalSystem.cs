@@ -39,7 +39,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     {
         Title = file.Title, IsLinearizable = file.Promised.Has(Promise.Linearizable), Promises = file.Promised,
         HasLeader = file.Leader is not null, HidesStored = true, IsSharded = file.Sharded, Notes = file.Notes,
-        HidesCatchUp = file.Start.Ready.OnlyConnects && MaxNodes > 0,
+        HidesCatchUp = file.Start.Ready.OnlyConnects && MaxNodes > 0, ElectionTimeout = file.ElectionTimeout,
     };
 
     public override IReadOnlyList<Durability> DurabilityLevels => [.. file.Levels.Keys];
@@ -62,6 +62,8 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     };
 
     public override int? DefaultRate => file.DefaultRate;
+
+    public override long? MaxFailoverNanos => file.MaxFailover * 1_000_000_000L;
 
     public override bool RunsInContainers => file.Containers;
 

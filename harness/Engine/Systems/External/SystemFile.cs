@@ -96,6 +96,12 @@ internal sealed record SystemFile : JsonSection
     [Key("The port of a host that --nodes names without one.", Min = 1, Max = 65_535)]
     public int? DefaultPort { get; init; }
 
+    [Key("The longest time in seconds that the store may take to replace its leader. Kills without a given length wait that long for a successor.", Min = 1, Max = 3600)]
+    public int? MaxFailover { get; init; }
+
+    [Key("The configured election timeout, such as '1 s', which comparisons quote. It is not inherited by a file that changes 'start' or 'variables'.")]
+    public string? ElectionTimeout { get; init; }
+
     [Key("The timeout in milliseconds of the leader and readiness probes during a run. Default: 250, or 2000 if either is a command.", Min = 1, Max = 60_000)]
     public int? ProbeTimeoutMs { get; init; }
 
@@ -282,6 +288,12 @@ internal sealed record SystemFile : JsonSection
 
         var merged = Inheriting(parent, inherited, directory, depth + 1);
         merged.Refuse(merged.Kind != JsonValueKind.Object, "must be an object: { ... }");
+        if (whole["start"] is not null || whole["variables"] is not null)
+        {
+            // This file may configure another timeout, and a report must not quote the wrong one.
+            merged.Remove("election_timeout");
+        }
+
         return whole.Over(merged);
     }
 

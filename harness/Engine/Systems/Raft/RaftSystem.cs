@@ -28,6 +28,7 @@ internal sealed class RaftSystem : OwnNodeSystem
     {
         Title = "Raft", IsLinearizable = true, HasLeader = true, IsPredicted = true,
         Promises = Promises.Linearizable.With(Promise.Converges),
+        ElectionTimeout = "500 ms, or a closed connection",
     };
 
     public override IReadOnlyList<SystemOption> Options { get; } = [Reads, Transport];

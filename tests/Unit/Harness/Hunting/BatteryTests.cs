@@ -66,6 +66,7 @@ public sealed class BatteryTests
         battery.Record(longer, Run(), Counted, known);
 
         Assert.Matches("^partition:leader.* for 15s", Assert.Single(longer.Faults));
+        Assert.Equal(30_000_000_000, Options().RunOf(longer).FailoverWaitNanos);
         Assert.True(battery.Results[0] is { State: BatteryState.Passed, Remark: not null });
     }
 
@@ -101,6 +102,17 @@ public sealed class BatteryTests
         Pass(battery, FailingOverIn(1000), Run(nodesHit, gap));
 
         Assert.Equal([true, true, false, false], battery.Results.Select(test => test.State == BatteryState.Passed));
+    }
+
+    [Fact]
+    public void A_store_that_declares_a_slow_failover_is_waited_for_at_once_and_sets_the_pace()
+    {
+        var scope = Options().Scope;
+        scope = scope with { Clusters = [scope.Clusters[0] with { MaxFailoverNanos = 45_000_000_000 }] };
+        var known = new StoreKnowledge().With(StoreKnowledgeTests.Failover(21_000, seconds: 25), []);
+
+        Assert.Equal(45_000_000_000, new Battery(scope).Next(new StoreKnowledge(), 1)!.FailoverWaitNanos);
+        Assert.Equal(known.Failovers.MedianNanos, Pace.Of(known, 3).FailoverNanos);
     }
 
     [Fact]

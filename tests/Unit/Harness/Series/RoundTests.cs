@@ -17,6 +17,7 @@ public sealed class RoundTests : IDisposable
     private Func<RunOptions, CauseKind[]> _causes = _ => [];
     private Func<RunOptions, double> _cpu = _ => 100;
     private Func<RunOptions, bool> _hasBacklog = _ => false;
+    private string _systems = "raft,ecc";
     private double _idleCpus;
     private bool _isVerbose = true;
 
@@ -65,30 +66,57 @@ public sealed class RoundTests : IDisposable
     }
 
     [Fact]
-    public async Task Kills_get_rounds_of_their_own_and_two_of_three_hit_the_leader()
+    public async Task Kills_get_rounds_of_their_own_and_most_hit_the_leader()
     {
         Assert.Equal(0, await CompareAsync("--kill", "2", "--budget", "1h"));
 
         var victims = _runs.Made.Where(run => run is { Round: RoundKind.Kill, Strategy: "raft" })
-            .Select(run => string.Join(' ', run.CompilePlan().Faults.Select(fault => fault.Target)));
-        Assert.Equal([new("follower follower", 3), new("follower leader", 6)], victims.CountBy(text => text));
+            .Select(run => string.Join(' ', run.CompilePlan().Faults.Take(2).Select(fault => fault.Target)));
+        Assert.Equal([new("follower leader", 8), new("follower follower", 3)], victims.CountBy(text => text));
         Assert.All(Main, run => Assert.True(run.Faults.IsEmpty));
     }
 
     [Theory]
-    [InlineData(100, 9)]
-    [InlineData(1000, 3)]
-    [InlineData(10_000, 1)]
-    public void The_leader_is_killed_as_often_as_the_cluster_can_recover_in_a_round(long recoveryMillis, int waves)
+    [InlineData(100, 8)]
+    [InlineData(2000, 4)]
+    [InlineData(60_000, 2)]
+    public void The_leader_is_killed_as_often_as_the_cluster_can_recover_in_a_round(long waveMillis, int waves)
     {
         RunOptions run = new TestRun { Strategy = "raft", Faults = new() { Kill = 2 } };
-        var plan = new RoundPlan([run, run], ["a", "b"]) { RecoveryNanos = recoveryMillis * 1_000_000 };
+        var plan = new RoundPlan([run, run], ["a", "b"]) { WaveNanos = waveMillis * 1_000_000 };
 
-        var kills = plan.Shape(run, RoundKind.Kill, index: 1).CompilePlan().Faults.Chunk(2).ToList();
+        var shaped = plan.Shape(run, RoundKind.Kill, index: 1);
 
+        var kills = shaped.CompilePlan().Faults.Chunk(2);
         Assert.Equal(Enumerable.Repeat("leader", waves), kills.Select(wave => wave[1].Target.ToString()));
-        Assert.All(kills.Zip(kills.Skip(1)), two =>
-            Assert.True(two.Second[0].AtNanos - two.First[1].HealAtNanos > plan.RecoveryNanos));
+        Assert.True(shaped.FailoverWaitNanos > 0);
+    }
+
+    [Theory]
+    [InlineData("leader")]
+    [InlineData("follower")]
+    public async Task A_short_budget_is_spent_on_kills_of_the_given_role_in_real_time(string role)
+    {
+        _systems = "raft,raft";
+
+        await CompareAsync("--kill", "1", "--kill-role", role, "--budget", "121s", "--soak", "0s");
+
+        var kills = _runs.Made.FindAll(run => run is { Round: RoundKind.Kill, Slices: null });
+        Assert.Equal((2 * 1, 2 * 4), (Main.Count, kills.Count));
+        Assert.Equal([role], kills.SelectMany(run => run.CompilePlan().Faults).Select(f => $"{f.Target}").Distinct());
+    }
+
+    [Theory]
+    [InlineData("--kill=1", "10s", 0)]
+    [InlineData("--duration=60s", "3m", 0)]
+    [InlineData("--kill=1", "90s", 3)]
+    [InlineData("--kill=1", "3m", -1)]
+    public async Task A_budget_that_cannot_give_a_verdict_is_named_as_soon_as_that_is_known(
+        string option, string budget, int line)
+    {
+        await CompareAsync(option, "--budget", budget);
+
+        Assert.Equal(line, Array.FindIndex(_runs.Progress, each => each.Contains("too short", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -231,7 +259,7 @@ public sealed class RoundTests : IDisposable
             Slices = _runs.Made[^1].Slices is null ? null : new SliceMetrics(40, 50_000_000, _idleCpus),
         };
         more = _isVerbose ? [.. more, "--verbose"] : more;
-        Assert.Equal(0, await _cli.Run(["compare", "--strategies", "raft,ecc", "--results", _runs.Root, .. more]));
+        Assert.Equal(0, await _cli.Run(["compare", "--strategies", _systems, "--results", _runs.Root, .. more]));
         return await CompareExecutor.ExecuteAsync(_cli.Comparison!, _runs.Host(_causes));
     }
 }

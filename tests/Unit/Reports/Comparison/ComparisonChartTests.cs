@@ -17,7 +17,7 @@ public sealed partial class ComparisonChartTests
     private static readonly Document Page = ComparisonDocument.Of(Model);
 
     [Theory]
-    [InlineData("compare-timeline", "stall, leader killed", "stall, follower killed")]
+    [InlineData("compare-timeline", "stall, Raft's leader killed", "stall, Raft's follower killed")]
     [InlineData("compare-latency", "reads p99", "updates p99")]
     [InlineData("compare-bytes", "stored / logical, payload")]
     public void The_numbers_in_a_title_are_those_of_the_table(string chart, params string[] rows) => Assert.Equal(
@@ -27,13 +27,13 @@ public sealed partial class ComparisonChartTests
     [Fact]
     public void The_first_chart_repeats_eight_rows_of_the_table()
     {
-        Panel panel = Assert.IsType<ChartBlock>(Block.Shown(Page.Blocks, Media.Page).First()).Chart.Panels.Single();
+        Panel panel = Page.Blocks.OfType<ChartBlock>().First().Chart.Panels.Single();
         string[] rows = [.. panel.Y.Ticks.Select(tick => tick.Label)];
 
         Assert.Equal(
             [
+                "stall, Raft's leader killed", "time to catch up",
                 "memory of all nodes", "node CPU per operation", "reads p50", "reads p99", "updates p50", "updates p99",
-                "stall, leader killed", "time to catch up",
             ],
             rows);
         Assert.All(["Raft", "ECC", "ratio", "interval", "verdict"], header => Assert.Equal(
@@ -41,8 +41,8 @@ public sealed partial class ComparisonChartTests
     }
 
     [Theory]
-    [InlineData("Slowest write, leader killed", 200)]
-    [InlineData("Slowest write, follower killed", 1131)]
+    [InlineData("Slowest write, Raft's leader killed", 200)]
+    [InlineData("Slowest write, Raft's follower killed", 1131)]
     public void Kills_at_different_times_meet_at_zero(string panel, double medianMillis)
     {
         LineMark raft = TimelinePanel(panel).Marks.OfType<LineMark>().Single(line => line.Name == "Raft");
@@ -56,7 +56,7 @@ public sealed partial class ComparisonChartTests
     [Fact]
     public void Random_arrivals_do_not_look_like_dips_in_goodput()
     {
-        BandMark band = TimelinePanel("Goodput, leader killed").Marks.OfType<BandMark>().First();
+        BandMark band = TimelinePanel("Goodput, Raft's leader killed").Marks.OfType<BandMark>().First();
 
         Assert.Equal([100], band.Lows.Concat(band.Highs).Distinct());
     }
@@ -68,6 +68,49 @@ public sealed partial class ComparisonChartTests
             .. Page.Blocks.OfType<ChartBlock>().Select(block => block.Chart.Subtitle),
         ],
         text => Assert.Contains("4 pairs of runs, and 5 more with kills", text, StringComparison.Ordinal));
+
+    [Fact]
+    public void Page_and_terminal_open_with_the_failover_and_give_ECC_no_leader()
+    {
+        Table table = Assert.IsAssignableFrom<Table>(Block.Shown(Page.Blocks, Media.Page).First());
+
+        Assert.StartsWith(
+            "Clients stall for 200 ms when Raft loses its leader, and for 60.0 ms when ECC loses 1 node:", Page.Answer,
+            StringComparison.Ordinal);
+        Assert.Equal(
+            ["failover time", "lost writes", "killed", "measured", "nodes", "version", "election timeout"],
+            table.Columns(Media.Page)[0].Cells);
+        Assert.Matches("\nkilled +its leader +1 node", PlainWriter.Write(ShortComparison.Of(Model, Page), 100));
+    }
+
+    [Fact]
+    public void A_write_that_is_lost_at_any_kill_is_in_the_answer()
+    {
+        RunData[] lossy = Side("ecc");
+        Summary last = lossy[^1].Summary;
+        lossy[^1] = lossy[^1] with { Summary = last with { Check = last.Check with { LostWrites = 7 } } };
+
+        Document page = ComparisonDocument.Of(new(Side("raft"), lossy, new ComparisonRules()));
+
+        Assert.Contains("With ECC, acknowledged writes were lost", page.Answer, StringComparison.Ordinal);
+        Assert.Matches("lost writes .* at least 7", PlainWriter.Write(page, 100));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_run_says_so_if_its_killed_leader_had_no_successor(bool hasSuccessor)
+    {
+        RunData run = Killed("raft", 2);
+        NodeRow next = run.Nodes[0] with { Node = "n2", Role = "leader", TNs = run.Faults[0].AppliedNs!.Value + Milli };
+        if (hasSuccessor)
+        {
+            run = run with { Nodes = [.. run.Nodes.Append(next).OrderBy(row => row.TNs)] };
+        }
+
+        Assert.NotEqual(hasSuccessor, FaultSentences.Around(new Findings(run))
+            .Any(line => line.StartsWith("no failover", StringComparison.Ordinal)));
+    }
 
     private static Chart ChartNamed(string name) =>
         Page.Blocks.OfType<ChartBlock>().Single(block => block.Chart.Name == name).Chart;

@@ -1,0 +1,76 @@
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Judging;
+using Testbed.Reports;
+
+namespace Testbed.Harness.Series.Rounds;
+
+/// <summary>
+/// Plans the kill rounds of a comparison. Starting and checking a cluster takes longer than a failover, so a round has
+/// several waves of kills, each as soon as the cluster has recovered. The round is still only one sample.
+/// </summary>
+/// <param name="WaveNanos">The time that one wave last took on all sides together, or null if unknown.</param>
+internal sealed record ComparedKills(IReadOnlyList<RunOptions> Sides, long? WaveNanos)
+{
+    public const int MinWaves = 2;
+
+    private const int MaxWaves = 8;
+    private const int MinRounds = 6;
+    private const long NanosPerSide = 4_000_000_000;
+    private const long DefaultWaitNanos = 15_000_000_000;
+
+    /// <summary>The rounds that spare the leader. They come late, because the failover matters most.</summary>
+    private static readonly int[] FollowerRounds = [SeriesJudge.MinKillRounds, 8, 10];
+
+    public RoundShare Share => new(RoundKind.Kill, Weight: 6)
+    {
+        Planned = HitsBothRoles ? FollowerRounds[^1] + 1 : MinRounds, Required = 1,
+    };
+
+    public bool HitsLeader => Sides[0].Faults.KillRole != "follower" && Sides.Any(side => side.System.Facts.HasLeader);
+
+    private bool HitsBothRoles => HitsLeader && Sides[0].Faults.KillRole == "any";
+
+    /// <summary>Returns true if waves can hit the requested role. A wave kills at most one leader.</summary>
+    public static bool CanHitRole(IReadOnlyList<RunOptions> sides) => sides.All(side =>
+        side.Faults.KillRole == sides[0].Faults.KillRole && side.Faults is not { KillRole: "leader", Kill: > 1 });
+
+    /// <summary>Returns the new value of <see cref="WaveNanos"/> after the round with the given index.</summary>
+    public long? WaveNanosAfter(int index, IEnumerable<RunData> round) =>
+        SparesLeader(index) ? WaveNanos : round.Sum(run => run.Summary.MeasuredNs) / WavesOf(index);
+
+    public RunSpec AddTo(RunSpec healthy, RunOptions run, int index)
+    {
+        var killsLeader = HitsLeader && !SparesLeader(index);
+        var waves = KillWaves.Single(run.Faults.Kill, isQuick: !killsLeader);
+        if (killsLeader && CanRestartEarly(run))
+        {
+            waves = KillWaves.Shortest(run.Faults.Kill);
+        }
+
+        return (waves with { Count = WavesOf(index) }).AddTo(healthy, run, killsLeader)
+            .With(Flags.FailoverWait, WaitNanos(run));
+    }
+
+    /// <summary>
+    /// Returns false if nothing shows the end of the store's failover, which an early restart could then cut short.
+    /// </summary>
+    private static bool CanRestartEarly(RunOptions run) => WaitNanos(run) > 0
+        && (run.System.UsesBundledNode || run.System.Facts is { HasLeader: true, IsSharded: false });
+
+    private static long WaitNanos(RunOptions run) =>
+        run.Spec.Find(Flags.FailoverWait) ?? Math.Max(run.System.MaxFailoverNanos ?? 0, DefaultWaitNanos);
+
+    private bool SparesLeader(int index) => HitsBothRoles && FollowerRounds.Contains(index);
+
+    private int WavesOf(int index)
+    {
+        if (SparesLeader(index))
+        {
+            return 1;
+        }
+
+        return WaveNanos > 0
+            ? (int)Math.Clamp(Sides.Count * NanosPerSide / WaveNanos.Value, MinWaves, MaxWaves) : MinWaves;
+    }
+}

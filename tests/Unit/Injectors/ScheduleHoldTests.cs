@@ -1,0 +1,51 @@
+using Testbed.Faults;
+using Testbed.Injectors;
+
+namespace Testbed.Tests.Unit.Faults;
+
+/// <summary>A plan of 5 s kills the leader from 1 to 2 s and from 3 to 4 s. Each wait is limited to 10 s.</summary>
+public sealed class ScheduleHoldTests
+{
+    private const long Second = 1_000_000_000;
+
+    private readonly ManualTime _time = new();
+
+    [Theory]
+    [InlineData(0, 0, 0, new[] { 1, 2, 3, 4, 5 })]
+    [InlineData(7, 0, 0, new[] { 1, 7, 8, 9, 10 })]
+    [InlineData(5, 7, 0, new[] { 1, 7, 8, 9, 10 })]
+    [InlineData(0, 0, 6, new[] { 1, 2, 6, 7, 8 })]
+    [InlineData(99, 0, 0, new[] { 1, 12, 13, 24, 25 })]
+    [InlineData(99, 99, 99, new[] { 1, 12, 23, 34, 45 })]
+    public async Task Restarts_kills_and_the_end_wait_for_the_cluster_up_to_the_limit(
+        int successorAt, int servedAt, int recoveredAt, int[] seconds)
+    {
+        var nodes = new FakeNodes(3, _time) { HasLeader = true };
+        var hold = new ScheduleHold(
+            10 * Second, () => _time.Nanos, _time, () => Math.Max(0, _time.Nanos - (servedAt * Second)),
+            _ => _time.Nanos >= recoveredAt * Second)
+        {
+            HasSuccessor = () => _time.Nanos >= successorAt * Second,
+        };
+        var plan = new FaultPlan { Seed = 1, Faults = [Kill(1), Kill(3)] };
+        var executor = new FaultExecutor(plan, nodes, () => _time.Nanos, nodes, 0, _time)
+        {
+            EndNanos = 5 * Second, Hold = hold,
+        };
+
+        var run = executor.RunAsync(TestContext.Current.CancellationToken);
+        await _time.RunAsync(run, 100 * Second);
+        await run.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+
+        var times = executor.Records.SelectMany(kill => new[] { kill.AppliedNanos, kill.HealedNanos });
+        Assert.Equal(seconds, times.Append(executor.EndNanos).Select(nanos => (int)(nanos!.Value / Second)));
+        Assert.All(executor.Records, kill => Assert.Equal(kill.PlannedHealNanos, kill.HealRequestedNanos));
+        Assert.InRange(hold.HeldNanos, 0, hold.MaxNanos(plan.Faults.Count));
+    }
+
+    private static PlannedFault Kill(int second) => new()
+    {
+        Id = second, Kind = FaultKinds.Kill, Target = FaultTarget.Leader, AtNanos = second * Second,
+        HealAtNanos = (second + 1) * Second,
+    };
+}
