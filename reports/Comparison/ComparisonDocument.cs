@@ -22,6 +22,7 @@ internal static class ComparisonDocument
                 new Paragraphs(
                     model.Outcomes.Count > 0 ? [] : ["no metric has a value in both runs of a pair"]),
                 new Paragraphs([Setting(model)]) { In = Media.Brief },
+                .. FailoverSummary.Blocks(model),
                 .. model.Outcomes.GroupBy(o => model.MetricOf(o).Round)
                     .Select(ofRounds => Metrics(model, ofRounds) with { In = Media.Brief }),
                 new ChartBlock(RatioChart.Of(model)) { HasTitle = false },
