@@ -124,7 +124,7 @@ internal sealed class ComparisonModel
     public IEnumerable<RunPair> PairsOf(Metric metric)
     {
         // A comparison restarts a leader as soon as it has a successor, so its degraded phase is only the election.
-        if (metric is { IsDegraded: true, Round: RoundKind.Kill } && !Rules.IsGate)
+        if (metric is { Latency.Phase: PhaseNames.Degraded, Round: RoundKind.Kill } && !Rules.IsGate)
         {
             return pairs[metric.Round].Where(pair => pair.KillsLeader != true);
         }

@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Results;
 
 namespace Testbed.Harness.Series.Rounds;
 
@@ -15,8 +16,12 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
     private const long FirstKillNanos = 100 * Milli;
     private const long BetweenKillsNanos = 50 * Milli;
 
-    /// <summary>One wave of minimal length, for a schedule that waits for the successor and the recovery.</summary>
-    public static KillWaves Shortest(int kills) => new(1, (100 * Milli) + (kills * BetweenKillsNanos), 200 * Milli);
+    /// <summary>
+    /// Plans one wave of minimal length, for a schedule that waits for the successor and the recovery. With a shorter
+    /// pause, the outages of two waves would count as one.
+    /// </summary>
+    public static KillWaves Shortest(int kills) =>
+        new(1, (100 * Milli) + (kills * BetweenKillsNanos), Outage.CalmNanos + BetweenKillsNanos);
 
     /// <summary>
     /// Plans a single wave of kills that keeps the nodes down long enough to measure degraded performance.
