@@ -39,6 +39,7 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
     public static ClientKind Nats { get; } = new("nats", options => new NatsClient(options))
     {
         NeedsNodes = true, ReadsSingleNodes = false, Multiplexes = true, Settings = NatsClient.Settings,
+        OpenQueries = options => new NatsQueries(options), ReadyQuery = NatsQueries.Info,
     };
 
     public static ClientKind Postgres { get; } = OfSql("postgres", new PostgresDialect());
@@ -49,6 +50,7 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
     {
         CanScan = true, NeedsNodes = true, Settings = MongoStoreClient.Settings,
         OpenQueries = options => new MongoNode(options.Nodes[0], options),
+        CaveatsOf = (settings, nodes) => new MongoConcerns(settings).Caveats(nodes),
     };
 
     /// <summary>Sends the HTTP requests defined in a store description. See docs/guides/http.md.</summary>
@@ -101,6 +103,12 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
 
     /// <summary>Connects probes to the only node in the options. Null if this kind has no query language.</summary>
     internal Func<ExternalClientOptions, INodeQueries>? OpenQueries { get; init; }
+
+    /// <summary>Replaces a readiness probe that needs an extra port of an attached node. May be null.</summary>
+    internal string? ReadyQuery { get; init; }
+
+    /// <summary>Returns the anomalies that the client's settings permit in a cluster of the given size.</summary>
+    internal Func<IReadOnlyDictionary<string, string>, int, IEnumerable<Caveat>>? CaveatsOf { get; init; }
 
     /// <summary>
     /// Returns the text that logs in a probe with the given settings, or null. The server replies with one line.

@@ -12,7 +12,8 @@ public sealed class ClientSecurity
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
 
-    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan HandshakeTime = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AlertTimeout = TimeSpan.FromMilliseconds(200);
 
     private readonly X509Certificate2Collection? _authorities;
@@ -141,10 +142,10 @@ public sealed class ClientSecurity
         {
             var server = new Uri("tcp://" + address);
 
-            // Try plain text first, because a handshake leaves a misleading error in the log of a server without TLS.
-            if (await AnswersPlainTextAsync(server, timeout.Token).ConfigureAwait(false))
+            // Begin as the client does, because the other protocol leaves a misleading error in the server's log.
+            if (!UsesTls && await AnswersPlainTextAsync(server, timeout.Token).ConfigureAwait(false))
             {
-                return UsesTls ? $"{address} does not speak TLS; set the client setting 'tls' to 'false'" : null;
+                return null;
             }
 
             using var socket = new TcpClient();
@@ -160,7 +161,15 @@ public sealed class ClientSecurity
                 };
             }
 
-            await stream.AuthenticateAsClientAsync(tls, timeout.Token).ConfigureAwait(false);
+            var handshake = stream.AuthenticateAsClientAsync(tls, timeout.Token);
+            await handshake.WaitAsync(HandshakeTime, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (UsesTls && !handshake.IsCompletedSuccessfully
+                && await AnswersPlainTextAsync(server, timeout.Token).ConfigureAwait(false))
+            {
+                return $"{address} does not speak TLS; set the client setting 'tls' to 'false'";
+            }
+
+            await handshake.ConfigureAwait(false);
 
             // In TLS 1.3 a server rejects the client's certificate only after the handshake.
             isAgreed = true;

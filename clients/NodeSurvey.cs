@@ -14,7 +14,11 @@ internal enum Weakness
 }
 
 /// <param name="Why">A clause that names the setting and its effect.</param>
-internal sealed record Caveat(Weakness Weakness, string Why);
+internal sealed record Caveat(Weakness Weakness, string Why)
+{
+    /// <summary>True if nodes acknowledge writes from memory, whatever their durability level.</summary>
+    public bool SkipsDisk { get; init; }
+}
 
 /// <summary>The role and configuration of an attached node, as seen with the client's settings.</summary>
 /// <param name="WriteGroup">Identifies the data that a write at this node changes. Nodes with different groups are

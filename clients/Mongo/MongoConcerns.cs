@@ -53,9 +53,6 @@ internal sealed class MongoConcerns
     /// <summary>The read concern, or null for the strongest that the server supports.</summary>
     public string? Read { get; }
 
-    /// <summary>True if writes are acknowledged from memory. A majority waits for the journal regardless.</summary>
-    public bool SkipsJournal => !_journal && _nodes.IsInt32;
-
     /// <summary>Returns the anomalies that these concerns permit.</summary>
     /// <param name="members">The size of the replica set, or null if it is unknown.</param>
     public IEnumerable<Caveat> Caveats(int? members)
@@ -65,9 +62,13 @@ internal sealed class MongoConcerns
             yield return new(Weakness.LosesWrites, $"with {WriteSetting}={_nodes}, a failover can undo acknowledged writes");
         }
 
-        if (SkipsJournal)
+        // A majority waits for the journal regardless.
+        if (!_journal && _nodes.IsInt32)
         {
-            yield return new(Weakness.LosesWrites, $"with {JournalSetting}=false, a crash can lose acknowledged writes");
+            yield return new(Weakness.LosesWrites, $"with {JournalSetting}=false, a crash can lose acknowledged writes")
+            {
+                SkipsDisk = true,
+            };
         }
 
         if (Read is "local" or Majority)

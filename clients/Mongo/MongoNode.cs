@@ -25,8 +25,10 @@ internal sealed class MongoNode : INodeQueries
     private readonly MongoClientSettings _settings;
     private readonly MongoConcerns _concerns;
     private readonly string? _setName;
+    private readonly bool _isAttached;
     private readonly Lock _lock = new();
     private volatile MongoClient _driver;
+    private IMongoDatabase? _lastDatabase;
     private long _nextRedial;
 
     public MongoNode(string address, ExternalClientOptions options)
@@ -43,6 +45,7 @@ internal sealed class MongoNode : INodeQueries
 
         _concerns = new MongoConcerns(options.Settings);
         _setName = options.Settings.GetValueOrDefault(SetSetting);
+        _isAttached = options.IsAttached;
         FreeForReads = new SemaphoreSlim(poolSize);
         FreeForWrites = new SemaphoreSlim(poolSize);
         _settings = new MongoClientSettings
@@ -95,6 +98,7 @@ internal sealed class MongoNode : INodeQueries
         var found = hello.SetName is null ? "no replica set" : $"the replica set '{hello.SetName}'";
         throw new StoreFaultException(new StoreFault("wrong replica set")
         {
+            Words = $"the server belongs to {found}",
             Mistake = $"belongs to {found}, but '{_setName}' was expected; check the client setting '{SetSetting}'",
         });
     }
@@ -124,7 +128,7 @@ internal sealed class MongoNode : INodeQueries
     {
         try
         {
-            return await _driver.GetDatabase(database).RunCommandAsync<BsonDocument>(command, null, cancel)
+            return await DatabaseOf(database).RunCommandAsync<BsonDocument>(command, null, cancel)
                 .ConfigureAwait(false);
         }
         catch (TimeoutException) when (_driver.Cluster.Description.Servers is [{ HeartbeatException: { } cause }])
@@ -138,6 +142,14 @@ internal sealed class MongoNode : INodeQueries
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
     {
         var response = await RunAsync(Admin, BsonDocument.Parse(query), cancel).ConfigureAwait(false);
+        if (_isAttached && new MongoHello(response).IsUninitiated)
+        {
+            throw new StoreFaultException(new StoreFault("the replica set is not initiated")
+            {
+                Mistake = "was started with --replSet, but is not a member of a replica set; run rs.initiate() or rs.add()",
+            });
+        }
+
         return response.ToJson();
     }
 
@@ -152,6 +164,17 @@ internal sealed class MongoNode : INodeQueries
 
         // The driver ends its sessions on the server, which may not respond.
         Task.WaitAny([CloseAsync(_driver)], CloseTimeout);
+    }
+
+    // Creating a handle for each command would take 5 % of the client's CPU time.
+    private IMongoDatabase DatabaseOf(string name)
+    {
+        if (_lastDatabase is { } last && last.Client == _driver && last.DatabaseNamespace.DatabaseName == name)
+        {
+            return last;
+        }
+
+        return _lastDatabase = _driver.GetDatabase(name);
     }
 
     private MongoClient Open()

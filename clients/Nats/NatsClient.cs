@@ -44,6 +44,8 @@ internal sealed class NatsClient : RoutingClient
 
     protected override string NoServer => "no node can reach the bucket's leader";
 
+    protected override string NotServing => "JetStream does not respond";
+
     protected override bool NodesForward => true;
 
     // A follower ignores probes until it detects that its leader is down (jsStreamInfoRequest in nats-server).
@@ -62,7 +64,8 @@ internal sealed class NatsClient : RoutingClient
             info = await AskAsync(node, "$JS.API.STREAM.CREATE." + Stream, _bucket, null, cancel).ConfigureAwait(false);
         }
 
-        return JsonOf(info)?["config"] is not null;
+        var json = JsonOf(info);
+        return CodeOf(json) == 0 ? json?["config"] is not null : throw new StoreFaultException(ErrorOf(json));
     }
 
     protected override async Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
@@ -108,7 +111,7 @@ internal sealed class NatsClient : RoutingClient
         var ack = await AskAsync(node, subject, call.Value, headers, cancel).ConfigureAwait(false);
         return ack.HasNoResponders ? (null, NatsFaults.NoResponders)
             : JsonOf(ack) is var json && json?["error"] is null && json?["seq"] is not null
-                ? (new ClientAnswer(Outcome.Ok) { Node = node }, null) : (null, NatsFaults.Of(CodeOf(json)));
+                ? (new ClientAnswer(Outcome.Ok) { Node = node }, null) : (null, ErrorOf(json));
     }
 
     protected override async ValueTask ReleaseAsync()
@@ -126,7 +129,7 @@ internal sealed class NatsClient : RoutingClient
         if (json?["message"] is not { } message)
         {
             return new(null, 0, reply.HasNoResponders ? NatsFaults.NoResponders
-                : CodeOf(json) == NatsFaults.NoMessage ? null : NatsFaults.Of(CodeOf(json)));
+                : CodeOf(json) == NatsFaults.NoMessage ? null : ErrorOf(json));
         }
 
         byte[] Bytes(string name) => Convert.FromBase64String((string?)message[name] ?? "");
@@ -155,13 +158,16 @@ internal sealed class NatsClient : RoutingClient
 
     private static int CodeOf(JsonNode? json) => (int?)json?["error"]?["err_code"] ?? 0;
 
+    private static StoreFault ErrorOf(JsonNode? json) =>
+        NatsFaults.Of(CodeOf(json)) with { Words = (string?)json?["error"]?["description"] };
+
     /// <summary>
     /// Returns the subject for a key. Bytes that NATS does not allow are escaped in hex, such as =2E.
     /// </summary>
     private static string SubjectOf(byte[] key) => Prefix + string.Concat(key.Select(
         one => char.IsAsciiLetterOrDigit((char)one) || one is (byte)'-' or (byte)'_' ? $"{(char)one}" : $"={one:X2}"));
 
-    private static NatsConnection Connection(string node, ClientSecurity security)
+    public static NatsConnection Connection(string node, ClientSecurity security)
     {
         var address = Uri.TryCreate("nats://" + node, UriKind.Absolute, out var uri) && uri.Port > 0 ? uri
             : throw new ExternalClientException($"'{node}' is not a valid address; use host:port");

@@ -36,7 +36,7 @@ internal static class NatsFaults
         // The library checks the server's size limit before sending.
         NatsPayloadTooLargeException => Of(TooLarge),
         NatsException { InnerException: NatsServerException { IsAuthError: true } } =>
-            new("login failed") { Mistake = "rejected the login; check user and password in client.settings" },
+            new("login failed") { Mistake = "rejected the login; check the client settings 'user' and 'password'" },
 
         // The library reports a TLS mismatch as a plain NatsException.
         NatsException { InnerException: { } cause }

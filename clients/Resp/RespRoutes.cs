@@ -69,7 +69,7 @@ internal sealed class RespRoutes
     {
         if (Array.TrueForAll(_candidates, node => node.Role is { IsReplica: true }))
         {
-            return "no primary";
+            return "no primary, only replicas";
         }
 
         return _candidates.Select(node => node.Refusal).FirstOrDefault(why => why is not null) ?? "no connection";

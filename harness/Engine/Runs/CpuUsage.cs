@@ -78,11 +78,11 @@ internal sealed record CpuUsage(double All, double? Nodes, double Generator)
         var isSaturated = Generator >= Saturated * Math.Max(1, options.Generators);
 
         // In a closed loop, each client is either using the generator's CPU or waiting for the store.
-        var isMost = Instrument > Nodes
-            && (isSaturated || FillsMachine || (isClosed && Instrument > options.Clients / 2.0));
+        var holdsClients = isClosed && Instrument > options.Clients / 2.0;
+        var isMost = Instrument > Nodes && (isSaturated || FillsMachine || holdsClients);
         var isMostOfRest = isClosed && Instrument > Nodes && Disturbance?.OtherCpus >= All / 2.0;
         if (!(isClosed || isLate) || options.Nodes == 0 || BusiestNode >= Saturated
-            || !(isMost || isSaturated || isMostOfRest))
+            || !(isMost || isSaturated || isMostOfRest || (holdsClients && Nodes is null)))
         {
             return null;
         }

@@ -28,15 +28,7 @@ internal static class ExternalAttachment
         if (options.System is ExternalSystem { File.Client.Kind.OpenQueries: not null } system
             && probe is ExternalProbe external)
         {
-            cluster = await SurveyAsync(cluster, system.File, external, cancel).ConfigureAwait(false);
-            if (options.Spec.Get(Flags.Promises) is not null)
-            {
-                cluster = cluster with { Caveats = [] };
-            }
-            else if (ConfiguredPromises.Note(system.Facts.Promises, cluster.Caveats) is { } note)
-            {
-                cluster = cluster with { Notes = [.. cluster.Notes, note] };
-            }
+            cluster = await SurveyAsync(cluster, options.Spec, system.File, external, cancel).ConfigureAwait(false);
         }
 
         return options.With(options.Context with { RunningCluster = cluster });
@@ -77,11 +69,12 @@ internal static class ExternalAttachment
     }
 
     private static async Task<ResolvedCluster> SurveyAsync(
-        ResolvedCluster cluster, SystemFile file, ExternalProbe probe, CancellationToken cancel)
+        ResolvedCluster cluster, RunSpec spec, SystemFile file, ExternalProbe probe, CancellationToken cancel)
     {
         List<string> notes = [];
         List<Caveat> caveats = [];
         Dictionary<string, string> primaries = [];
+        Dictionary<string, NodeSurvey> standbys = [];
         foreach (var address in cluster.AttachTo)
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -93,6 +86,10 @@ internal static class ExternalAttachment
                 if (survey?.WriteGroup is { } group)
                 {
                     primaries.TryAdd(group, address);
+                }
+                else if (survey is not null)
+                {
+                    standbys[address] = survey;
                 }
             }
             catch (Exception e) when (e is not OutOfMemoryException)
@@ -112,7 +109,22 @@ internal static class ExternalAttachment
             notes.Add($"WARNING: {nodes} each accept writes, and may be separate primaries");
         }
 
-        return cluster with { Caveats = [.. caveats.Distinct()], Notes = notes };
+        var primary = standbys.Values.Select(survey => survey.Primary).FirstOrDefault(named => named is not null);
+        if (standbys.Count == cluster.AttachTo.Count && primary is not null && !standbys.ContainsKey(primary))
+        {
+            throw new UsageException($"--nodes names only replicas; add their primary, {Shown(primary)}", Flags.Nodes);
+        }
+
+        foreach (var (arbiter, _) in standbys.Where(each => each.Value.IsArbiter))
+        {
+            // Fault commands refer to nodes by their position.
+            UsageException.ThrowIf(file.Faults.Count > 0 || cluster.Nodes == 1,
+                $"--nodes: {arbiter} is an arbiter; name only the nodes that hold data", Flags.Nodes);
+            notes.Add($"{arbiter} is left out, because it is an arbiter and holds no data");
+            cluster = cluster with { AttachTo = [.. cluster.AttachTo.Except([arbiter])], Nodes = cluster.Nodes - 1 };
+        }
+
+        return (cluster with { Caveats = [], Notes = notes }).Weakened([.. caveats.Distinct()], spec);
 
         string Shown(string text) => ErrorPhrases.Printable(cluster.System.Redact(text));
     }

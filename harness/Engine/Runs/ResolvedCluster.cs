@@ -1,6 +1,7 @@
 using Testbed.Clients;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 
 namespace Testbed.Harness.Runs;
@@ -24,10 +25,10 @@ internal sealed record ResolvedCluster(
     /// <summary>The build that the nodes report, or null if it is determined from the program file.</summary>
     public string? NodeBuild { get; init; }
 
-    /// <summary>The settings of an attached store that weaken the promises in its description.</summary>
+    /// <summary>The settings of the store or its client that weaken the promises in its description.</summary>
     public IReadOnlyList<Caveat> Caveats { get; init; } = [];
 
-    /// <summary>Remarks on an attached store's configuration, for the run's summary.</summary>
+    /// <summary>Remarks on the store's configuration, for the run's summary.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
     public static ResolvedCluster Of(RunSpec spec)
@@ -45,6 +46,24 @@ internal sealed record ResolvedCluster(
             settings = settings.With(option, (string?)spec.Boxed(flag));
         }
 
-        return new ResolvedCluster(system, nodes, dataElements, settings, level) { AttachTo = named?.Addresses ?? [] };
+        var cluster = new ResolvedCluster(system, nodes, dataElements, settings, level);
+        if (named?.Addresses is [_, ..] addresses)
+        {
+            return cluster with { AttachTo = addresses };
+        }
+
+        return system is ExternalSystem external ? cluster.Weakened(external.ClientCaveats(nodes), spec) : cluster;
+    }
+
+    /// <summary>Applies the caveats and explains them, unless the user chose the promises.</summary>
+    public ResolvedCluster Weakened(IReadOnlyList<Caveat> caveats, RunSpec spec)
+    {
+        if (caveats.Count == 0 || spec.Get(Flags.Promises) is not null)
+        {
+            return this;
+        }
+
+        var note = ConfiguredPromises.Note(System.Facts.Promises, caveats);
+        return this with { Caveats = caveats, Notes = note is null ? Notes : [.. Notes, note] };
     }
 }

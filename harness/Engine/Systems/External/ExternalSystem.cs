@@ -42,7 +42,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         HidesCatchUp = file.Start.Ready.OnlyConnects && MaxNodes > 0, ElectionTimeout = file.ElectionTimeout,
     };
 
-    public override IReadOnlyList<Durability> DurabilityLevels => [.. file.Levels.Keys];
+    public override IReadOnlyList<Durability> DurabilityLevels => [.. Levels.Keys];
 
     public override int MaxNodes => file.Nodes.Max;
 
@@ -151,6 +151,16 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     private StartSection Start => file.Start;
 
+    /// <summary>The levels of the description, or only memory if the client does not wait for the disk.</summary>
+    private IReadOnlyDictionary<Durability, IReadOnlyList<string>> Levels =>
+        !ClientCaveats(nodes: 1).Any(caveat => caveat.SkipsDisk) ? file.Levels
+        : new Dictionary<Durability, IReadOnlyList<string>> { [Durability.Memory] = file.Levels.Values.First() };
+
+    /// <inheritdoc cref="ClientKind.CaveatsOf"/>
+    public IReadOnlyList<Caveat> ClientCaveats(int nodes) =>
+        file.Client.Kind.CaveatsOf is { } find && Values([]).Covers(file.Client.Settings.Values)
+            ? AsUsage(() => find(file.Client.Expand(Values([])), nodes).ToList()) : [];
+
     public override string Redact(string text) => file.Secrets.Redact(text);
 
     public override IReadOnlyList<string> RedactLogs(string directory) => file.Secrets.RedactLogs(directory);
@@ -200,7 +210,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         .. Start.Arguments,
         .. node.IsInitial ? SectionsOf(node).SelectMany(each => each.InitialArguments) : [],
         .. SectionsOf(node).Skip(1).SelectMany(role => role.Arguments),
-        .. file.Levels[node.Durability],
+        .. Levels[node.Durability],
         .. node.Joins ? file.Members.Arguments : [],
         .. node.Bootstraps ? Start.Bootstrap!.Arguments : [],
     ]);
@@ -271,11 +281,17 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null)
     {
+        var ready = Start.Ready;
+        if (file.Client.Kind.ReadyQuery is { } query && !Values(places).Covers(ready.Texts))
+        {
+            ready = new Probe { Query = query };
+        }
+
         // The extra ports of attached nodes are unknown. Expanding the readiness probe throws if it uses one. The
         // leader probe is optional, so it is skipped in that case.
-        _ = places.Count > 0 ? Values(places).Expand(Start.Ready.Texts) : null;
+        _ = places.Count > 0 ? Values(places).Expand(ready.Texts) : null;
         return new ExternalProbe(
-            Start.Ready, Values(places).Covers(file.Leader?.Texts ?? []) ? file.Leader : null,
+            ready, Values(places).Covers(file.Leader?.Texts ?? []) ? file.Leader : null,
             places.Index().ToDictionary(place => place.Item.Address, place => Values(places, place.Index)), Security())
         {
             NotReady = IsEmbedded ? new("no response to 'init' on standard output; flush the output after each response") : null,

@@ -147,6 +147,8 @@ public sealed class CpuTests
     [InlineData(64, 0, 16, 2.5, 0.5, 1.0, "may have been")]
     [InlineData(64, 0, 16, null, 0, 1.0, "may have been")]
     [InlineData(64, 0, 16, 0.1, 0.1, 0.3, null)]
+    [InlineData(1, 0, 16, null, 0, 0.7, "may have been")]
+    [InlineData(1, 0, 16, null, 0, 0.3, null)]
     [InlineData(1, 0, 16, 0.3, 0.3, 0.7, "was")]
     [InlineData(0, 1, 2, 0.6, 0.6, 1.1, null)]
     [InlineData(0, 60, 2, 0.6, 0.6, 1.1, "was")]
