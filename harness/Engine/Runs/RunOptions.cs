@@ -219,7 +219,8 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public Func<string, MachineCapacity> RoomOf => Context.RoomOf;
 
-    public Promises Promises => Spec.Get(Flags.Promises) ?? System.Facts.Promises;
+    public Promises Promises =>
+        Spec.Get(Flags.Promises) ?? ConfiguredPromises.Of(System.Facts.Promises, Cluster.Caveats);
 
     public Thresholds Thresholds => new()
     {
