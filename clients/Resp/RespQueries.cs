@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Runtime.CompilerServices;
 
 namespace Testbed.Clients.Resp;
 
@@ -21,9 +22,10 @@ internal sealed class RespQueries : INodeQueries
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
     {
         using var connection = new RespConnection(_address, _login.Security, null, cancel);
-        var reply = await _login.SendAsync(connection).ConfigureAwait(false)
-            ?? await connection.AskAsync(long.MaxValue, query.Split(' ')).ConfigureAwait(false)
-            ?? throw new IOException("no connection");
+        var answer = await _login.SendAsync(connection).ConfigureAwait(false)
+            ?? await connection.AskAsync(long.MaxValue, query.Split(' ')).ConfigureAwait(false);
+        await LeaveEventThread();
+        var reply = answer ?? throw new IOException("no connection");
         return reply.IsError ? throw new IOException(reply.Text) : TextOf(reply);
     }
 
@@ -38,6 +40,7 @@ internal sealed class RespQueries : INodeQueries
         using var connection = new RespConnection(_address, _login.Security, null, cancel);
         var role = await RespRole.AskAsync(connection, _address, _login.SendAsync(connection), int.MaxValue)
             .ConfigureAwait(false);
+        await LeaveEventThread();
         return role switch
         {
             // The client finds all shards of a Redis Cluster through any of its nodes.
@@ -53,6 +56,10 @@ internal sealed class RespQueries : INodeQueries
     public void Dispose()
     {
     }
+
+    // Replies arrive on the sockets' event thread, where a caller that waits for other I/O would deadlock.
+    private static ConfiguredTaskAwaitable LeaveEventThread() =>
+        Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     private static string TextOf(RespReply reply) => reply switch
     {
