@@ -29,7 +29,7 @@ internal static class LoadCommand
             Flags.Cluster with { Help = "Must be attach if --nodes is not a URL.", DefaultText = "attach with a URL" },
             Flags.ClientSetting, Flags.Certificates, Flags.Records, Flags.ValueSize,
             Flags.Workload with { Help = "Workload or property file that gives the number, size and names of the records." },
-            Flags.Properties,
+            Flags.Properties, Flags.PropertyFiles,
             Flags.Clients with { Help = "Maximum number of requests in flight.", DefaultText = "64 puts, or 4 batches" },
             Flags.Timeout with { Help = "Timeout for a put, at least 5s. A batch may take six times as long.", DefaultText = "5s" },
             Flags.Seed with { DefaultText = "random" }, Flags.Quiet with { Help = "Prints no progress." },

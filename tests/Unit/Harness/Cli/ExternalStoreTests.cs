@@ -27,7 +27,7 @@ public sealed class ExternalStoreTests : IDisposable
         ["--certificates"] = ("tls", "--cluster attach --nodes a:1"), ["--context"] = ("c", Kubernetes),
         ["--namespace"] = ("n", Kubernetes), ["--harness-image"] = ("h", Kubernetes),
         ["--machine-wait"] = ("1s", Kubernetes), ["--node-selector"] = ("a=b", Kubernetes), ["--workload"] = ("a", ""),
-        ["--property"] = ("zeropadding=9", ""),
+        ["--property"] = ("zeropadding=9", ""), ["--data-set"] = ("d", "--cluster attach --nodes a:1"),
         ["--records"] = ("5", ""), ["--value-size"] = ("99", ""), ["--rate"] = ("5", ""),
         ["--arrival"] = ("constant", ""), ["--clients"] = ("5", ""), ["--connections"] = ("2", ""),
         ["--pin-clients"] = ("", ""), ["--precondition"] = ("100", ""), ["--soak"] = ("9s", ""),
@@ -86,6 +86,7 @@ public sealed class ExternalStoreTests : IDisposable
 
             // The run that is made again has a fault, and no store is upgraded or attached beside one.
             foreach (var option in subcommand.Options.Where(o => o.Name is not ("--strategy" or "--strategies")
+                && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--data-set")
                 && (subcommand.Name, o.Name) is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted")))
             {
                 var (value, beside) = SampleOf(option);
@@ -118,7 +119,7 @@ public sealed class ExternalStoreTests : IDisposable
     {
         var lines = new List<string>();
         foreach (var subcommand in AllCommands().Where(each =>
-            !Commands.ContainsKey(each.Name) && each.Name is not ("doctor" or "gate" or "hunt" or "init" or "up")))
+            !Commands.ContainsKey(each.Name) && each.Name is not ("doctor" or "gate" or "hunt" or "init" or "load" or "up")))
         {
             if (subcommand.Options.FirstOrDefault(option => option.Aliases.Contains("--system")) is { } store)
             {
