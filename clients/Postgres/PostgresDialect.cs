@@ -72,13 +72,7 @@ internal sealed class PostgresDialect : SqlDialect
             Options = SessionOptions(options),
             SearchPath = options.Settings.GetValueOrDefault(SchemaSetting),
             ApplicationName = options.Settings.GetValueOrDefault(ApplicationSetting),
-            SslMode = security switch
-            {
-                { VerifiesFully: true } => SslMode.VerifyFull,
-                { UsesTls: true } => SslMode.Require,
-                { PrefersTls: true } => SslMode.Prefer,
-                _ => SslMode.Disable,
-            },
+            SslMode = security.VerifiesFully ? SslMode.VerifyFull : SslMode.Require,
             GssEncryptionMode = GssEncryptionMode.Disable,
             Pooling = false,
             Enlist = false,
@@ -87,8 +81,22 @@ internal sealed class PostgresDialect : SqlDialect
             CommandTimeout = 0,
             TcpKeepAliveTime = 5,
         }.ConnectionString);
-        return builder.EnableTransportSecurity().UseSslClientAuthenticationOptionsCallback(security.Configure)
-            .ConfigureTypeLoading(types => types.EnableTypeLoading(false)).Build();
+        var wasOffered = false;
+        builder.ConfigureTypeLoading(types => types.EnableTypeLoading(false));
+        builder.EnableTransportSecurity().UseSslClientAuthenticationOptionsCallback(tls =>
+        {
+            wasOffered = true;
+            security.Configure(tls);
+        });
+        if (security.UsesTls)
+        {
+            return builder.Build();
+        }
+
+        var encrypted = security.PrefersTls ? builder.Build() : null;
+        builder.ConnectionStringBuilder.SslMode = SslMode.Disable;
+        var plain = builder.Build();
+        return encrypted is null ? plain : new PreferredTlsSource(encrypted, plain, () => wasOffered);
     }
 
     /// <summary>Replaces the question marks with $1, $2 and so on.</summary>
