@@ -48,7 +48,11 @@ internal static class SourceCommit
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
             })!;
-            var output = git.StandardOutput.ReadToEndAsync();
+
+            // After attaching, this may be the socket event thread, which an asynchronous read would wait for forever.
+            var output = Task.Factory.StartNew(
+                git.StandardOutput.ReadToEnd, CancellationToken.None, TaskCreationOptions.LongRunning,
+                TaskScheduler.Default);
             if (!git.WaitForExit(GitTimeout))
             {
                 git.Kill();
