@@ -20,6 +20,17 @@ public static class OutageCauses
         return [.. causes.Select(fault => fault.Id)];
     }
 
+    /// <summary>
+    /// Returns true if dropped requests may have filled a connection pool. No other request then reaches the store
+    /// until they time out, so the outage lasts about a multiple of the timeout.
+    /// </summary>
+    public static bool MayBeFullPool(Outage outage, long timeoutNanos, long connections)
+    {
+        var timeouts = (double)outage.LengthNs / timeoutNanos;
+        return outage.HasEnded && outage.Failed >= connections / 2
+            && Math.Abs(timeouts - Math.Max(1, Math.Round(timeouts))) < 0.05;
+    }
+
     /// <summary>Attributes each lost write to the first outage that ended after the write was acknowledged.</summary>
     /// <param name="lostWrites">The run's total, or null if it is not known.</param>
     public static IReadOnlyList<Outage> WithLosses(

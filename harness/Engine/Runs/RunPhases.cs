@@ -231,6 +231,10 @@ internal sealed class RunPhases(
         {
             FaultWarmUp.Run(load, options.CompilePlan());
         }
+        else if (options.UntilInterrupted)
+        {
+            load.Client.PrecompileFailurePaths();
+        }
 
         recording.Recorder.WriteEndedWindows();
         if (options.Context.OwnsProcess)

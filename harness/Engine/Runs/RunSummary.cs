@@ -258,6 +258,13 @@ internal static class RunSummary
             notes.Add(waits);
         }
 
+        if (found.ClientCounters.TryGetValue(ConnectionUse.Counter, out var pooled)
+            && metrics.Outages.Any(outage => OutageCauses.MayBeFullPool(outage, options.TimeoutNanos, pooled)))
+        {
+            notes.Add("an outage ended just as its requests timed out, so they may have held all connections while the "
+                + "store was back; raise the client setting 'pool_size', or lower --rate or --timeout");
+        }
+
         if (metrics.LongestPauseNs >= NotablePauseNanos)
         {
             notes.Add($"the harness or its machine paused for {Units.Nanos(metrics.LongestPauseNs)}, which is not "
