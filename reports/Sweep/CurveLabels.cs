@@ -17,7 +17,8 @@ internal static class CurveLabels
     [
         "strategy", "workload", "rate", "clients", "seed", "duration", "warmup", "max-lag", "label", "results",
         "no-report", "fail-fast", "clean-up", "data-set", "limit", "limits", "max-read-p99", "max-write-p99",
-        "min-goodput", "base-port", "nodes", "durability", "cluster", "records", "value-size", "property",
+        "min-goodput", "base-port", "nodes", "durability", "cluster", "records", "value-size", "property", "setting",
+        "client-setting",
     ];
 
     /// <summary>The workload properties that only set a run's length, or follow from another.</summary>
@@ -70,16 +71,13 @@ internal static class CurveLabels
         };
         foreach ((string option, IReadOnlyList<string> values) in m.Spec?.ExceptBy(Ignored, pair => pair.Key) ?? [])
         {
-            if (option is not ("setting" or "client-setting"))
-            {
-                settings[option] = string.Join(' ', values);
-                continue;
-            }
+            settings[option] = string.Join(' ', values);
+        }
 
-            foreach (string[] pair in values.Select(value => value.Split('=', 2)))
-            {
-                settings[pair[0]] = pair[^1];
-            }
+        // These are the settings of the nodes and of the client, including those from a URL.
+        foreach (string[] pair in m.Options.GetValueOrDefault("settings", "").Split(", ").Select(each => each.Split('=', 2)))
+        {
+            settings[pair[0]] = pair[^1];
         }
 
         return settings.Where(pair => pair.Value.Length > 0).ToDictionary();

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -30,7 +31,8 @@ internal sealed class LoadFigure
     /// <summary>One row for each operation of each point that has a usable run.</summary>
     public IEnumerable<LoadPointRow> Rows =>
         from curve in Curves
-        from operation in curve.Counted.SelectMany(run => run.Total).Select(each => each.Operation).Distinct()
+        let operations = curve.Counted.SelectMany(run => run.Total).Select(each => each.Operation).Distinct()
+        from operation in OperationWords.Sorted(operations)
         from point in curve.Points
         where point.Latency(operation, LatencyPoint.P50) is not null
         select new LoadPointRow(
@@ -89,7 +91,7 @@ internal sealed class LoadFigure
             panels[1] = panels[1] with { Legend = legend[left..] };
         }
 
-        return new Chart(Name, Title, SweepText.Conditions(Counted), panels, Columns: 2)
+        return new Chart(Name, Title, Subtitle(), panels, Columns: 2)
         {
             Note = string.Join(' ', Notes()), HasSvgFile = true,
         };
@@ -116,6 +118,8 @@ internal sealed class LoadFigure
         return path;
     }
 
+    private static Axis WithSpaceForLabels(Axis axis) => axis with { Max = double.Lerp(axis.Min, axis.Max, 1.06) };
+
     private static Axis GoodputAxis(LoadCurve[] curves)
     {
         const string label = "goodput of all operations, per second";
@@ -127,6 +131,13 @@ internal sealed class LoadFigure
 
         IEnumerable<double?> all = curves.SelectMany(curve => curve.Points).Select(point => point.Goodput);
         return AxisScales.Log(label + " (log scale)", all.OfType<double>(), Units.Three);
+    }
+
+    private string Subtitle()
+    {
+        string?[] counts = [.. Counted.Select(run => run.Run.Manifest.WorkloadProperties.GetValueOrDefault("recordcount"))];
+        return counts.Distinct().Count() == 1 && long.TryParse(counts[0], CultureInfo.InvariantCulture, out long count)
+            ? $"{Units.Count(count, "record")} · {SweepText.Conditions(Counted)}" : SweepText.Conditions(Counted);
     }
 
     private IEnumerable<string> Notes()
@@ -152,6 +163,11 @@ internal sealed class LoadFigure
         {
             yield return $"Other programs disturbed {Units.Count(disturbed, "run")}.";
         }
+
+        if (Counted.Count(run => run.Run.Summary.Instrument?.Warning is not null) is > 0 and int limited)
+        {
+            yield return $"The load generator may have limited {Units.Count(limited, "run")}.";
+        }
     }
 
     /// <summary>The first curve is orange and the second blue, as in comparisons.</summary>
@@ -159,16 +175,14 @@ internal sealed class LoadFigure
 
     private IEnumerable<Panel> Panels(LoadCurve[] curves, string suffix)
     {
-        Axis x = GoodputAxis(curves);
+        Axis x = WithSpaceForLabels(GoodputAxis(curves));
         foreach (Metric metric in Metrics.For([.. curves.SelectMany(curve => curve.Counted)]))
         {
             if (metric is { IsPrimary: true, Latency: { } latency })
             {
                 Axis y = SweepCharts.ValueAxis(
                     metric, curves.SelectMany(curve => curve.Counted).Select(metric.Value).OfType<double>());
-
-                // Leave space for the label of the highest point.
-                y = y with { Max = double.Lerp(y.Min, y.Max, 1.06) };
+                y = WithSpaceForLabels(y) with { Label = y.Reading == Reading.Plain ? "latency" : "latency (log scale)" };
                 yield return new Panel
                 {
                     Title = ChartNames.Sentence(metric.Label) + suffix, X = x, Y = y, Height = PanelHeight,

@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Rounds;
@@ -186,6 +187,18 @@ internal static class CompareExecutor
         return ThresholdCheck.Judge(summary, limits.All);
     }
 
+    private static ulong FirstSeed(CompareOptions options, int cell, int side, ulong drawn)
+    {
+        if (options.Cells[cell][side] is { SeedGiven: true } given)
+        {
+            return given.Seed;
+        }
+
+        // With one seed, a cell would read the very keys that the previous one brought into a running store's cache.
+        var isRunning = options.Cells[cell].Any(run => run.Kind == ClusterKind.Attach);
+        return isRunning ? drawn + (ulong)(cell * options.Repeat) : drawn;
+    }
+
     private static bool IsInterrupted(RunData run) => run.Summary.ExitCode == ExitCodes.Interrupted;
 
     /// <summary>
@@ -220,8 +233,8 @@ internal static class CompareExecutor
             var data = progress.Find(cell, side, round) is { } kept ? RunData.Load(kept) : null;
             if (data is null)
             {
-                var run = options.RunOf(cell, side, Turns.SeedOfPair(
-                    options.Cells[cell][side].SeedGiven ? options.Cells[cell][side].Seed : progress.Seed, round));
+                var seed = FirstSeed(options, cell, side, progress.Seed);
+                var run = options.RunOf(cell, side, Turns.SeedOfPair(seed, round));
                 var label = $"run {i + 1} of {count}: {plan.NameOf(cell, side)}: {run.ClusterName}, seed {run.Seed}";
                 var made = await series.MakeAsync(new SeriesStep(label, run)).ConfigureAwait(false);
                 attempts = made.Attempts;

@@ -35,10 +35,10 @@ public sealed class VaryTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--side", "redis://:hunter2@a", "--side", "postgres://me:hunter2@b/db")]
-    [InlineData("--side", "redis nodes=redis://:hunter2@a", "--side", "redis://b password=hunter2")]
-    [InlineData("--side", "redis://a p.redis.password=hunter2", "--side", "redis://b client-setting=password=hunter2")]
-    [InlineData("--vary", "nodes=redis://:hunter2@a;postgres://me@b/db?password=hunter2")]
+    [InlineData("--side", "redis://:hunter2@a:1", "--side", "postgres://me:hunter2@b/db")]
+    [InlineData("--side", "redis nodes=redis://:hunter2@a:1", "--side", "redis://b:1 password=hunter2")]
+    [InlineData("--side", "redis://a:1 p.redis.password=hunter2", "--side", "redis://b:1 client-setting=password=hunter2")]
+    [InlineData("--vary", "nodes=redis://:hunter2@a:1;postgres://me@b/db?password=hunter2")]
     public async Task A_password_reaches_the_client_but_no_label(params string[] words)
     {
         var options = await OptionsAsync(words);
@@ -54,7 +54,7 @@ public sealed class VaryTests : IDisposable
     [InlineData("write_concern=1,majority", "has no setting")]
     public async Task A_variation_that_cannot_apply_to_a_running_store_is_refused(string variation, string reason)
     {
-        Assert.Equal(ExitCodes.Usage, await _cli.Run("compare", "--nodes", "redis://a", "--vary", variation));
+        Assert.Equal(ExitCodes.Usage, await _cli.Run("compare", "--nodes", "redis://a:1", "--vary", variation));
         Assert.Contains(reason, _cli.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter", _cli.Error, StringComparison.Ordinal);
     }

@@ -46,7 +46,6 @@ public sealed class LoadFigureTests
     [InlineData("seed", "7", "ECC")]
     [InlineData("label", "second", "ECC")]
     [InlineData("kill", "1", "ECC, kill 1")]
-    [InlineData("client-setting", "write_concern=1", "ECC, write_concern 1")]
     public void Finished_runs_share_a_curve_unless_a_setting_differs(string option, string value, string label)
     {
         RunData other = Run(2000).Run;
@@ -54,6 +53,21 @@ public sealed class LoadFigureTests
         other = other with { Manifest = other.Manifest with { Spec = spec } };
 
         Assert.Equal(["ECC", label], CurveLabels.Of([("x", Run(1000)), ("y", new Findings(other))]).Select(r => r.Label));
+    }
+
+    [Fact]
+    public void A_curve_is_named_after_the_client_settings_that_differ()
+    {
+        (string, Findings)[] runs = [("x", With("database=a, write_concern=1")), ("x", With("database=a"))];
+
+        Assert.Equal(["ECC, write_concern 1", "ECC"], CurveLabels.Of(runs).Select(run => run.Label));
+
+        static Findings With(string settings)
+        {
+            RunData run = Run(100).Run;
+            Dictionary<string, string> options = new() { ["settings"] = settings };
+            return new Findings(run with { Manifest = run.Manifest with { Options = options } });
+        }
     }
 
     [Fact]
