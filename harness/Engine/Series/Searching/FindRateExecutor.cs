@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
@@ -43,7 +44,19 @@ internal static class FindRateExecutor
             var run = SearchedRun.At(options, rate, runs.Count, Path.Combine(series.DirectoryPath, "runs"));
             run = records.Supply(run);
             var step = new SeriesStep(label, run) { IsConclusive = summary => ResultOf(summary, runs) is not null };
-            var made = (await series.MakeAsync(step).ConfigureAwait(false)).Run;
+            FinishedRun made;
+            try
+            {
+                made = (await series.MakeAsync(step).ConfigureAwait(false)).Run;
+            }
+            catch (Exception e) when (runs.Count > 0 && e is AttachException or OperationCanceledException)
+            {
+                // A run that ends while attaching leaves no summary. The earlier runs still deserve their report.
+                exitCode = host.Cancel.IsCancellationRequested ? ExitCodes.Interrupted : ExitCodes.Void;
+                ended = host.Cancel.IsCancellationRequested ? "it was interrupted" : e.Message;
+                break;
+            }
+
             if (ResultOf(made.Summary, runs) is not { } result)
             {
                 exitCode = made.Summary.ExitCode;

@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series;
 using Testbed.Harness.Series.Searching;
@@ -51,6 +52,15 @@ public sealed class FindRateTests : IDisposable
         Assert.Contains("harness find-rate --rate 1000 --limit ", page, StringComparison.Ordinal);
         Assert.All(_made, run => Assert.Equal(Path.Combine(directory, "runs"), run.ResultsRoot));
         Assert.Equal(_made.Count, _made.Select(run => run.Seed).Distinct().Count());
+    }
+
+    [Fact]
+    public async Task A_search_that_loses_its_running_store_reports_the_rates_so_far()
+    {
+        Assert.Equal(ExitCodes.Void, await FindAsync(run => _made.Count < 3 ? run : throw new AttachException("n0 is down")));
+
+        Assert.StartsWith("stopped early because n0 is down", Said[0], StringComparison.Ordinal);
+        Assert.Equal(2, CsvRows.Read<RateRow>(Path.Combine(Said[1], "find-rate.csv")).Count);
     }
 
     [Fact]
