@@ -209,7 +209,7 @@ internal sealed partial class RecomputedSummary
                 .FirstOrDefault(gap => gap.Until - gap.From > 10 * Window, (From: failed.Min(), Until: unserved));
             var next = _all.Find(o => o.IsRead == isRead && o.IsOk && o.End == until)?.Start ?? 0;
             Values[isRead ? "outages.0.read_ns" : "outages.0.write_ns"] = until - from;
-            return (From: from, Until: until, Unobserved: Math.Max(0, next - failed.Max()));
+            return (From: from, Until: until, Unobserved: Math.Max(0, next - unserved));
         }).ToList();
         var start = kinds.Min(kind => kind.From);
         var end = kinds.Max(kind => kind.Until);
