@@ -45,6 +45,11 @@ internal sealed record ChartLayout(double Width, double Height, IReadOnlyList<Pl
 
     public static ChartLayout Of(Chart chart) => chart.IsForPrint ? ForPrint(chart) : ForScreen(chart);
 
+    /// <summary>Returns the lines of a panel's legend. The last one is at the bottom of the header.</summary>
+    public static IEnumerable<(List<LegendEntry> Entries, double Baseline)> LegendLines(PlacedPanel placed) =>
+        Enumerable.Reverse(Wrap(placed.Panel.Legend, placed.Header.Width))
+            .Select((line, i) => (line, placed.Header.Bottom - LegendLift - (i * SecondLine)));
+
     /// <summary>Lays out a tight grid. With two columns, its text has 7 pt when it is printed 85 mm wide.</summary>
     private static ChartLayout ForPrint(Chart chart)
     {
@@ -86,7 +91,7 @@ internal sealed record ChartLayout(double Width, double Height, IReadOnlyList<Pl
         {
             Panel[] row = [.. chart.Panels.Skip(first).Take(chart.Columns)];
             double height = row.Max(p => p.Height);
-            double header = HeaderHeight + (row.Any(p => Crowded(p, columnWidth)) ? SecondLine : 0);
+            double header = HeaderHeight + (SecondLine * row.Max(p => LinesBelowTitle(p, columnWidth)));
             double names = row.Any(p => p.NamesAbove.Any()) ? NamesHeight : 0;
             names += row.Any(p => p.Side.Count > 0) ? HeaderHeight : 0;
             bool labels = chart.Columns > 1 || !SharesAxisWithNext(chart, first);
@@ -110,11 +115,31 @@ internal sealed record ChartLayout(double Width, double Height, IReadOnlyList<Pl
     }
 
     /// <summary>
-    /// Returns true if the title and legend may not fit on one line, using conservative sans-serif character widths.
+    /// Returns how many lines the legend needs, or 0 if it fits beside the title. Character widths are conservative.
     /// </summary>
-    private static bool Crowded(Panel panel, double columnWidth) =>
-        (panel.Title.Length * 7.8)
-            + panel.Legend.Sum(e => (e.Label.Length * 6.9) + 36) > columnWidth - Margin - RightPadding;
+    private static int LinesBelowTitle(Panel panel, double columnWidth)
+    {
+        double width = columnWidth - Margin - RightPadding;
+        return (panel.Title.Length * 7.8) + panel.Legend.Sum(WidthOf) > width ? Wrap(panel.Legend, width).Count : 0;
+    }
+
+    private static double WidthOf(LegendEntry entry) => (entry.Label.Length * 6.9) + 36;
+
+    private static List<List<LegendEntry>> Wrap(IEnumerable<LegendEntry> legend, double width)
+    {
+        List<List<LegendEntry>> lines = [[]];
+        foreach (LegendEntry entry in legend)
+        {
+            if (lines[^1].Count > 0 && lines[^1].Sum(WidthOf) + WidthOf(entry) > width)
+            {
+                lines.Add([]);
+            }
+
+            lines[^1].Add(entry);
+        }
+
+        return lines;
+    }
 
     private static bool SharesAxisWithNext(Chart chart, int index) =>
         index + 1 < chart.Panels.Count

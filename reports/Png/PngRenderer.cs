@@ -86,7 +86,6 @@ public sealed class PngRenderer : ChartPainter
 
     private static void Header(SKCanvas canvas, PlacedPanel placed)
     {
-        double baseline = placed.Header.Bottom - ChartLayout.LegendLift;
         double first = placed.Header.Top + ChartLayout.HeaderHeight - ChartLayout.LegendLift;
         Text(canvas, placed.Panel.Title, placed.Header.Left, first, 13, Tone.Ink, true);
         foreach (TextMark name in placed.Panel.NamesAbove)
@@ -94,7 +93,10 @@ public sealed class PngRenderer : ChartPainter
             NameAbove(canvas, placed, name);
         }
 
-        Legend(canvas, placed.Panel.Legend, placed.Header.Right, baseline);
+        foreach ((List<LegendEntry> entries, double baseline) in ChartLayout.LegendLines(placed))
+        {
+            Legend(canvas, entries, placed.Header.Right, baseline);
+        }
     }
 
     private static void Legend(SKCanvas canvas, IEnumerable<LegendEntry> entries, double right, double baseline)

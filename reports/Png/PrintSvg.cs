@@ -32,7 +32,11 @@ internal sealed class PrintSvg
 
         foreach (PlacedPanel placed in layout.Panels)
         {
-            figure.Legend(placed.Panel.Legend, placed.Header.Right, placed.Header.Bottom - ChartLayout.LegendLift);
+            foreach ((List<LegendEntry> entries, double baseline) in ChartLayout.LegendLines(placed))
+            {
+                figure.Legend(entries, placed.Header.Right, baseline);
+            }
+
             figure.Axes(placed);
             figure.Marks(placed);
         }

@@ -82,15 +82,6 @@ internal sealed class LoadFigure
         IGrouping<string, LoadCurve>[] workloads =
             [.. Curves.Where(curve => curve.Counted.Any()).GroupBy(curve => curve.Workload)];
         Panel[] panels = [.. workloads.SelectMany(same => Panels([.. same], workloads.Length > 1 ? $", {same.Key}" : ""))];
-        if (labels.Count > 1)
-        {
-            // The right panel has the legend, unless that needs the whole width.
-            LegendEntry[] legend = [.. labels.Select(label => new LegendEntry(label, ToneOf(label)))];
-            int left = labels.Sum(label => label.Length + 6) > 70 ? legend.Length / 2 : 0;
-            panels[0] = panels[0] with { Legend = legend[..left] };
-            panels[1] = panels[1] with { Legend = legend[left..] };
-        }
-
         return new Chart(Name, Title, Subtitle(), panels, Columns: 2)
         {
             Note = string.Join(' ', Notes()), HasSvgFile = true,
@@ -176,6 +167,8 @@ internal sealed class LoadFigure
     private IEnumerable<Panel> Panels(LoadCurve[] curves, string suffix)
     {
         Axis x = WithSpaceForLabels(GoodputAxis(curves));
+        LegendEntry[] legend = [.. curves.Select(curve => new LegendEntry(curve.Label, ToneOf(curve.Label)))];
+        int count = 0;
         foreach (Metric metric in Metrics.For([.. curves.SelectMany(curve => curve.Counted)]))
         {
             if (metric is { IsPrimary: true, Latency: { } latency })
@@ -183,10 +176,13 @@ internal sealed class LoadFigure
                 Axis y = SweepCharts.ValueAxis(
                     metric, curves.SelectMany(curve => curve.Counted).Select(metric.Value).OfType<double>());
                 y = WithSpaceForLabels(y) with { Label = y.Reading == Reading.Plain ? "latency" : "latency (log scale)" };
+
+                // The top right panel of each workload has the legend.
+                count++;
                 yield return new Panel
                 {
                     Title = ChartNames.Sentence(metric.Label) + suffix, X = x, Y = y, Height = PanelHeight,
-                    Marks = Marks(curves, latency, x, y),
+                    Marks = Marks(curves, latency, x, y), Legend = count == 2 && labels.Count > 1 ? legend : [],
                 };
             }
         }
