@@ -81,6 +81,7 @@ internal readonly record struct EtcdFault(
             Final("request too large for the server") with { Words = text },
         { StatusCode: StatusCode.Unimplemented } => Final("the server does not support etcd's v3 API"),
         { StatusCode: StatusCode.DeadlineExceeded } => Of(Delivery.Late),
+        { Detail: "" } => Of(Delivery.Broken),
         _ => Of(Delivery.Broken) with { Reason = $"gRPC status {status.StatusCode}", Words = status.Detail },
     };
 
