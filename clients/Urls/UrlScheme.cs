@@ -136,5 +136,6 @@ internal sealed record UrlScheme(string Store, Dictionary<string, string> Rename
     }
 
     /// <summary>Removes case and separators, in which drivers differ: ssl-mode, sslMode and ssl_mode.</summary>
-    private static string Plain(string text) => string.Concat(text.Where(c => c is not ('-' or '_'))).ToLowerInvariant();
+    private static string Plain(string text) =>
+        string.Concat(text.Where(c => c is not ('-' or '_'))).ToLowerInvariant();
 }

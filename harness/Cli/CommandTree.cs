@@ -21,7 +21,7 @@ internal static class CommandTree
         var root = new RootCommand(Description)
         {
             RunCommand.Create(context),
-            LoadCommand.Create(context),
+            DataSetCommand.Create(context),
             RerunCommand.Create(context),
             ShrinkCommand.Create(context),
             HuntCommand.Create(context),

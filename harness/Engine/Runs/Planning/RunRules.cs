@@ -48,7 +48,8 @@ internal static class RunRules
         }
 
         var clientSettings = (system as Systems.External.ExternalSystem)?.File.Client.Kind.Settings ?? [];
-        var misplaced = run.NamedSettings.Keys.Except(system.NamedSettings.Keys).FirstOrDefault(clientSettings.Contains);
+        var misplaced = run.NamedSettings.Keys.Except(system.NamedSettings.Keys)
+            .FirstOrDefault(clientSettings.Contains);
         ThrowIf(misplaced is not null, $"--setting {misplaced}: this is a setting of the client; use --client-setting", Flags.Setting);
         if (isAttached)
         {

@@ -176,7 +176,8 @@ public sealed class RunOptionTests
             + "run 'harness doctor --system' to list a store's faults"
         },
         { "--nodes 0", "--nodes: '0' is not a whole number from 1 to 32" },
-        { "--nodes many", "--nodes: 'many' is not a whole number from 1 to 32" },
+        { "--nodes 2.5", "--nodes: '2.5' is not a whole number from 1 to 32" },
+        { "--nodes many", "--nodes takes addresses only with --cluster attach; otherwise it takes the number of nodes to start" },
         { "--code 3,5", "--code: '3,5' is not valid; expected n,k with 1 <= k <= n <= 32, such as 5,3" },
         { "--nodes 5 --code 7,4", "--nodes 5 and --code 7,4 contradict each other" },
         { "--strategy raft --code 5,3",
@@ -294,7 +295,7 @@ public sealed class RunOptionTests
         var bare = await Parse("run", "--cluster", "attach", "--nodes", "h0:1, 10.0.0.2:2,[::1]:3");
         Assert.Equal((ClusterKind.Attach, 3), (bare.Kind, bare.Nodes));
         Assert.Equal(["h0:1", "10.0.0.2:2", "[::1]:3"], bare.AttachTo);
-        Assert.Equal([Flags.Cluster, Flags.Nodes], bare.Spec.Values.Select(value => value.Flag));
+        Assert.Equal([Flags.Cluster, Flags.Nodes], bare.Spec.Said.Values.Select(value => value.Flag));
         var said = await Parse(
             "run", "--cluster", "attach", "--nodes", "a:1,a:2,a:3", "--strategy", "ecc", "--code", "3,2",
             "--durability", "fsync", "--width", "fixed");

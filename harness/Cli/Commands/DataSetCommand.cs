@@ -7,7 +7,7 @@ using Testbed.Harness.Runs.Specs;
 namespace Testbed.Harness.Cli.Commands;
 
 /// <summary><c>load</c>: fills a running store with a data set, or removes one.</summary>
-internal static class LoadCommand
+internal static class DataSetCommand
 {
     private static readonly Flag<bool> Remove = new("--remove", Forms.Switch, "Deletes the data set and its records.");
 
