@@ -13,7 +13,7 @@ internal static class GateCommand
         var command = new CliCommand(
             "gate",
             "Tests whether one build of a store is slower than another, or needs more memory, disk or recovery time. "
-            + "Runs both until the result is conclusive. Exit code 1 means a regression.",
+            + "Runs both until the result is conclusive or the budget ends. Exit code 1 means a regression or a missed threshold.",
             "harness gate --system mystore.json --baseline git:origin/main",
             "harness gate --system etcd --nodes 3 --baseline old/etcd --candidate new/etcd",
             "harness gate --baseline git:origin/main",

@@ -64,7 +64,7 @@ internal static class CompareFlags
     public static readonly Flag<long> Soak = new(
         "--soak", SoakPlan.Form,
         "Length of a round of continuous load, which verifies the short rounds and measures resources; 0s skips it.")
-    { DefaultText = "--duration if it is given; else 6s, or 30s with --fail-on" };
+    { DefaultText = "6s; 30s with --fail-on; --duration overrides both" };
 
     public static readonly Flag<IReadOnlyList<FailRule>> FailOn = new(
         "--fail-on", Forms.Of("RULE", Rule).Many(),

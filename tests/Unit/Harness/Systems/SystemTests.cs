@@ -32,8 +32,8 @@ public sealed class SystemTests
         Assert.True(lines.Remove("system_facts"));
         File.WriteAllText(path, lines.ToJsonString());
 
-        // Of the promises, manifests keep linearizability alone.
-        Assert.Equal(facts with { Promises = null! }, run.ReadManifest().SystemFacts);
+        // Of the promises, manifests keep linearizability alone. The first release recorded no election timeout.
+        Assert.Equal(facts with { Promises = null!, ElectionTimeout = null }, run.ReadManifest().SystemFacts);
     }
 
     [Theory]

@@ -8,7 +8,7 @@ internal sealed record StartSection : NodeSection
     [Key("Extra directories to search for programs. If a '*' wildcard matches several, the highest version is searched first.")]
     public IReadOnlyList<string> Path { get; init; } = [];
 
-    [Key("Other programs, or files by their absolute paths, that must be installed.")]
+    [Key("Other programs or files that must be installed. Give a file as an absolute path.")]
     public IReadOnlyList<string> Requires { get; init; } = [];
 
     [Key("The user that nodes run as if the harness is root.")]
