@@ -142,6 +142,7 @@ take containers benchmark containers
 take links benchmark links
 take syncs benchmark syncs
 take faults benchmark calibration faults
+take outages benchmark calibration outages
 take failover benchmark calibration failover
 take first-kill benchmark calibration first-kill
 take tls harness compare --systems ecc --side 'ecc tls=true' --workload a --budget 2m
