@@ -59,6 +59,8 @@ public static class OutageText
     {
         { ReadNs: 0 } => "writes",
         { WriteNs: 0 } => "reads",
+        _ when outage.ReadNs < outage.WriteNs / 2 => $"writes (reads for {Units.Nanos(outage.ReadNs)})",
+        _ when outage.WriteNs < outage.ReadNs / 2 => $"reads (writes for {Units.Nanos(outage.WriteNs)})",
         _ => "reads and writes",
     };
 

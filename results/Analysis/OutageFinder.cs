@@ -18,15 +18,17 @@ internal static class OutageFinder
     public static List<Outage> Find(ServiceLog reads, ServiceLog writes, List<Period> pauses, Period within)
     {
         List<Part> parts = [.. Parts(reads, pauses, within), .. Parts(writes, pauses, within)];
-        var groups = Period.Union(parts.Select(part => part.Reach));
         List<Outage> outages = [];
         var countedUntil = within.From;
-        foreach (var group in parts.GroupBy(part => part.Reach.Among(groups).First()).OrderBy(group => group.Key.From))
+        foreach (var group in Chains(parts))
         {
             var whole = Hull(group);
             var counted = new Period(Math.Max(countedUntil, whole.From - WindowNanos), whole.Until);
             countedUntil = whole.Until + WindowNanos - 1;
-            var longest = group.GroupBy(part => part.Log).MaxBy(kind => Hull(kind).Length)!;
+
+            // Two short gaps in reads do not become a long one because writes were down in between.
+            var ofOneKind = group.GroupBy(part => part.Log).SelectMany(Chains).ToList();
+            var longest = ofOneKind.MaxBy(chain => Hull(chain).Length)!;
             var silent = longest.Where(part => !part.IsPartial).Sum(part => part.Period.Length);
             outages.Add(new Outage(whole.From, whole.Until, LengthOf(reads), LengthOf(writes))
             {
@@ -36,17 +38,23 @@ internal static class OutageFinder
                 Failed = FailedIn(reads, counted) + FailedIn(writes, counted),
             });
 
-            long LengthOf(ServiceLog log) => Hull(group.Where(part => part.Log == log)).Length;
+            long LengthOf(ServiceLog log) => ofOneKind.Max(chain => chain[0].Log == log ? Hull(chain).Length : 0);
         }
 
         return outages;
     }
 
-    private static Period Hull(IEnumerable<Part> parts)
+    /// <summary>Groups the parts that reach each other, in order.</summary>
+    private static IEnumerable<List<Part>> Chains(IEnumerable<Part> parts)
     {
-        var periods = parts.Select(part => part.Period).DefaultIfEmpty().ToList();
-        return new Period(periods.Min(period => period.From), periods.Max(period => period.Until));
+        var all = parts.ToList();
+        var reaches = Period.Union(all.Select(part => part.Reach));
+        return all.GroupBy(part => part.Reach.Among(reaches).First()).OrderBy(chain => chain.Key.From)
+            .Select(chain => chain.ToList());
     }
+
+    private static Period Hull(List<Part> parts) =>
+        new(parts.Min(part => part.Period.From), parts.Max(part => part.Period.Until));
 
     private static long FailedIn(ServiceLog log, Period period) =>
         log.Troubles(period.From, period.Until).Sum(trouble => (long)trouble.Failed + trouble.Shed);

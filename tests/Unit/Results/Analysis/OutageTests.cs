@@ -1,5 +1,6 @@
 using CsCheck;
 using Testbed.Operations;
+using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Results;
@@ -85,6 +86,16 @@ public sealed class OutageTests
         Send(at => at / every % 50 == 3 ? Refused : Prompt, every: every);
 
         Assert.Empty(Outages);
+    }
+
+    [Fact]
+    public void Short_gaps_in_reads_stay_short_during_an_outage_of_writes()
+    {
+        Send(at => at is >= 2000 and < 9000 ? Refused : Prompt);
+        Send(at => at is (>= 3000 and < 3200) or (>= 7000 and < 7150) ? Refused : Prompt, OperationType.Read);
+
+        Assert.Contains("writes (reads for 201 ms) unavailable for 7.00 s",
+            OutageText.Sentence(Assert.Single(Outages), 0, []), StringComparison.Ordinal);
     }
 
     [Fact]
