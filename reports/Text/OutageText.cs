@@ -76,7 +76,7 @@ public static class OutageText
     }
 
     internal static bool IsUncertain(Outage outage) =>
-        outage.UnobservedNs > Math.Max(WindowSeries.WindowNs, NotableDoubt * outage.LengthNs);
+        outage.HasEnded && outage.UnobservedNs > Math.Max(WindowSeries.WindowNs, NotableDoubt * outage.LengthNs);
 
     internal static string Causes(Outage outage, IReadOnlyList<FaultRow> faults) => string.Join(
         ", ", faults.Where(f => outage.FaultIds.Contains(f.Id)).Select(f => $"{f.Kind} {f.Node}".TrimEnd()).Distinct());
