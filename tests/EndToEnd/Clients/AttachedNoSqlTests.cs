@@ -47,6 +47,9 @@ public sealed class AttachedNoSqlTests : IDisposable
         await AwaitAsync(1, "GET theirs", "1");
         await IsRefusedAsync(_nodes[1], _administrator, _nodes[0]);
 
+        // The replica sent a PING before it logged in.
+        await AdministerAsync(0, "CONFIG RESETSTAT");
+
         var summary = await RunAsync(both, Ann + " database=3", "--workload", "a", "--pin-clients");
 
         Assert.Equal(ReplicaState.Equal, summary.Replicas!.State);

@@ -141,7 +141,7 @@ public sealed class ExternalStoreTests
         {
             await using var probe = Connect(ClientKind.Resp, [node]);
             for (var clock = Stopwatch.StartNew();
-                (await probe.GetAsync(Key, TimeSpan.FromSeconds(0.1))).Reason != "CLUSTERDOWN";)
+                (await probe.GetAsync(Key, TimeSpan.FromSeconds(0.1))).Reason?.Split(':')[0] != "CLUSTERDOWN";)
             {
                 Assert.True(clock.Elapsed < WaitTimeout, "the node did not start");
             }
