@@ -151,8 +151,26 @@ internal sealed class ComparisonTimeline
             return [];
         }
 
-        double healed = Quantiles.Median([.. overlay.Both.Select(part => part.Healed - part.Zero).OfType<double>()]);
-        return healed < time.Max ? [.. Event(0, Onset), .. Event(healed, areKills ? "restart" : "heal")] : Event(0, Onset);
+        string heal = areKills ? "restart" : "heal";
+        double baseline = Healed(overlay.Baseline);
+        double candidate = Healed(overlay.Candidate);
+
+        // A leader is restarted when it has a successor, which can take one side much longer.
+        if (Math.Abs(baseline - candidate) > time.Max / 10)
+        {
+            return
+            [
+                .. Event(0, Onset),
+                .. Event(baseline, $"{heal}, {model.BaselineLabel}"),
+                .. Event(candidate, $"{heal}, {model.CandidateLabel}"),
+            ];
+        }
+
+        double healed = Healed(overlay.Both);
+        return healed < time.Max ? [.. Event(0, Onset), .. Event(healed, heal)] : Event(0, Onset);
+
+        static double Healed(IEnumerable<AlignedRun> parts) =>
+            Quantiles.Median([.. parts.Select(part => part.Healed - part.Zero).OfType<double>()]);
 
         Mark[] Event(double at, string name) =>
         [

@@ -42,6 +42,13 @@ internal static class ShortComparison
     private static bool IsChosen(ComparisonModel model, MetricOutcome outcome)
     {
         Metric metric = model.MetricOf(outcome);
+
+        // Each side's kill rounds last as long as it takes to recover, so their averages are hard to compare.
+        if (metric is { Round: RoundKind.Kill, Parent.Key: Metrics.Goodput or Metrics.NotOk })
+        {
+            return false;
+        }
+
         if (metric.Key.EndsWith(Metrics.NotOk, StringComparison.Ordinal))
         {
             return outcome.Lower + outcome.Higher > 0;

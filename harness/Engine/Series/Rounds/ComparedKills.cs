@@ -19,6 +19,12 @@ internal sealed record ComparedKills(IReadOnlyList<RunOptions> Sides, long? Wave
     private const long NanosPerSide = 4_000_000_000;
     private const long DefaultWaitNanos = 15_000_000_000;
 
+    /// <summary>
+    /// The lag limit for external stores. After a long outage, their backlog briefly delays the generator. Discarding
+    /// such rounds would drop the slowest failovers.
+    /// </summary>
+    private const long MaxLagNanos = 200_000_000;
+
     /// <summary>The rounds that spare the leader. They come late, because the failover matters most.</summary>
     private static readonly int[] FollowerRounds = [SeriesJudge.MinKillRounds, 8, 10];
 
@@ -46,6 +52,11 @@ internal sealed record ComparedKills(IReadOnlyList<RunOptions> Sides, long? Wave
         if (killsLeader && CanRestartEarly(run))
         {
             waves = KillWaves.Shortest(run.Faults.Kill);
+        }
+
+        if (!run.System.UsesBundledNode && !run.Spec.IsExplicit(Flags.MaxLag))
+        {
+            healthy = healthy.With(Flags.MaxLag, MaxLagNanos);
         }
 
         return (waves with { Count = WavesOf(index) }).AddTo(healthy, run, killsLeader)

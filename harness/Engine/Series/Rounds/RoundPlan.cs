@@ -45,11 +45,8 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <summary>
     /// The reason why the compared configurations run sequentially, or null if they alternate in time slices.
     /// </summary>
-    public string? WhyWhole
-    {
-        get => field ?? (WaitsInMainRounds ? "the faults wait for a failover" : null);
-        init;
-    } = SliceRules.WhyNot(Sides, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+    public string? WhyWhole { get => field ?? WhyWholeWithKills(); init; } =
+        SliceRules.WhyNot(Sides, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     /// <summary>The default length of the measurement phase in a main round that is not time-sliced.</summary>
     public long WholeRunNanos { get; init; } = WholeNanos;
@@ -121,8 +118,6 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     private Flag[] FlagsOfKillRounds =>
         !IsGate && ComparedKills.CanHitRole(Sides) ? [Flags.Kill, Flags.KillRole] : [Flags.Kill];
 
-    private bool WaitsInMainRounds => !HasKillRounds && Sides.Any(side => side.FailoverWaitNanos > 0);
-
     /// <summary>The kinds of rounds that give samples.</summary>
     public IEnumerable<RoundKind> Kinds => Shares.Select(share => share.Kind);
 
@@ -162,6 +157,18 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
             _ => healthy.With(Flags.Duration, isSliced ? SlicedNanos : WholeRunNanos),
         };
         return new RunOptions(spec, run.Context with { QuietNanos = QuietNanos });
+    }
+
+    private string? WhyWholeWithKills()
+    {
+        if (!HasKillRounds && Sides.Any(side => side.FailoverWaitNanos > 0))
+        {
+            return "the faults wait for a failover";
+        }
+
+        // External clusters are slow to start and check, so a trial and a soak round can take a third of the budget.
+        return Kills is not null && !Sides.All(side => side.System.UsesBundledNode)
+            ? "testing the slices would take time from the kills" : null;
     }
 
     private RunSpec Saturated(RunSpec healthy) => healthy

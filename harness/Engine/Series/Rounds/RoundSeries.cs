@@ -193,9 +193,14 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
                 _ => null,
             },
             MaxAttempts = kind == RoundKind.Trial ? 1 : MaxAttempts,
-            ToleratesDisturbance = runs => kind == RoundKind.Soak
-                && (_plan.Soak!.IsSideBySide || runs.All(_plan.Soak.WasMostlyQuiet))
-                && !SoakPlan.HasStalled(runs[order.IndexOf(0)]),
+            ToleratesDisturbance = runs => kind switch
+            {
+                RoundKind.Soak => (_plan.Soak!.IsSideBySide || runs.All(_plan.Soak.WasMostlyQuiet))
+                    && !SoakPlan.HasStalled(runs[order.IndexOf(0)]),
+
+                // A further pair says more about a failover than a repeated one, and the report names the disturbance.
+                _ => kind == RoundKind.Kill && !_plan.IsGate,
+            },
             IsOptional = kind != RoundKind.Trial && CountOf(kind) >= Math.Max(1, _shares[kind].Required),
             BeforeRetry = runs => BeforeRetry?.Invoke(BySide(runs)),
         };
