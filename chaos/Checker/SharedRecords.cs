@@ -15,7 +15,10 @@ namespace Testbed.Checker;
 /// <param name="Writer">The writer ID of the history's own values.</param>
 /// <param name="Settled">For other writers, the sequence number up to which every write had a definite outcome before
 /// the history began.</param>
-public sealed record SharedRecords(long Records, uint Writer, IReadOnlyDictionary<uint, long> Settled)
+/// <param name="SettledFrom">For runs that ended with unknown writes, the sequence number after the last one.</param>
+public sealed record SharedRecords(
+    long Records, uint Writer, IReadOnlyDictionary<uint, long> Settled,
+    IReadOnlyDictionary<uint, long>? SettledFrom = null)
 {
     /// <summary>The process of the inferred writes. No history file can contain it.</summary>
     public const int OtherProcess = -1;
@@ -27,7 +30,32 @@ public sealed record SharedRecords(long Records, uint Writer, IReadOnlyDictionar
 
     public bool IsSettled(ulong value) => value == LoadedValue
         || (Settled.TryGetValue(ValueIdentity.Writer(value), out var last)
-            && (long)ValueIdentity.Sequence(value) <= last);
+            && (long)ValueIdentity.Sequence(value) <= last)
+        || (SettledFrom is not null && SettledFrom.TryGetValue(ValueIdentity.Writer(value), out var first)
+            && (long)ValueIdentity.Sequence(value) >= first);
+
+    /// <summary>
+    /// Counts the keys in which an unsettled foreign value was read after a write of the history. The write may have
+    /// been overwritten or lost. The operations on each key must be in order of completion.
+    /// </summary>
+    public int CountContestedKeys(IEnumerable<HistoryOperation> operations)
+    {
+        var written = new HashSet<long>();
+        var contested = new HashSet<long>();
+        foreach (var operation in operations)
+        {
+            if (operation.Kind != HistoryKind.Read)
+            {
+                written.Add(operation.Key);
+            }
+            else if (IsForeign(operation.Value) && !IsSettled(operation.Value) && written.Contains(operation.Key))
+            {
+                contested.Add(operation.Key);
+            }
+        }
+
+        return contested.Count;
+    }
 
     /// <summary>Returns the writes of others that the operations imply. They must cover whole keys.</summary>
     public IEnumerable<HistoryOperation> InferWrites(IEnumerable<HistoryOperation> operations)

@@ -97,7 +97,7 @@ internal sealed record DataSet(
             writers.Add(writer);
         }
 
-        writers.RemoveAll(other => other is { Settled: 0, ActiveUntil: null, InsertsFrom: null });
+        writers.RemoveAll(other => other is { Settled: 0, SettledFrom: null, ActiveUntil: null, InsertsFrom: null });
         if (writers.Count > MaxWriters)
         {
             var idle = writers.FindIndex(
@@ -114,7 +114,9 @@ internal sealed record DataSet(
 /// <param name="Settled">The sequence number up to which none of its writes can still take effect.</param>
 /// <param name="ActiveUntil">The time after which a run is presumed to have been killed. Null if it has ended.</param>
 /// <param name="InsertsFrom">The number of its first inserted record, or null if none can be left in the store.</param>
-internal sealed record DataSetWriter(uint Id, long Settled = 0, DateTime? ActiveUntil = null, long? InsertsFrom = null);
+/// <param name="SettledFrom">The sequence number after its last unknown write, if it ended with any.</param>
+internal sealed record DataSetWriter(
+    uint Id, long Settled = 0, DateTime? ActiveUntil = null, long? InsertsFrom = null, long? SettledFrom = null);
 
 /// <summary>The progress of a load. After an interruption, the latencies are those of the last command.</summary>
 /// <param name="Records">The number of leading records whose writes were all acknowledged.</param>

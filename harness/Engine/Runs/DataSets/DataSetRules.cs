@@ -28,6 +28,11 @@ internal static class DataSetRules
             return $"workload {workload.Name} uses lists instead of records; omit --data-set";
         }
 
+        if (workload.Weights[(int)OperationType.CompareAndSet] > 0)
+        {
+            return $"workload {workload.Name} has compare-and-sets, which must know the stored values; omit --data-set";
+        }
+
         return workload.Weights[(int)OperationType.Delete] == 0 ? null
             : $"workload {workload.Name} deletes records, which other runs would report as lost; "
                 + "add -p deleteproportion=0, or omit --data-set";

@@ -17,7 +17,8 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
 
     /// <summary>The facts that the checker needs. The history's header stores them.</summary>
     public SharedRecords Shared { get; } = new(
-        records, writer.Id, set.Writers.Where(other => other.Settled > 0).ToDictionary(w => w.Id, w => w.Settled));
+        records, writer.Id, set.Writers.Where(other => other.Settled > 0).ToDictionary(w => w.Id, w => w.Settled),
+        set.Writers.Where(other => other.SettledFrom is not null).ToDictionary(w => w.Id, w => w.SettledFrom!.Value));
 
     /// <summary>Reads the description of a run's data set, and throws if it is missing or incomplete.</summary>
     public static async Task<DataSet> FindAsync(RunOptions options, CancellationToken cancel)
@@ -51,8 +52,10 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
         }
 
         var latest = set;
+        long contested = 0;
         try
         {
+            contested = found.History?.Parts.Sum(part => (long)Shared.CountContestedKeys(part)) ?? 0;
             latest = await SignOffAsync(found, view).ConfigureAwait(false);
         }
         catch (Exception e) when (e is AttachException or UsageException or ClusterStartException or ResultsException)
@@ -60,11 +63,17 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
             notes.Add("WARNING: the end of the run was not recorded in the store: " + e.Message);
         }
 
+        if (contested > 0)
+        {
+            notes.Insert(0, $"WARNING: lost writes cannot be ruled out in {Units.Count(contested, "key")}, where another "
+                + "writer's concurrent or unknown write was read after this run's; use a new data set for an exact check");
+        }
+
         if (latest.Writers.Concat(set.Writers).Any(MayHaveOverlapped))
         {
-            notes.Add("another run on the data set overlapped this one, or was killed shortly before; "
+            notes.Add("another run on the data set overlapped this one, or was killed before its planned end; "
                 + "its load may have affected the measurements");
-            if (found.Replicas?.State is ReplicaState.Differ or ReplicaState.Unsettled)
+            if (contested > 0 && found.Replicas?.State is ReplicaState.Differ or ReplicaState.Unsettled)
             {
                 found = found with { Replicas = ReplicaComparison.NotCompared("another run was writing the same keys") };
             }
@@ -81,7 +90,12 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
         var writes = OwnWrites.Of(found.History?.Operations ?? [], records);
         var isWhole = found.History is { Truncated: false }
             && found.Causes.All(cause => cause.Kind != CauseKind.GeneratorFailed);
-        var ended = writer with { ActiveUntil = null, Settled = isWhole ? writes.Settled : 0 };
+        var ended = writer with { ActiveUntil = null };
+        if (isWhole)
+        {
+            ended = ended with { Settled = writes.Settled, SettledFrom = writes.SettledFrom };
+        }
+
         await using var store = await DataSetStore.ConnectAsync(options, CancellationToken.None).ConfigureAwait(false);
 
         // Without a whole history, the last insert is unknown. The removal of the data set then searches for it.
@@ -99,12 +113,14 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
 /// <summary>The traces that a run's writes leave in a data set.</summary>
 /// <param name="Settled">The sequence number up to which no write of a loaded record has an unknown outcome.</param>
 /// <param name="InsertsEnd">The number after that of the last record that may have been inserted.</param>
-internal sealed record OwnWrites(long Settled, long InsertsEnd)
+/// <param name="SettledFrom">The sequence number after the last such unknown write, or null if there is none.</param>
+internal sealed record OwnWrites(long Settled, long InsertsEnd, long? SettledFrom)
 {
     public static OwnWrites Of(IEnumerable<HistoryOperation> history, long records)
     {
         long last = 0;
         var firstUnknown = long.MaxValue;
+        long? settledFrom = null;
         var insertsEnd = records;
         foreach (var write in history.Where(operation => operation.Kind != HistoryKind.Read))
         {
@@ -114,9 +130,10 @@ internal sealed record OwnWrites(long Settled, long InsertsEnd)
             if (write.Outcome == Outcome.Unknown && write.Key < records)
             {
                 firstUnknown = Math.Min(firstUnknown, sequence);
+                settledFrom = Math.Max(settledFrom ?? 0, sequence + 1);
             }
         }
 
-        return new OwnWrites(Math.Min(last, firstUnknown - 1), insertsEnd);
+        return new OwnWrites(Math.Min(last, firstUnknown - 1), insertsEnd, settledFrom);
     }
 }

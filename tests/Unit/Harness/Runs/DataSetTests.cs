@@ -75,8 +75,9 @@ public sealed class DataSetTests : IDisposable
 
         _store.Write = (key, value) =>
             late.TryGetValue(key, out var queue) && queue.TryDequeue(out var old) ? old : value;
-        await RunAsync(VerdictKind.Valid, "--workload a --fail-fast true");
+        var summary = await RunAsync(VerdictKind.Valid, "--workload a --fail-fast true");
 
+        Assert.Contains(summary.Notes, note => note.Contains("cannot be ruled out", StringComparison.Ordinal));
         Assert.True(late.Values.Sum(queue => queue.Count) < before);
     }
 
@@ -91,6 +92,10 @@ public sealed class DataSetTests : IDisposable
     public async Task A_bug_of_the_store_is_found_among_the_values_of_earlier_runs(string bug, string options)
     {
         await LoadAsync("--records 5");
+
+        // One unknown write must not excuse the values that the earlier run wrote afterwards.
+        var writes = 0;
+        _store.Write = (_, value) => Interlocked.Increment(ref writes) == 1 ? throw new TimeoutException() : value;
         await RunAsync(VerdictKind.Valid, BlindWrites);
         var old = _store.Values.Where(pair => pair.Key != Description).ToDictionary();
         var victim = old.Keys.First();
@@ -164,6 +169,7 @@ public sealed class DataSetTests : IDisposable
     [InlineData("--value-size 100", "has records of 1,024 bytes, but the workload has 100 bytes")]
     [InlineData("--records 6", "has 5 records, but the workload has 6")]
     [InlineData("--property insertorder=ordered", "has insertorder=hashed")]
+    [InlineData("--workload cas", "has compare-and-sets")]
     [InlineData("--workload cache", "deletes records")]
     public async Task A_run_that_does_not_fit_the_data_set_is_refused_in_one_line(string options, string phrase)
     {

@@ -63,13 +63,13 @@ public sealed class DataSetHistoryTests
     }
 
     [Fact]
-    public void A_runs_writes_are_settled_only_up_to_the_first_with_an_unknown_outcome()
+    public void A_runs_writes_are_settled_before_and_after_those_with_an_unknown_outcome()
     {
         Outcome[] outcomes = [Outcome.Ok, Outcome.Failed, Outcome.Unknown, Outcome.Ok];
         var writes = outcomes.Select((outcome, i) => new HistoryOperation(
             i, HistoryKind.Write, i, ValueIdentity.Compose(Own, (ulong)i + 1), i, i, outcome));
 
-        Assert.Equal(new OwnWrites(Settled: 2, InsertsEnd: 4), OwnWrites.Of(writes, records: 3));
+        Assert.Equal(new OwnWrites(Settled: 2, InsertsEnd: 4, SettledFrom: 4), OwnWrites.Of(writes, records: 3));
     }
 
     /// <summary>Returns the history of a register whose reads may lag by some versions. It ends with a read.</summary>
