@@ -54,10 +54,10 @@ public sealed record ExternalClientOptions
     /// </summary>
     public IReadOnlyList<string> OwnNodes => PinnedNode is { } node ? [Nodes[node]] : Nodes;
 
-    /// <inheritdoc cref="Client.KvClientOptions.Isolation"/>
+    /// <summary>The name of the isolation level required for transactions, or null if the workload has none.</summary>
     public string? Isolation { get; init; }
 
-    /// <inheritdoc cref="Client.KvClientOptions.MaxValueBytes"/>
+    /// <summary>The size of the largest value that the workload writes, or null if unknown.</summary>
     public long? MaxValueBytes { get; init; }
 
     /// <summary>Returns true if the bytes could be a truncated copy of a value that the workload wrote.</summary>

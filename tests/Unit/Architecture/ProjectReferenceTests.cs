@@ -22,8 +22,9 @@ public sealed class ProjectReferenceTests
         ["Ecc"] = ["Store", "Erasure", "Wire"],
         ["Transport"] = ["Wire"],
         ["Node"] = ["Raft", "Ecc", "Store", "Erasure", "Wire", "Log", "Transport"],
-        ["Client"] = ["Wire", "Raft", "Ecc", "Erasure", "Transport"],
-        ["Clients"] = ["Client", "Transport"],
+        ["Client.Abstractions"] = [],
+        ["Client"] = ["Client.Abstractions", "Wire", "Raft", "Ecc", "Erasure", "Transport"],
+        ["Clients"] = ["Client.Abstractions", "Transport"],
         ["Workloads"] = [],
         ["Faults"] = [],
         ["Checker"] = [],
@@ -37,7 +38,7 @@ public sealed class ProjectReferenceTests
         ["Engine"] =
         [
             "Client", "Clients", "Workloads", "Faults", "Injectors", "Checker", "Results", "Reports", "Simulator",
-            "Judging",
+            "Judging", "Client.Abstractions",
         ],
         ["Docker"] = ["Engine", "Faults", "Injectors", "Results", "Reports"],
         ["Kubernetes"] = ["Engine", "Faults", "Injectors", "Results", "Reports"],
@@ -45,7 +46,7 @@ public sealed class ProjectReferenceTests
         [
             "Reports.Png",
             "Client", "Clients", "Workloads", "Faults", "Injectors", "Checker", "Results", "Reports", "Simulator",
-            "Judging",
+            "Judging", "Client.Abstractions",
             "Engine", "Docker", "Kubernetes",
         ],
     };
