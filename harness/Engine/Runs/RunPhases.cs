@@ -271,6 +271,31 @@ internal sealed class RunPhases(
 
         // After Ctrl-C, active faults need healing only in an attached cluster. Any other cluster is torn down.
         var healing = options.Kind == ClusterKind.Attach ? CancellationToken.None : cancel;
+        if (await AwaitLoadAndFaultsAsync(running, faults, restarts, healing).ConfigureAwait(false) is not { } report)
+        {
+            return false;
+        }
+
+        RecordEarlyEnd(executor, report, await room.ConfigureAwait(false), await futility.ConfigureAwait(false));
+        Void(CauseKind.UpgradeUnfinished, watch.Upgrade?.Unfinished);
+        view.Phase(PhaseNames.Drain);
+        await LeaveOtherRunsAsync(cancel).ConfigureAwait(false);
+        if (!await HealAsync(executor, healing).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        cancel.ThrowIfCancellationRequested();
+
+        // If the cluster died without any fault, the run is VOID and the final read would only time out.
+        var hasEnded = cluster.HasTooFewLeft && !watch.Tracker.Records.Any(fault => fault.TookEffect);
+        return !_violation.IsCancellationRequested && !Found.WasGivenUp && !hasEnded;
+    }
+
+    /// <summary>Returns the report of the load, or null if a fault hangs.</summary>
+    private async Task<LoadReport?> AwaitLoadAndFaultsAsync(
+        Task<LoadReport> running, Task faults, CancellationTokenSource restarts, CancellationToken healing)
+    {
         LoadReport? report = null;
         try
         {
@@ -286,7 +311,8 @@ internal sealed class RunPhases(
 
         if (!faults.IsCompleted)
         {
-            return Void(CauseKind.FaultNotAsPlanned, "timed out waiting for a fault to complete");
+            Void(CauseKind.FaultNotAsPlanned, "timed out waiting for a fault to complete");
+            return null;
         }
 
         if (!faults.IsCanceled)
@@ -294,7 +320,14 @@ internal sealed class RunPhases(
             await faults.ConfigureAwait(false);
         }
 
-        if (await room.ConfigureAwait(false) is { } shortage)
+        return report;
+    }
+
+    /// <summary>Records whether a shortage, a hopeless run or the operation count cut the load short.</summary>
+    private void RecordEarlyEnd(
+        FaultExecutor executor, LoadReport report, string? shortage, IReadOnlyList<Cause>? causes)
+    {
+        if (shortage is not null)
         {
             var duration = DurationText.Format(options.DurationNanos);
             Found = Found.With(CauseKind.EndedEarly, $"the load ended before --duration {duration}: {shortage}");
@@ -304,7 +337,7 @@ internal sealed class RunPhases(
             }
         }
 
-        if (await futility.ConfigureAwait(false) is { } causes)
+        if (causes is not null)
         {
             Found = Found with { Causes = [.. Found.Causes, .. causes], WasGivenUp = true };
         }
@@ -315,9 +348,10 @@ internal sealed class RunPhases(
                 Invariant($"the run ended after {options.OperationCount} operations, before all faults were injected; ")
                 + "raise the count, or remove the limit with -p operationcount=0");
         }
+    }
 
-        Void(CauseKind.UpgradeUnfinished, watch.Upgrade?.Unfinished);
-        view.Phase(PhaseNames.Drain);
+    private async Task LeaveOtherRunsAsync(CancellationToken cancel)
+    {
         if (watch.Slices is { } slices)
         {
             Found = Found with { Slices = await slices.LeaveAsync(cancel).ConfigureAwait(false) };
@@ -325,7 +359,11 @@ internal sealed class RunPhases(
         }
 
         await (options.Context.SideBySide?.LeaveAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+    }
 
+    /// <summary>Heals the faults that are still active. Returns false if the run must stop.</summary>
+    private async Task<bool> HealAsync(FaultExecutor executor, CancellationToken healing)
+    {
         healing.ThrowIfCancellationRequested();
         var healed = executor.HealAllAsync(healing);
         if (!await _clock.Time.EndsWithinAsync(FaultDeadline, healed, healing).ConfigureAwait(false))
@@ -334,11 +372,7 @@ internal sealed class RunPhases(
         }
 
         await healed.ConfigureAwait(false);
-        cancel.ThrowIfCancellationRequested();
-
-        // If the cluster died without any fault, the run is VOID and the final read would only time out.
-        var hasEnded = cluster.HasTooFewLeft && !watch.Tracker.Records.Any(fault => fault.TookEffect);
-        return !_violation.IsCancellationRequested && !Found.WasGivenUp && !hasEnded;
+        return true;
     }
 
     private async Task EndHeldLoadAsync(Task faults, Task running, CancellationTokenSource end)
