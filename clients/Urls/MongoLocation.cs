@@ -41,8 +41,14 @@ internal static class MongoLocation
         }
     }
 
-    private static List<(string, string)> OptionsOf(ConnectionString url) =>
-        [.. url.AllOptionNames.Select(name => (name, url.GetOption(name)))];
+    private static List<(string, string)> OptionsOf(ConnectionString url)
+    {
+        // Accepting any certificate includes accepting any host name, and people often ask for both.
+        var comparer = StringComparer.OrdinalIgnoreCase;
+        var acceptsAny = comparer.Equals(url.GetOption("tlsAllowInvalidCertificates"), "true");
+        var names = url.AllOptionNames.Where(name => !acceptsAny || !comparer.Equals(name, "tlsAllowInvalidHostnames"));
+        return [.. names.Select(name => (name, url.GetOption(name)))];
+    }
 
     private static string TextOf(EndPoint host) =>
         host is DnsEndPoint named ? FormattableString.Invariant($"{named.Host}:{named.Port}") : host.ToString()!;

@@ -54,10 +54,11 @@ internal sealed partial record StoreUrl(
             Default("tls", "true");
         }
 
-        // libpq and MySQL's tools check the issuer whenever they are given an authority.
-        if (scheme.PrefersTls && settings.ContainsKey("tls_ca") && settings.GetValueOrDefault("tls_verify") == "none")
+        // After a wrong separator the password is part of a name, which the server would log and quote in its error.
+        var names = settings.Where(each => each.Key != "password").Select(each => each.Value);
+        if (names.Any(value => value.Contains("password=", StringComparison.OrdinalIgnoreCase)))
         {
-            settings["tls_verify"] = "ca";
+            throw new FormatException("the URL's password is misplaced; write the options as ?name=value&name=value");
         }
 
         return new StoreUrl(scheme, location.Hosts, settings);

@@ -117,6 +117,14 @@ internal static class ConnectionResolver
             settings["tls"] = "prefer";
         }
 
+        // libpq and MySQL's tools check the issuer whenever they are given an authority.
+        var choosesCheck = spec.Said.Get(Flags.ClientSetting).Any(each => JsonPart.Plain(each.Key) == "tlsverify");
+        if (url is { Scheme.PrefersTls: true } && !choosesCheck
+            && settings.GetValueOrDefault("tls_ca") is [_, ..] && settings.GetValueOrDefault("tls_verify") == "none")
+        {
+            settings["tls_verify"] = "ca";
+        }
+
         return settings.Count == 0 ? spec : spec.Derive(Flags.ClientSetting, settings);
     }
 

@@ -24,6 +24,13 @@ public sealed class ConnectionStringTests : IDisposable
     [InlineData("postgresql://h:1?user=u@x&sslmode=require", "postgres h:1 tls=true tls_verify=none user=u@x")]
     [InlineData("postgres://h?sslmode=require&sslrootcert=/ca", "postgres h:5432 tls=true tls_ca=/ca tls_verify=ca")]
     [InlineData("jdbc:postgresql://h/d?password=a+b&ssl=false", "postgres h:5432 database=d password=a b tls=false")]
+    [InlineData("postgres://h?sslmode=require --client-setting tls_ca=/ca",
+        "postgres h:5432 tls=true tls_ca=/ca tls_verify=ca")]
+    [InlineData("mysql://h?ssl-mode=REQUIRED&ssl-ca=/ca --client-setting tls_verify=none",
+        "mariadb h:3306 tls=true tls_ca=/ca tls_verify=none")]
+    [InlineData("mongodb://h?tlsAllowInvalidHostnames=true&tlsAllowInvalidCertificates=true",
+        "mongodb h:27017 tls=true tls_verify=none")]
+    [InlineData("mongodb://h?tlsAllowInvalidHostnames=true", "mongodb h:27017 tls=true tls_verify=ca")]
     [InlineData("jdbc:mysql://h/d?useSSL=false", "mariadb h:3306 database=d tls=false")]
     [InlineData("mysql://u@h?ssl-mode=VERIFY_IDENTITY", "mariadb h:3306 tls=true tls_verify=full user=u")]
     [InlineData("mongodb://[::1]:1,h?w=1&retryWrites=false", "mongodb [::1]:1,h:27017 write_concern=1")]
@@ -64,6 +71,9 @@ public sealed class ConnectionStringTests : IDisposable
     [InlineData("run --nodes mongodb://u:example-Pw?a=b@h", "percent-encode")]
     [InlineData("run --nodes jdbc:oracle:thin:u/example-Pw@h", "not supported")]
     [InlineData("run --nodes Host=h;Password=example-Pw", "as a URL")]
+    [InlineData("run --nodes jdbc:mysql://h/d;user=u;Password=example-Pw", "misplaced")]
+    [InlineData("run --nodes postgres://h/d&password=example-Pw", "misplaced")]
+    [InlineData("run --nodes postgres://h/d?user=u?password=example-Pw", "misplaced")]
     [InlineData("run --nodes h:2181/app", "chroot")]
     [InlineData("run --nodes h --cluster attach", "no port")]
     [InlineData("run --nodes redis://:example-Pw@h --system etcd", "omit --system")]
