@@ -23,14 +23,15 @@ public sealed class GateAssessment
     /// </summary>
     private const double OverloadRatio = 2;
 
-    /// <summary>A metric with few pairs forbids a pass if it is worse by this ratio plus its margin.</summary>
+    /// <summary>A metric forbids a pass if its mean is worse by this ratio plus its margin.</summary>
     private const double UnconfirmedRatio = 1.4;
+
+    private const double UnconfirmedTailRatio = 2.9;
 
     private readonly SeriesState state;
     private readonly PairedSamples samples;
     private readonly IReadOnlyList<MetricOutcome> outcomes;
     private readonly ILookup<FailState?, RoundKind> checks;
-    private readonly FailState discards;
 
     internal GateAssessment(SeriesState state)
     {
@@ -38,12 +39,6 @@ public sealed class GateAssessment
         samples = state.Candidates.Single();
         outcomes = Compare(samples.Metrics, state.Rules);
         checks = samples.Checks.ToLookup(check => check.State, check => check.Round);
-
-        // Exclude closed-loop rounds: they cannot be discarded for schedule lag, so they would dilute the discard rate.
-        int kept = state.Rounds.Where(share => share.Kind is not (RoundKind.Saturation or RoundKind.Connections))
-            .Sum(share => share.Done);
-        EventCount blamed = BlameDiscards(samples.Discarded);
-        discards = (blamed with { Pairs = blamed.Pairs + kept }).State;
     }
 
     internal bool HasRegression =>
@@ -98,7 +93,12 @@ public sealed class GateAssessment
         if (isLong)
         {
             bool isDue = state.MainRounds >= SeriesJudge.MinGateRounds && share.Done < Math.Max(1, share.Required);
-            return isDue ? Urgency.LongRound : Urgency.None;
+            if (isDue)
+            {
+                return Urgency.LongRound;
+            }
+
+            return DiscardsOf(share) == FailState.Open ? Urgency.Doubt : Urgency.None;
         }
 
         if (share.Done < SeriesJudge.MinGateRounds)
@@ -107,7 +107,7 @@ public sealed class GateAssessment
         }
 
         bool needsPrecision = !IsPrecise && share.Kind == SteadiestRound;
-        if (own.Any(MayBeWorse) || needsPrecision || (isMain && discards == FailState.Open))
+        if (own.Any(MayBeWorse) || own.Any(IsUnconfirmed) || needsPrecision || DiscardsOf(share) == FailState.Open)
         {
             return Urgency.Doubt;
         }
@@ -146,7 +146,7 @@ public sealed class GateAssessment
             return GateDoubt.TooFewRounds;
         }
 
-        if (discards != FailState.Kept)
+        if (state.Rounds.Any(share => DiscardsOf(share) != FailState.Kept))
         {
             return GateDoubt.LopsidedDiscards;
         }
@@ -180,9 +180,40 @@ public sealed class GateAssessment
             || (outcome with { Change = inTheEnd with { Mean = 0 } }).RulesOutRegression;
     }
 
-    private static bool IsUnconfirmed(MetricOutcome outcome) =>
-        outcome is { Metric.IsTail: false, Pairs: < SeriesJudge.MinGateRounds }
-        && outcome.Worsening >= UnconfirmedRatio + outcome.Margin;
+    /// <summary>
+    /// Returns true if a metric looks too bad for a pass, whatever its e-value. A very bad pair adds variance and so
+    /// lowers the e-value, but cannot make this false.
+    /// </summary>
+    private bool IsUnconfirmed(MetricOutcome outcome)
+    {
+        if (outcome.Worsening is not double mean || mean < 1 + outcome.Margin)
+        {
+            return false;
+        }
+
+        PairedMetric metric = outcome.Metric;
+        bool isLarge = mean >= (metric.IsTail ? UnconfirmedTailRatio : UnconfirmedRatio) + outcome.Margin;
+        bool isUnanimous = outcome.Pairs >= SeriesJudge.MinGateRounds && PairedComparison.Paired(metric).All(IsBeyond);
+        return isLarge || isUnanimous || Enumerable.Range(1, metric.Candidate.Count - 1).Any(WasSuspiciousAndNoWorse);
+
+        bool IsBeyond(PairedValue pair) => metric.Direction == Direction.LowerIsBetter
+            ? pair.Candidate >= pair.Baseline * (1 + outcome.Margin)
+            : pair.Baseline >= pair.Candidate * (1 + outcome.Margin);
+
+        bool WasSuspiciousAndNoWorse(int pairs) =>
+            PairedComparison.Compare([metric with { Candidate = [.. metric.Candidate.Take(pairs)] }], state.Rules)
+                .Any(earlier => earlier.Worsening <= mean && IsSuspicious(earlier));
+    }
+
+    /// <summary>Judges the discarded rounds of one kind, so that rounds of another kind cannot dilute them.</summary>
+    private FailState DiscardsOf(RoundShare share)
+    {
+        EventCount blamed = BlameDiscards(samples.Discarded.Where(pair => pair.Round == share.Kind));
+
+        // Only main rounds are numerous enough to show that a single discard was chance.
+        bool isExcused = share.Kind != RoundKind.Main && blamed.CandidateOnly == 1;
+        return isExcused ? FailState.Kept : (blamed with { Pairs = blamed.Pairs + share.Done }).State;
+    }
 
     private static bool MayBeWorse(MetricOutcome outcome) =>
         outcome.Worsening >= 1 + outcome.Margin && (!outcome.Metric.IsTail || outcome.Change.Evidence >= 1);
@@ -199,13 +230,13 @@ public sealed class GateAssessment
 
     /// <summary>
     /// Drops infinite percentiles unless the sign test suggests that the candidate has them more often, so that the
-    /// remaining pairs can be compared. Drops nothing if every pair is affected.
+    /// remaining pairs can be compared. If none remains, the metric is not measured.
     /// </summary>
     private static PairedMetric WithoutExcusedFailures(PairedMetric metric)
     {
         EventCount unanswered = EventCount.Unanswered(metric);
         int affected = unanswered.CandidateOnly + unanswered.Baseline;
-        if (affected == 0 || affected == unanswered.Pairs || unanswered.State != FailState.Kept)
+        if (affected == 0 || unanswered.State != FailState.Kept)
         {
             return metric;
         }

@@ -20,7 +20,7 @@ public static class SeriesJudge
     {
         if (!state.Rules.IsGate)
         {
-            return new Decision(MostUrgent(state, share => ComparisonUrgency(state, share)));
+            return MostUrgent(state, share => ComparisonUrgency(state, share)) ?? new Decision(Next: null);
         }
 
         GateAssessment gate = new(state);
@@ -29,7 +29,7 @@ public static class SeriesJudge
             return new Decision(Next: null, GateVerdict.Regression);
         }
 
-        return MostUrgent(state, gate.UrgencyOf) is { } next ? new Decision(next) : gate.Conclude();
+        return MostUrgent(state, gate.UrgencyOf) ?? gate.Conclude();
     }
 
     /// <summary>
@@ -37,29 +37,27 @@ public static class SeriesJudge
     /// time relative to its weight. Suspected regressions are tested one at a time, because the first confirmed
     /// regression ends the gate.
     /// </summary>
-    private static RoundKind? MostUrgent(SeriesState state, Func<RoundShare, Urgency> urgencyOf)
+    private static Decision? MostUrgent(SeriesState state, Func<RoundShare, Urgency> urgencyOf)
     {
-        IEnumerable<RoundShare> wanted =
+        IEnumerable<Decision> wanted =
             from share in state.Rounds
             where Fits(share, state.SecondsLeft)
             let urgency = urgencyOf(share)
             where urgency != Urgency.None
             let progress = urgency == Urgency.Suspicion ? share.Done : 0
             orderby urgency descending, progress descending, share.Seconds / share.Weight
-            select share;
-        return wanted.FirstOrDefault()?.Kind;
+            select new Decision(share.Kind) { IsRequired = share.Done == 0 || IgnoresBudget(share) };
+        return wanted.FirstOrDefault();
     }
+
+    // The leader's kill may come after the budget, and two more pairs are needed to excuse one unlucky election.
+    private static bool IgnoresBudget(RoundShare share) =>
+        share.Done < share.Required || share is { Kind: RoundKind.LeaderKill, Done: < PairedComparison.MinPairs };
 
     private static bool Fits(RoundShare share, double secondsLeft)
     {
-        // The leader's kill may come after the budget, and two more pairs are needed to excuse one unlucky election.
-        if (share.Done < share.Required || share is { Kind: RoundKind.LeaderKill, Done: < PairedComparison.MinPairs })
-        {
-            return true;
-        }
-
         bool mayOverrun = share.Done == 0 || share.Kind == RoundKind.Soak;
-        return secondsLeft > (mayOverrun ? 0 : share.Seconds / share.Done);
+        return IgnoresBudget(share) || secondsLeft > (mayOverrun ? 0 : share.Seconds / share.Done);
     }
 
     private static Urgency ComparisonUrgency(SeriesState state, RoundShare share)

@@ -21,7 +21,8 @@ public sealed record RoundShare(RoundKind Kind, int Weight)
 /// <param name="CpuMicros">The nodes' CPU time per operation, or null if it is unknown.</param>
 public readonly record struct DiscardedRun(bool IsLate, double? CpuMicros);
 
-public readonly record struct DiscardedPair(DiscardedRun Baseline, DiscardedRun Candidate);
+public readonly record struct DiscardedPair(
+    DiscardedRun Baseline, DiscardedRun Candidate, RoundKind Round = RoundKind.Main);
 
 /// <summary>The paired samples that compare one candidate with the baseline.</summary>
 /// <param name="Metrics">The metrics that are evaluated with confidence intervals, least noisy first.</param>

@@ -118,6 +118,11 @@ internal sealed record GateCoverage(
             yield return "many connections";
         }
 
+        if (series.Unanswered.Any())
+        {
+            yield return PlainAnswer.List([.. series.Unanswered.Select(metric => metric.Label)]) + " (too many operations failed)";
+        }
+
         if (off.Length > 0)
         {
             yield return $"{Words(off)} (switched off)";

@@ -21,7 +21,7 @@ internal static class GateRounds
     {
         if (attempt.IsDiscarded)
         {
-            (DiscardedRun baseline, DiscardedRun candidate) = attempt.AsDiscarded;
+            (DiscardedRun baseline, DiscardedRun candidate, _) = attempt.AsDiscarded;
             return
             [
                 Row(Late, baseline.IsLate ? 1 : 0, candidate.IsLate ? 1 : 0),

@@ -7,7 +7,8 @@ namespace Testbed.Reports;
 /// <param name="IsDiscarded">True if the attempt was void or disturbed, and gives no sample.</param>
 public sealed record GateAttempt(RunData Baseline, RunData Candidate, double Seconds = 0, bool IsDiscarded = false)
 {
-    internal DiscardedPair AsDiscarded => new(Describe(Baseline.Summary), Describe(Candidate.Summary));
+    internal DiscardedPair AsDiscarded =>
+        new(Describe(Baseline.Summary), Describe(Candidate.Summary), Baseline.Manifest.Round);
 
     private static DiscardedRun Describe(Summary run) =>
         new(run.Causes.Any(cause => cause.Kind == CauseKind.LoadLate), run.Bytes.CpuMicrosPerOperation);
@@ -76,6 +77,10 @@ public sealed class GateSeries(double margin)
         Model is null ? [] : [.. Model.Baseline.Concat(Model.Candidate).Select(run => run.Run.Summary)];
 
     internal IReadOnlyList<MetricOutcome> Deciding { get; private set; } = [];
+
+    /// <summary>The enabled metrics for which too many operations failed in every pair.</summary>
+    internal IEnumerable<PairedMetric> Unanswered =>
+        metrics.ExceptBy(Deciding.Select(outcome => outcome.Metric.Key), metric => metric.Key);
 
     /// <summary>The comparison so far, or null before the first pair.</summary>
     internal ComparisonModel? Model { get; private set; }

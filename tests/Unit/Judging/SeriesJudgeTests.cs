@@ -1,3 +1,4 @@
+using CsCheck;
 using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
@@ -41,7 +42,7 @@ public sealed class SeriesJudgeTests
     {
         RoundShare soak = new(RoundKind.Soak, Weight: 1) { Done = 1, Required = 2 };
 
-        Assert.Equal(new Decision(RoundKind.Soak), DecideAtEnd([100, 100, 100, 100], soak));
+        Assert.Equal(new Decision(RoundKind.Soak) { IsRequired = true }, DecideAtEnd([100, 100, 100, 100], soak));
     }
 
     [Theory]
@@ -122,6 +123,31 @@ public sealed class SeriesJudgeTests
             Assert.Equal(interval.Low > 1 && outcome.Ratio >= 1.1, outcome.Verdict == MetricVerdict.Worse);
             Assert.Equal(interval.High <= 1.1, outcome.RulesOutRegression);
         }
+    }
+
+    [Theory]
+    [InlineData(false, new[] { 130.0, 260, 150, 260 })]
+    [InlineData(true, new[] { 300.0, 3000, 500, 2000 })]
+    [InlineData(true, new[] { 100.0, 3000, 500, 2000 })]
+    [InlineData(true, new[] { 400.0, 120, 120, 120 })]
+    public void Bad_pairs_forbid_a_pass_however_much_they_vary(bool isTail, double[] candidate) =>
+        Assert.False(PassesWith(candidate, isTail));
+
+    [Fact]
+    public void A_pair_that_is_worse_than_the_mean_never_leads_to_a_pass() =>
+        Gen.Select(Gen.Int[100, 170], Gen.Int[0, 20].Array[1, 10], Gen.Int[1, 300], Gen.Bool).Sample(
+            (level, noise, excess, isTail) =>
+            {
+                double[] before = [.. noise.Select(each => (double)(level + each))];
+                Assert.True(PassesWith(before, isTail) || !PassesWith([.. before, before.Average() + excess], isTail));
+            },
+            iter: 2_000);
+
+    private static bool PassesWith(double[] candidate, bool isTail)
+    {
+        RoundShare main = new(RoundKind.Main, Weight: 1) { Done = 4 };
+        PairedMetric[] metrics = [MetricOf([100, 101, 99, 100]), MetricOf(candidate) with { IsTail = isTail }];
+        return SeriesJudge.Decide(new(Rules, [main], [new(metrics, [])], SecondsLeft: 0)).Verdict == GateVerdict.Passed;
     }
 
     private static PairedMetric MetricOf(double[] candidate) =>

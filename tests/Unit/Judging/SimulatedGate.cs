@@ -40,15 +40,15 @@ internal static class SimulatedGate
 
             IReadOnlyList<GateRoundRow> rows = measure(kind);
             bool isDiscarded = rows[0].IsDiscarded;
-            samples = isDiscarded ? Discard(samples, rows[0], rows[1]) : Add(samples, kind, rows);
+            samples = isDiscarded ? Discard(samples, kind, rows[0], rows[1]) : Add(samples, kind, rows);
             ref RoundShare share = ref shares[Array.FindIndex(shares, each => each.Kind == kind)];
             share = share with { Done = share.Done + (isDiscarded ? 0 : 1), Seconds = share.Seconds + rows[0].Seconds };
         }
     }
 
-    private static PairedSamples Discard(PairedSamples samples, GateRoundRow late, GateRoundRow cpu)
+    private static PairedSamples Discard(PairedSamples samples, RoundKind kind, GateRoundRow late, GateRoundRow cpu)
     {
-        DiscardedPair pair = new(new(late.Baseline > 0, cpu.Baseline), new(late.Candidate > 0, cpu.Candidate));
+        DiscardedPair pair = new(new(late.Baseline > 0, cpu.Baseline), new(late.Candidate > 0, cpu.Candidate), kind);
         return samples with { Discarded = [.. samples.Discarded, pair] };
     }
 

@@ -93,12 +93,12 @@ internal static class CompareExecutor
             rounds.RequestSoak(isRequired: hasCheckRule);
         }
 
-        RoundKind? Next() => series.Cancel.IsCancellationRequested ? null
-            : rounds.Decide(rules, ComparisonSamples.From(options.Plan!, runs, rules)).Next;
-        for (var round = 0; last.All(run => Counts(run.Summary)) && Next() is { } kind; round++)
+        Decision? Next() => series.Cancel.IsCancellationRequested ? null
+            : rounds.Decide(rules, ComparisonSamples.From(options.Plan!, runs, rules));
+        for (var round = 0; last.All(run => Counts(run.Summary)) && Next() is { Next: { } kind } next; round++)
         {
             var begun = series.Elapsed.TotalSeconds;
-            last = await rounds.MakeAsync(kind).ConfigureAwait(false);
+            last = await rounds.MakeAsync(kind, next.IsRequired).ConfigureAwait(false);
             worst = last.Select(run => run.Summary.ExitCode).Aggregate(worst, ExitCodes.Worse);
             if (last.Count == 0 || !last.All(run => Counts(run.Summary)))
             {

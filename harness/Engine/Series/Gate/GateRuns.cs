@@ -34,7 +34,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
             }
 
             _attemptBegan = series.Elapsed;
-            var runs = await rounds.MakeAsync(kind).ConfigureAwait(false);
+            var runs = await rounds.MakeAsync(kind, decision.IsRequired).ConfigureAwait(false);
             if (runs.Count == 0)
             {
                 continue;

@@ -64,7 +64,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         // An unsliced comparison skips the trial: its runs warm up the harness, and its clusters may be slow to start.
         if (_plan.WhyWhole is null || _plan.IsGate)
         {
-            runs = await MakeAsync("a trial round, which does not count", RoundKind.Trial).ConfigureAwait(false);
+            runs = await MakeAsync("a trial round, which does not count", RoundKind.Trial, isRequired: true).ConfigureAwait(false);
             _trial = [.. runs.Select(run => run.Summary)];
         }
 
@@ -112,9 +112,9 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
 
     /// <summary>
     /// Executes one round and returns its runs, baseline first. Returns an empty list if a retry is needed but the time
-    /// budget is spent.
+    /// budget is spent, unless the round is required.
     /// </summary>
-    public async Task<IReadOnlyList<FinishedRun>> MakeAsync(RoundKind kind)
+    public async Task<IReadOnlyList<FinishedRun>> MakeAsync(RoundKind kind, bool isRequired)
     {
         if (kind == RoundKind.Soak && Soaks == 0)
         {
@@ -125,7 +125,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         var begun = series.Elapsed;
         var first = RunOf(0, kind);
         var label = Invariant($"round {_count + 1}{Words(kind)}, seed {first.Seed}");
-        var runs = await MakeAsync(label, kind).ConfigureAwait(false);
+        var runs = await MakeAsync(label, kind, isRequired).ConfigureAwait(false);
         if (runs.Count == 0)
         {
             return runs;
@@ -179,7 +179,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         series.View.Note(sentence);
     }
 
-    private async Task<IReadOnlyList<FinishedRun>> MakeAsync(string label, RoundKind kind)
+    private async Task<IReadOnlyList<FinishedRun>> MakeAsync(string label, RoundKind kind, bool isRequired)
     {
         var sides = _plan.Sides.Count;
         var order = Enumerable.Range(CountOf(kind) * sides, sides)
@@ -201,7 +201,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
                 // A further pair says more about a failover than a repeated one, and the report names the disturbance.
                 _ => kind == RoundKind.Kill && !_plan.IsGate,
             },
-            IsOptional = kind != RoundKind.Trial && CountOf(kind) >= Math.Max(1, _shares[kind].Required),
+            IsOptional = !isRequired,
             BeforeRetry = runs => BeforeRetry?.Invoke(BySide(runs)),
         };
         var made = await series.MakeAsync(step).ConfigureAwait(false);

@@ -8,7 +8,7 @@ using Testbed.Tests.Unit.Cli;
 namespace Testbed.Tests.Unit.Series;
 
 /// <summary>Gates with fake runs. Their node programs are scripts that only answer <c>--costs</c>.</summary>
-public sealed class GateExecutorTests : IDisposable
+public sealed partial class GateExecutorTests : IDisposable
 {
     private const string WithoutCounters = "exit 64";
 
