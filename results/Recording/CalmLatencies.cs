@@ -2,23 +2,26 @@ using Testbed.Operations;
 
 namespace Testbed.Results;
 
-/// <summary>Computes the latency outside outages from the histograms of the seconds that no outage touches.</summary>
+/// <summary>
+/// Computes the latency of the seconds that neither an outage nor a long pause of the harness touches.
+/// </summary>
 public static class CalmLatencies
 {
     private const long SecondNanos = 1_000_000_000;
 
     /// <param name="lines">The lines of <c>histograms.hlog</c>.</param>
-    public static IReadOnlyList<CalmLatency> Of(
-        IEnumerable<string> lines, IReadOnlyList<Outage> outages, long fromNanos, long untilNanos)
+    public static IReadOnlyList<CalmLatency> Of(IEnumerable<string> lines, RunMetrics metrics, long fromNanos)
     {
         // An outage also hits the requests that were in flight when it began.
-        var down = Period.Union(outages.Select(each => new Period(each.StartNs - WindowRow.LengthNanos, each.EndNs)));
+        var down = Period.Union(
+            metrics.Outages.Select(each => new Period(each.StartNs - WindowRow.LengthNanos, each.EndNs)));
+        var skipped = Period.Union([.. down, .. metrics.LongPauses]);
         OrderedDictionary<(string When, string Operation), Tally> tallies = [];
         foreach (var line in lines)
         {
             var start = (long)HistogramLines.Start(line) * SecondNanos;
             var second = new Period(start, start + SecondNanos);
-            if (second.From < fromNanos || second.Until > untilNanos || second.Among(down).Any()
+            if (second.From < fromNanos || second.Until > fromNanos + metrics.MeasuredNs || second.Among(skipped).Any()
                 || HistogramLines.Tag(line).Split('=', '.') is not [_, var operation, var outcome])
             {
                 continue;

@@ -36,6 +36,9 @@ internal sealed class DowntimeMeter
     public long LongestPause(Period within) =>
         within.Among(Period.Union(_pauses)).Select(pause => pause.Within(within).Length).DefaultIfEmpty().Max();
 
+    /// <summary>Returns the pauses that are too long to be noise, each with the time for its backlog.</summary>
+    public List<Period> LongPauses() => Excused().FindAll(pause => pause.Length >= RunMetrics.NotablePauseNanos);
+
     public IReadOnlyList<Outage> Outages(Period within) =>
         _reads.HasTrouble || _writes.HasTrouble ? OutageFinder.Find(_reads, _writes, Excused(), within) : [];
 

@@ -3,6 +3,8 @@ namespace Testbed.Results;
 /// <summary>The recorder's aggregated results, from which the summary is built.</summary>
 public sealed record RunMetrics
 {
+    public const long NotablePauseNanos = 1_000_000_000;
+
     /// <summary>The phases of the run, in chronological order.</summary>
     public required IReadOnlyList<PhaseSpan> Phases { get; init; }
 
@@ -19,6 +21,8 @@ public sealed record RunMetrics
 
     /// <summary>The longest time of the measurement in which the harness did not run.</summary>
     public long LongestPauseNs { get; init; }
+
+    internal List<Period> LongPauses { get; init; } = [];
 
     /// <summary>
     /// The timings of individual operations, valid until the recorder is disposed. Null if they were not kept.

@@ -185,6 +185,7 @@ public sealed class RunRecorder : IDisposable
             {
                 Downtime = _downtime.Metrics(spans, endNanos),
                 Outages = _downtime.Outages(measured),
+                LongPauses = _downtime.LongPauses(),
                 LongestPauseNs = _downtime.LongestPause(measured),
                 Times = KeepsOperations ? _times : null,
             };

@@ -13,8 +13,6 @@ namespace Testbed.Harness.Runs;
 /// <summary>Turns the findings of a run into <c>summary.json</c>.</summary>
 internal static class RunSummary
 {
-    private const long NotablePauseNanos = 1_000_000_000;
-
     /// <summary>Builds the summary of a complete or aborted run.</summary>
     public static Summary Build(RunOptions options, RunDirectory directory, RunFindings found, DiskGuard disk)
     {
@@ -103,8 +101,7 @@ internal static class RunSummary
     private static IReadOnlyList<CalmLatency>? OutsideOutages(
         RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics) =>
         metrics is { Outages.Count: > 0, Problem: null } && found.MeasuredFromNanos is { } from
-            ? disk.Try(() => CalmLatencies.Of(
-                File.ReadLines(directory.HistogramsPath), metrics.Outages, from, from + metrics.MeasuredNs))
+            ? disk.Try(() => CalmLatencies.Of(File.ReadLines(directory.HistogramsPath), metrics, from))
             : null;
 
     private static CacheMetrics Cache(RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
@@ -265,7 +262,7 @@ internal static class RunSummary
                 + "store was back; raise the client setting 'pool_size', or lower --rate or --timeout");
         }
 
-        if (metrics.LongestPauseNs >= NotablePauseNanos)
+        if (metrics.LongestPauseNs >= RunMetrics.NotablePauseNanos)
         {
             notes.Add($"the harness or its machine paused for {Units.Nanos(metrics.LongestPauseNs)}, which is not "
                 + "counted as an outage");

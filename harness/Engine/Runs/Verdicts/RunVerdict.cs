@@ -147,7 +147,13 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
 
         var store = options.System.Facts.Title;
         var isLate = metrics.ScheduleLagP99Ns > options.MaxLagNanos;
-        if (isLate)
+        if (isLate && metrics.LongestPauseNs >= Math.Max(RunMetrics.NotablePauseNanos, metrics.ScheduleLagP99Ns ?? 0))
+        {
+            yield return new Cause(CauseKind.LoadLate,
+                $"the generator fell behind because the harness or its machine paused for {Units.Nanos(metrics.LongestPauseNs)}; "
+                + "repeat the run, or raise --max-lag");
+        }
+        else if (isLate)
         {
             var why = cpus?.WhyLate(store) ?? "the generator fell behind";
             yield return new Cause(CauseKind.LoadLate,
