@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Testbed.Client;
 using Testbed.Operations;
 using Testbed.Reports;
-using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Runs;
 
