@@ -27,7 +27,7 @@ internal static class DroppedRequests
             var run = await CalibrationRuns.RunAsync(
                 $"{options} --node-program {Program} --allow-outage",
                 [.. Enumerable.Range(0, Kills).Select(i => $"kill:n1@{1 + (2 * i)}s for 1s")], cancel);
-            table.Add(["harness", timeout, .. Compare(KnownFaults.LogOf(run))]);
+            table.Add(["schedule", timeout, .. Compare(KnownFaults.LogOf(run))]);
             table.Add(["outside", timeout, .. Compare(await KillFromOutsideAsync(options, cancel))]);
         }
 
