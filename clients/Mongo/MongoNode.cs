@@ -141,7 +141,20 @@ internal sealed class MongoNode : INodeQueries
     /// <summary>Runs a command in the admin database. The command and the response are JSON.</summary>
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
     {
-        var response = await RunAsync(Admin, BsonDocument.Parse(query), cancel).ConfigureAwait(false);
+        BsonDocument? response = null;
+        while (response is null)
+        {
+            try
+            {
+                response = await RunAsync(Admin, BsonDocument.Parse(query), cancel).ConfigureAwait(false);
+            }
+            catch (TimeoutException) when (_isAttached)
+            {
+                // The driver is still connecting, and has sent nothing. The caller decides how long to wait.
+                cancel.ThrowIfCancellationRequested();
+            }
+        }
+
         if (_isAttached && new MongoHello(response).IsUninitiated)
         {
             throw new StoreFaultException(new StoreFault("the replica set is not initiated")
