@@ -29,7 +29,7 @@ public sealed class FailedOperationTests
     [InlineData(new[] { 0.0 }, new[] { 0.96 }, FailState.Open, GateVerdict.Undecided)]
     [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.02, 0.02, 0.02, 0.02 }, FailState.Failed, GateVerdict.Regression)]
     [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.0, 0, 0, 0.02 }, FailState.Open, GateVerdict.Undecided)]
-    [InlineData(new[] { 0.1, 0.1, 0.1, 0.1 }, new[] { 0.1, 0.1, 0.1, 0.1 }, FailState.Open, GateVerdict.Undecided)]
+    [InlineData(new[] { 0.1, 0.1, 0.1, 0.1 }, new[] { 0.1, 0.1, 0.1, 0.1 }, FailState.Open, GateVerdict.Passed)]
     [InlineData(new[] { 0.1, 0.1, 0.1, 0.1 }, new[] { 0.0, 0, 0, 0 }, FailState.Kept, GateVerdict.Passed)]
     [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.005, 0, 0, 0 }, FailState.Kept, GateVerdict.Passed)]
     [InlineData(new[] { 0.02, 0, 0, 0 }, new[] { 0.0, 0, 0, 0 }, FailState.Open, GateVerdict.Passed)]
