@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Testbed.Tests.Unit.Support;
 
@@ -15,7 +14,7 @@ public static class VirtualTime
     private static readonly TimeSpan MaxVirtual = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan MaxReal = TimeSpan.FromMinutes(1);
 
-    public static T Run<T>(this FakeTimeProvider time, Func<Task<T>> start)
+    public static T Run<T>(this VirtualClock time, Func<Task<T>> start)
     {
         // This thread may be one of the pool, and earlier tests may have left some blocked.
         var blocked = BusyThreads();

@@ -1,15 +1,41 @@
-using Microsoft.Extensions.Time.Testing;
-
 namespace Testbed.Tests.Unit.Support;
 
 [Collection(nameof(VirtualTime))]
 public sealed class VirtualTimeTests
 {
     [Fact]
+    public void A_thread_that_only_reads_the_clock_never_runs_its_timers()
+    {
+        var time = new VirtualClock();
+        var step = TimeSpan.FromMilliseconds(1);
+        var end = time.Start + (200_000 * step);
+        HashSet<int> threads = [];
+        using var timer = time.CreateTimer(_ => threads.Add(Environment.CurrentManagedThreadId), null, step, step);
+        var reader = new Thread(Read);
+
+        reader.Start();
+        while (time.GetUtcNow() < end)
+        {
+            time.Advance(step);
+        }
+
+        reader.Join();
+        Assert.Equal([Environment.CurrentManagedThreadId], threads);
+
+        void Read()
+        {
+            while (time.GetTimestamp() < end.Ticks)
+            {
+                Thread.SpinWait(1);
+            }
+        }
+    }
+
+    [Fact]
     public void Time_stands_still_while_work_runs_even_if_a_thread_of_an_earlier_test_ends()
     {
         var cancel = TestContext.Current.CancellationToken;
-        var time = new FakeTimeProvider();
+        var time = new VirtualClock();
         using var isBlocked = new ManualResetEventSlim();
         using var mayEnd = new ManualResetEventSlim();
         _ = Task.Run(Block, cancel);

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
 using Testbed.Checker;
 using Testbed.Client;
 using Testbed.Faults;
@@ -26,7 +25,7 @@ public sealed class HuntTests : IDisposable
     private readonly CancellationTokenSource _ctrlC = new();
     private readonly StringWriter _out = new() { NewLine = "\n" };
     private readonly List<RunOptions> _runs = [];
-    private readonly FakeTimeProvider _time = new();
+    private readonly VirtualClock _time = new();
     private RunSpec _spec = RunSpec.Empty.With(HuntOptions.Only, [FaultKinds.Kill], null);
     private int? _hangingRun;
     private int? _failedFault;
@@ -374,7 +373,7 @@ public sealed class HuntTests : IDisposable
 
     private FinishedRun TinyRun(string results, IRunView view)
     {
-        var time = new FakeTimeProvider();
+        var time = new VirtualClock();
         var host = new FakeHost(time);
         var store = new MemoryStore(host, time);
         if (_losesWrites)

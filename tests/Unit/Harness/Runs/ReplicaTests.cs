@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Microsoft.Extensions.Time.Testing;
 using Testbed.Harness;
 using Testbed.Harness.Replicas;
 using Testbed.Harness.Runs;
@@ -144,7 +143,7 @@ public sealed class ReplicaTests
     /// <param name="holds">By node, key and second; null: no answer.</param>
     private ReplicaComparison Compare(Func<int, long, double, Holding?> holds, bool mayBeForwarded = false)
     {
-        var time = new FakeTimeProvider();
+        var time = new VirtualClock();
         var clock = new RunClock(time);
         var spec = WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, ["insertorder=ordered"]).Spec!;
         var comparer = new ReplicaComparer((node, keys, _, _) =>

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
 using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Harness;
@@ -22,7 +21,7 @@ public sealed partial class WholeRunTests : IDisposable
     private const long Second = 1_000 * Milli;
     private const int Records = 50;
 
-    private readonly FakeTimeProvider _time = new();
+    private readonly VirtualClock _time = new();
     private readonly ScratchDirectory _results = new();
     private readonly CancellationTokenSource _ctrlC = new();
     private readonly PhaseView _view = new();

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Microsoft.Extensions.Time.Testing;
 using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
@@ -21,7 +20,7 @@ public sealed class SlicedRoundTests : IDisposable
 {
     private const long Milli = 1_000_000;
 
-    private readonly FakeTimeProvider _time = new();
+    private readonly VirtualClock _time = new();
     private readonly ScratchDirectory _results = new();
     private readonly CancellationTokenSource _ctrlC = new();
     private readonly ConcurrentQueue<(int Side, DateTimeOffset From, DateTimeOffset Until)> _requests = new();
