@@ -168,7 +168,7 @@ public sealed class RespConnectionTests : IDisposable
         const string Asking = "*2\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n*2\r\n$7\r\nCLUSTER\r\n$5\r\nNODES\r\n";
         const string Answer = "+role:slave\r\n-ERR no cluster\r\n";
         using var slow = new ScriptedPeer();
-        var heard = new TaskCompletionSource<RespRole>();
+        var heard = new TaskCompletionSource<RespRole>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var node = new RespNode(
             slow.Address, 0, new RespLogin(new ExternalClientOptions { Nodes = [], Seed = 1 }), heard.TrySetResult,
             _ => { }, slow.Timeout);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Testbed.Faults;
 using Testbed.Harness.Systems.External;
 
@@ -68,7 +69,20 @@ internal static class PacketRights
     /// <summary>
     /// Runs a command and returns its error output, or an empty string if it succeeds or is not installed.
     /// </summary>
-    private static string Complaint(string program, string command) => ProgramSearch.Find(program, "/") is { } path
-        && TrafficControl.RunAsync(path, command).GetAwaiter().GetResult() is { ExitCode: not 0 } result
-        ? result.Errors.Trim() : "";
+    private static string Complaint(string program, string command)
+    {
+        if (ProgramSearch.Find(program, "/") is not { } path)
+        {
+            return "";
+        }
+
+        // Read synchronously. The caller may be the socket event thread, which an asynchronous read would wait for.
+        using var process = Process.Start(new ProcessStartInfo(path, command.Split(' '))
+        {
+            WorkingDirectory = "/", RedirectStandardOutput = true, RedirectStandardError = true,
+        })!;
+        var errors = process.StandardError.ReadToEnd();
+        process.WaitForExit();
+        return process.ExitCode == 0 ? "" : errors.Trim();
+    }
 }
