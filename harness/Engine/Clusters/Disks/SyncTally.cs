@@ -84,10 +84,10 @@ internal sealed partial class SyncTally
         var suspects = undone.Files;
         if (suspects.MaxBy(file => file.UnsyncedBytes) is { HasLostTail: true } log)
         {
-            // A log's lost tail explains lost writes better than a pid file or a temporary file does. A renamed file
-            // stays a suspect, because that is how stores replace their data.
+            // A log's lost tail explains lost writes better than a pid file or a temporary file does. A renamed or
+            // restored file stays a suspect, because that is how stores replace their data.
             _lostTail = $"{node} lost the most unsynced data in {log.Describe(MeasuredFrom)}";
-            suspects = [.. suspects.Where(file => file.History.RenamedFrom is not null)];
+            suspects = [.. suspects.Where(file => file.History.RenamedFrom is not null || file.Name == NameFate.Back)];
         }
 
         var files = suspects.Where(file => file.WasNeverSynced).ToList();
