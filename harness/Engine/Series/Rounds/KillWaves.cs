@@ -16,6 +16,12 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
     private const long FirstKillNanos = 100 * Milli;
     private const long BetweenKillsNanos = 50 * Milli;
 
+    /// <summary>The load after a catch-up: the second that the checks need, and room for a slower catch-up.</summary>
+    private const long RecoveredNanos = 1_300 * Milli;
+
+    private const long MinCatchUpNanos = 200 * Milli;
+    private const long MaxCatchUpNanos = 5_000 * Milli;
+
     /// <summary>
     /// Plans one wave of minimal length, for a schedule that waits for the successor and the recovery. With a shorter
     /// pause, the outages of two waves would count as one.
@@ -32,6 +38,24 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
         var degradedNanos = (isQuick ? 700 : 6_000) * Milli;
         var downNanos = PhaseTracker.TransientNanos + (kills * BetweenKillsNanos) + degradedNanos;
         return new KillWaves(1, downNanos, (isQuick ? 500 : 2_000) * Milli);
+    }
+
+    /// <summary>Plans a gate's kill of followers, whose load goes on after they have caught up.</summary>
+    /// <param name="kills">The number of followers to kill.</param>
+    /// <param name="catchUpNanos">The expected time from the restart until they have caught up.</param>
+    public static KillWaves UntilRecovered(int kills, long catchUpNanos) =>
+        Single(kills, isQuick: true) with { PauseNanos = Math.Max(MinCatchUpNanos, catchUpNanos) + RecoveredNanos };
+
+    /// <summary>Returns the round's longest catch-up that is short enough to wait for, or 0 if there is none.</summary>
+    public static long LongestCatchUpNanos(IEnumerable<FinishedRun> round)
+    {
+        var catchUps =
+            from run in round
+            from row in run.Run.Faults
+            from kill in run.Summary.Faults
+            where kill.Id == row.Id
+            select kill.CaughtUpNs - row.HealRequestedNs;
+        return catchUps.Where(nanos => nanos <= MaxCatchUpNanos).Max() ?? 0;
     }
 
     /// <summary>Returns true if writes resumed within a second of every kill in the round.</summary>
