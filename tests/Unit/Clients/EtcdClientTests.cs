@@ -77,7 +77,8 @@ public sealed class EtcdClientTests
     [Fact]
     public async Task Without_any_member_operations_fail_when_their_time_is_over_and_writes_are_not_unknown()
     {
-        await using var client = Connect(ClosedAddress());
+        using var closed = ClosedPort();
+        await using var client = Connect(closed.LocalEndPoint!.ToString()!);
         var limit = TimeSpan.FromMilliseconds(200);
         var put = await client.PutAsync(Key, Key, limit).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Failed, "no connection"), (put.Outcome, put.Reason));
@@ -87,7 +88,8 @@ public sealed class EtcdClientTests
     public async Task A_member_that_is_gone_is_passed_over_without_a_failure()
     {
         await using var server = await EtcdStandIn.StartAsync(_ => new StandInAnswer(), Cancel);
-        await using var client = Connect(ClosedAddress(), server.Address);
+        using var closed = ClosedPort();
+        await using var client = Connect(closed.LocalEndPoint!.ToString()!, server.Address);
         for (var i = 0; i < 20; i++)
         {
             Assert.Equal(
@@ -105,7 +107,9 @@ public sealed class EtcdClientTests
 
         // With this seed the silent one is the first to be asked.
         await using var client = Connect(silent.Address, server.Address);
-        var limit = TimeSpan.FromMilliseconds(800);
+
+        // The write must reach the member within this time, and a server is slow to handle its first request.
+        var limit = TimeSpan.FromSeconds(3);
         var lost = await client.PutAsync(Key, Key, limit).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal(Outcome.Unknown, lost.Outcome);
         Wording.Hold(lost.Reason);
@@ -152,11 +156,11 @@ public sealed class EtcdClientTests
     private static IKvClient Connect(params string[] nodes) =>
         ClientKind.Etcd.Connect(new ExternalClientOptions { Nodes = nodes, Seed = 1 });
 
-    /// <summary>An address at which nobody listens.</summary>
-    private static string ClosedAddress()
+    /// <summary>Binds a port without listening, so that it refuses connections and no other test gets it.</summary>
+    private static Socket ClosedPort()
     {
-        using var socket = new TcpListener(IPAddress.Loopback, 0);
-        socket.Start();
-        return socket.LocalEndpoint.ToString()!;
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        return socket;
     }
 }

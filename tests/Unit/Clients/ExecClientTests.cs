@@ -1,11 +1,13 @@
 using System.Buffers;
 using System.Diagnostics;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using CsCheck;
 using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Clients.Exec;
+using Testbed.Harness.Clusters.Processes;
 using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Clients;
@@ -184,11 +186,15 @@ public sealed class ExecClientTests
     [Fact]
     public async Task An_answer_that_never_comes_leaves_a_write_unknown_at_its_deadline()
     {
-        await using var client = Connect(Ready + "cat >/dev/null");
-        var limit = TimeSpan.FromMilliseconds(100);
-        var put = await client.PutAsync(Key, Key, limit).WaitAsync(WaitTimeout, Cancel);
+        await using var client = Connect(
+            Ready + """read l; echo '{"body":{"type":"write_ok","in_reply_to":2}}'""" + Wait);
+
+        // Waits for the program, because a write that times out before it is sent has failed.
+        _ = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
+        var put = await client.PutAsync(Key, Key, TimeSpan.FromSeconds(1)).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal(Outcome.Unknown, put.Outcome);
         Wording.Hold(put.Reason);
+        var limit = TimeSpan.FromMilliseconds(100);
         Assert.Equal(
             Outcome.Failed, (await client.GetAsync(Key, limit).WaitAsync(WaitTimeout, Cancel)).Outcome);
     }
@@ -199,14 +205,23 @@ public sealed class ExecClientTests
         var file = Path.GetTempFileName();
         try
         {
-            var client = Connect($"sleep 600 & echo $! $$ >{file}; {Ready} trap '' TERM; wait");
-            Assert.Equal(Outcome.Unknown, (await client.PutAsync(Key, Key, TimeSpan.FromMilliseconds(50))
-                .WaitAsync(WaitTimeout, Cancel)).Outcome);
+            // The reply to the read proves that the program has started its child and received the write.
+            const string Reply = """read l; read l; echo '{"body":{"type":"read_ok","value":"v","in_reply_to":3}}'""";
+            var client = Connect($"sleep 600 & echo $! $$ >{file}; trap '' TERM; {Ready}{Reply}; wait");
+            var put = client.PutAsync(Key, Key, WaitTimeout);
+            Assert.Equal(Outcome.Ok, (await client.GetAsync(Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
+            var pids = (await File.ReadAllTextAsync(file, Cancel)).Trim().Split(' ')
+                .Select(pid => int.Parse(pid, CultureInfo.InvariantCulture)).ToList();
+            Assert.Equal(2, pids.Count(pid => ProcessIdentity.StartToken(pid) is not null));
+
             await client.DisposeAsync().AsTask().WaitAsync(WaitTimeout, Cancel);
-            var left = (await File.ReadAllTextAsync(file, Cancel)).Split().Where(pid => pid.Length > 0)
-                .Where(pid => File.Exists($"/proc/{pid}/stat")
-                    && !File.ReadAllText($"/proc/{pid}/stat").Contains(") Z", StringComparison.Ordinal));
-            Assert.Empty(left);
+
+            Assert.Equal(Outcome.Unknown, (await put.WaitAsync(WaitTimeout, Cancel)).Outcome);
+
+            // A killed process exits only when it is next scheduled, and the client cannot wait for a grandchild.
+            Assert.True(
+                SpinWait.SpinUntil(() => pids.TrueForAll(pid => ProcessIdentity.StartToken(pid) is null), WaitTimeout),
+                "a process is left");
         }
         finally
         {

@@ -57,7 +57,8 @@ public sealed class CommandFaultTests : IDisposable
     [InlineData("""["sh", "-c", "touch \"$1\"; echo no; exit 3", "sh", "{name}"]""")]
     public async Task A_command_that_does_nothing_or_fails_is_no_fault_and_is_undone(string inject)
     {
-        await using var faults = FaultsOf($$""" "kill": { "inject": {{inject}}, "undo": ["rm", "-f", "{name}"] } """);
+        await using var faults = FaultsOf(
+            $$""" "kill": { "inject": {{inject}}, "undo": ["rm", "-f", "{name}"] } """, effectSeconds: 0.5);
         var refusal = await Assert.ThrowsAsync<NodeControlException>(() => faults.InjectAsync(Fault("kill"), 0, Cancel));
         Wording.Hold(refusal.Message);
         Assert.False(File.Exists(Mark));
@@ -67,7 +68,7 @@ public sealed class CommandFaultTests : IDisposable
     public async Task A_node_that_was_not_ready_anyway_shows_no_fault()
     {
         await File.WriteAllTextAsync(Mark, "", Cancel);
-        await using var faults = FaultsOf(Kill);
+        await using var faults = FaultsOf(Kill, effectSeconds: 0.5);
         await Assert.ThrowsAsync<NodeControlException>(() => faults.InjectAsync(Fault("kill"), 0, Cancel));
         Assert.True(File.Exists(Mark));
     }
@@ -144,7 +145,7 @@ public sealed class CommandFaultTests : IDisposable
         return new ExternalSystem(SystemFile.Load(path));
     }
 
-    private CommandFaults FaultsOf(string faults)
+    private CommandFaults FaultsOf(string faults, double effectSeconds = 20)
     {
         var system = SystemOf(faults);
         var options = new ClusterOptions
@@ -153,6 +154,6 @@ public sealed class CommandFaultTests : IDisposable
             LogDirectory = Path.Combine(_here, "logs"), Warn = _warnings.Add, Seed = 1,
             Faults = [.. system.FaultCommands.Select(each => each.Value.KindOf(each.Key))],
         };
-        return new CommandFaults(system, options) { EffectTimeout = TimeSpan.FromMilliseconds(500) };
+        return new CommandFaults(system, options) { EffectTimeout = TimeSpan.FromSeconds(effectSeconds) };
     }
 }

@@ -51,17 +51,25 @@ public sealed class ClassClientTests
     [Fact]
     public async Task A_write_that_blocks_is_unknown_at_its_timeout_and_is_cancelled()
     {
+        var began = new TaskCompletionSource();
         var cancelled = new TaskCompletionSource();
         await using var client = Connect(_ => new Scripted(cancel =>
         {
+            began.TrySetResult();
             using var done = new ManualResetEventSlim();
             using var registration = cancel.Register(done.Set);
             done.Wait(Cancel);
-            cancelled.SetResult();
+            cancelled.TrySetResult();
             throw new OperationFailedException("too late to count");
         }));
-        var put = await client.PutAsync(Key, Key, TimeSpan.FromMilliseconds(100)).WaitAsync(Timeout, Cancel);
-        Assert.Equal(Outcome.Unknown, put.Outcome);
+
+        // A write that times out while it waits for a thread is never started.
+        for (var puts = 0; puts < 200 && !began.Task.IsCompleted; puts++)
+        {
+            var put = await client.PutAsync(Key, Key, TimeSpan.FromMilliseconds(100)).WaitAsync(Timeout, Cancel);
+            Assert.Equal(Outcome.Unknown, put.Outcome);
+        }
+
         await cancelled.Task.WaitAsync(Timeout, Cancel);
     }
 

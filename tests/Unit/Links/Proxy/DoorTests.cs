@@ -18,6 +18,7 @@ public sealed class DoorTests
         using var target = new TcpListener(IPAddress.Loopback, 0);
         target.Start();
         var door = IPEndPoint.Parse(Ports.Loopback(Ports.Choose(1)[0]));
+        await ProxyFixture.UntilFreeAsync(door);
         await using var proxy = new ProxyServer(
             [.. new[] { "a", "b", ProxyServer.Others }.Select(
                 from => new LinkSpec(from, "c", door, (IPEndPoint)target.LocalEndpoint))]);

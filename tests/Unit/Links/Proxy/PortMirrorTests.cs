@@ -16,6 +16,8 @@ public sealed class PortMirrorTests
         using var reservation = new PortReservation();
         var addresses = reservation.Take(2).Select(port => new IPEndPoint(IPAddress.Loopback, port)).ToList();
         var link = new LinkSpec("a", "b", addresses[0], addresses[1]);
+        await ProxyFixture.UntilFreeAsync(link.Listen);
+        await ProxyFixture.UntilFreeAsync(link.Target);
         await using var proxy = new ProxyServer([link], mirrorsPorts: true);
 
         for (var restart = 0; restart < 2; restart++)
@@ -26,7 +28,8 @@ public sealed class PortMirrorTests
             await ProxyFixture.UntilAsync(() => PortProbe.IsListening(link.Listen) == true);
             using var client = new TcpClient();
             await client.ConnectAsync(link.Listen, Cancel);
-            using var accepted = await server.AcceptSocketAsync(Cancel);
+            await ProxyFixture.SendAsync(client.Client, new byte[1]);
+            using var accepted = await AcceptSenderAsync(server);
 
             // Closing would not be enough while a process that another test forks still holds the socket.
             server.Server.Shutdown(SocketShutdown.Receive);
@@ -36,7 +39,34 @@ public sealed class PortMirrorTests
 
         await AssertRefusedAsync(link.Listen);
         Assert.Equal("ok\n", Commands.Answer(proxy, "rules b>a:stall", _ => { }));
-        Assert.True(PortProbe.IsListening(link.Listen));
+        using var stalled = new TcpClient();
+        await stalled.ConnectAsync(link.Listen, Cancel);
+        Assert.True(stalled.Connected);
+    }
+
+    /// <summary>
+    /// Accepts the connection that sends a byte. A probe reaches the server too if it is not reset in time, for example
+    /// because a forked process still holds its socket.
+    /// </summary>
+    private static async Task<Socket> AcceptSenderAsync(TcpListener server)
+    {
+        while (true)
+        {
+            var socket = await server.AcceptSocketAsync(Cancel).AsTask().WaitAsync(TimeSpan.FromSeconds(60), Cancel);
+            try
+            {
+                if ((await ProxyFixture.ReceiveAsync(socket, 1)).Length == 1)
+                {
+                    return socket;
+                }
+            }
+            catch (SocketException)
+            {
+                // A probe ends with a reset.
+            }
+
+            socket.Dispose();
+        }
     }
 
     private static async Task AssertRefusedAsync(IPEndPoint address)

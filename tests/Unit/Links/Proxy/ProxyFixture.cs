@@ -98,6 +98,12 @@ internal sealed class ProxyFixture : IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// Waits until a newly chosen port refuses connections. Choosing a port briefly listens on it, and a process that
+    /// another test forks at that moment keeps the listener open until it calls exec.
+    /// </summary>
+    public static Task UntilFreeAsync(IPEndPoint address) => UntilAsync(() => PortProbe.IsListening(address) == false);
+
     public async ValueTask DisposeAsync()
     {
         await Proxy.DisposeAsync();
