@@ -2,10 +2,7 @@ using System.Xml.Linq;
 
 namespace Testbed.Tests.Unit.Architecture;
 
-/// <summary>
-/// Holds the table of docs/design/architecture.md: which project may reference which, and what core projects may
-/// use.
-/// </summary>
+/// <summary>Enforces which project may reference which, and what core projects may use.</summary>
 public sealed class ProjectReferenceTests
 {
     /// <summary>Words that all use for the same things, and nothing else: any project may.</summary>
