@@ -18,6 +18,8 @@ public sealed record FaultPlan
 
     public const int MaxFaults = 10_000;
 
+    public const long MaxFailoverWaitNanos = 3_600_000_000_000;
+
     /// <summary>The seed for choices made during the run, such as which follower to target.</summary>
     public required ulong Seed { get; init; }
 
@@ -54,6 +56,11 @@ public sealed record FaultPlan
                 if (fault.Trigger is { } trigger)
                 {
                     writer.WriteString("trigger", trigger.ToString());
+                }
+
+                if (fault.FailoverWaitNanos > 0)
+                {
+                    writer.WriteNumber("failover_wait_ns", fault.FailoverWaitNanos);
                 }
 
                 foreach (var argument in fault.Kind.Arguments)
@@ -136,6 +143,7 @@ public sealed record FaultPlan
                 : FaultPhase.Measured,
             AtNanos = fault.GetProperty("at_ns").GetInt64(),
             HealAtNanos = fault.TryGetProperty("heal_at_ns", out var heal) ? heal.GetInt64() : null,
+            FailoverWaitNanos = fault.TryGetProperty("failover_wait_ns", out var wait) ? wait.GetInt64() : 0,
             Amounts = [.. words.Kind.Arguments.Select(a =>
                 fault.TryGetProperty(a.Field, out var amount) ? amount.GetDouble() : a.Default)],
             IfPossible = fault.TryGetProperty("if_possible", out var possible) && possible.GetBoolean(),

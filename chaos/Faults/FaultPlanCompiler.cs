@@ -149,7 +149,7 @@ public static class FaultPlanCompiler
         Refuse(target.Kind == TargetKind.Node && target.Index >= limits.Nodes, FormattableString.Invariant(
             $"{draft.Source}: there is no node {target.Index}; the cluster has n0 to n{limits.Nodes - 1}"));
         Refuse(limits.IsSimulated && draft.Fault.NeedsRealNodes,
-            $"{draft.Source}: the simulator does not support events or '{FaultTarget.AgainstOthers}' targets; use 'harness run'");
+            $"{draft.Source}: the simulator does not support events, 'failover-wait' or '{FaultTarget.AgainstOthers}' targets; use 'harness run'");
         CheckEvent(draft, limits);
     }
 

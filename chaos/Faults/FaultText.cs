@@ -95,6 +95,11 @@ public static partial class FaultText
             words.Add("for " + DurationText.Format(lasts));
         }
 
+        if (fault.FailoverWaitNanos > 0)
+        {
+            words.Add("failover-wait " + DurationText.Format(fault.FailoverWaitNanos));
+        }
+
         words.AddRange(fault.Asked.Length == 0 ? [] : [fault.Asked]);
         words.AddRange(fault.Phase == FaultPhase.Measured ? [] : ["in " + FaultPhases.NameOf(fault.Phase)]);
         words.AddRange(fault.IfPossible ? ["if possible"] : []);

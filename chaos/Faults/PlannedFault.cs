@@ -27,6 +27,12 @@ public sealed record PlannedFault
     /// </summary>
     public FaultTrigger? Trigger { get; init; }
 
+    /// <summary>
+    /// The longest time beyond <see cref="HealAtNanos"/> for which the fault waits until another node leads. If 0, only
+    /// the run's <c>--failover-wait</c> can prolong it.
+    /// </summary>
+    public long FailoverWaitNanos { get; init; }
+
     /// <summary>The argument values, in the order of <c>Kind.Arguments</c>.</summary>
     public IReadOnlyList<double> Amounts { get; init; } = [];
 
@@ -40,7 +46,7 @@ public sealed record PlannedFault
     public bool OccupiesNode => !Kind.IsAction && Target is { IsGroup: false, IsAgainstOthers: false };
 
     /// <summary>True if the simulator does not support this fault.</summary>
-    public bool NeedsRealNodes => Trigger is not null || Target.IsAgainstOthers;
+    public bool NeedsRealNodes => Trigger is not null || Target.IsAgainstOthers || FailoverWaitNanos > 0;
 
     /// <summary>The arguments in <c>--fault</c> syntax, omitting those with default values.</summary>
     public string Asked => Corruption?.ToString() ?? string.Join(
@@ -78,7 +84,7 @@ public sealed record PlannedFault
         other is not null && Id == other.Id && Kind == other.Kind && Target == other.Target
         && AtNanos == other.AtNanos && HealAtNanos == other.HealAtNanos
         && Phase == other.Phase && IfPossible == other.IfPossible && Amounts.SequenceEqual(other.Amounts)
-        && Corruption == other.Corruption && Trigger == other.Trigger;
+        && Corruption == other.Corruption && Trigger == other.Trigger && FailoverWaitNanos == other.FailoverWaitNanos;
 
     /// <summary>Returns a copy with the start and heal times delayed by the given amount.</summary>
     public PlannedFault Later(long nanos) => this with { AtNanos = AtNanos + nanos, HealAtNanos = HealAtNanos + nanos };

@@ -4,8 +4,8 @@ namespace Testbed.Faults;
 
 /// <summary>
 /// Parses the clauses after a fault's start time: the kind's arguments, <c>for TIME</c>, <c>every TIME</c>, <c>until
-/// TIME</c>, <c>in PHASE</c>, <c>if possible</c>, and <c>on EVENT</c> with <c>nth N</c>, <c>after TIME</c> and
-/// <c>within TIME</c>. Throws <see cref="FaultPlanException"/> if they are invalid.
+/// TIME</c>, <c>failover-wait TIME</c>, <c>in PHASE</c>, <c>if possible</c>, and <c>on EVENT</c> with <c>nth N</c>,
+/// <c>after TIME</c> and <c>within TIME</c>. Throws <see cref="FaultPlanException"/> if they are invalid.
 /// </summary>
 internal sealed class WrittenFault
 {
@@ -36,6 +36,14 @@ internal sealed class WrittenFault
         }
 
         Require(_until is null || _every is not null, "'until TIME' needs 'every TIME'; use 'for TIME' for a single fault");
+        Require(First.FailoverWaitNanos <= FaultPlan.MaxFailoverWaitNanos, "'failover-wait' must be at most 1h");
+        Require(
+            First is { FailoverWaitNanos: 0 } or
+            {
+                Target.Kind: TargetKind.Leader, Phase: FaultPhase.Measured, HealAtNanos: not null,
+                Kind: { TakesAway: true, EndsAtOnce: false },
+            },
+            "'failover-wait' needs a fault that makes the leader unavailable in the measured time, such as 'kill:leader@5s for 1s'");
         Require(target.Kind != TargetKind.Same || First.Trigger is not null,
             "the target 'same' needs an event; add one, such as 'on new-leader'");
         Require(target is { IsGroup: false, IsAgainstOthers: false } || !_amounts.ContainsKey(FaultKinds.NodeRate),
@@ -114,6 +122,9 @@ internal sealed class WrittenFault
                 break;
             case "until":
                 _until = Duration();
+                break;
+            case "failover-wait":
+                First = First with { FailoverWaitNanos = Duration() };
                 break;
             case "on":
                 First = First with { Trigger = TakeEvent() };

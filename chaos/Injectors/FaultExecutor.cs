@@ -105,7 +105,7 @@ public sealed class FaultExecutor(
         await WaitUntilAsync(heal, cancel).ConfigureAwait(false);
         if (AwaitsSuccessor(fault))
         {
-            await Hold!.AwaitSuccessorAsync(cancel).ConfigureAwait(false);
+            await Hold!.AwaitSuccessorAsync(fault, cancel).ConfigureAwait(false);
             var waited = nowNanos() - heal;
             heal += waited;
             record = record with { HealRequestedNanos = heal, PlannedHealNanos = record.PlannedHealNanos + waited };
@@ -118,8 +118,7 @@ public sealed class FaultExecutor(
         await HealAsync(record with { HealRequestedNanos = wanted }, cancel).ConfigureAwait(false);
     }
 
-    private bool AwaitsSuccessor(PlannedFault fault) =>
-        Hold is { HasSuccessor: not null } && fault.Kind is { TakesAway: true, EndsAtOnce: false };
+    private bool AwaitsSuccessor(PlannedFault fault) => Hold?.Prolongs(fault) == true;
 
     /// <summary>
     /// Waits for the recovery from the faults that the plan heals by the given time, unless an earlier fault has

@@ -1,10 +1,13 @@
+using Testbed.Faults;
+
 namespace Testbed.Injectors;
 
 /// <summary>
 /// Holds a fault schedule while the cluster fails over or recovers. Everything later in the schedule, including its
 /// end, is postponed by the time held.
 /// </summary>
-/// <param name="limitNanos">The maximum length of one wait. The schedule then continues regardless.</param>
+/// <param name="limitNanos">The maximum length of one wait. The schedule then continues regardless. If 0, the schedule
+/// waits only for the successors of faults that have a limit of their own.</param>
 /// <param name="successes">Returns the number of successful operations so far.</param>
 /// <param name="hasRecovered">Given the id of a healed fault, returns true if the cluster has recovered.</param>
 public sealed class ScheduleHold(
@@ -35,19 +38,26 @@ public sealed class ScheduleHold(
     public Func<bool>? HasSuccessor { get; init; }
 
     /// <summary>Returns the longest possible hold: a wait before and during each fault, and one at the end.</summary>
-    public long MaxNanos(int faults) => ((2 * faults) + 1) * limitNanos;
+    public long MaxNanos(FaultPlan plan) => limitNanos + plan.Faults.Sum(fault => limitNanos + LimitOf(fault));
+
+    /// <summary>Returns true if the fault is healed only once there is a successor.</summary>
+    internal bool Prolongs(PlannedFault fault) =>
+        HasSuccessor is not null && fault.Kind is { TakesAway: true, EndsAtOnce: false } && LimitOf(fault) > 0;
 
     /// <summary>Waits until there is a successor, and an operation has succeeded since.</summary>
-    internal Task AwaitSuccessorAsync(CancellationToken cancel) => HoldAsync(async deadline =>
-    {
-        await PollAsync(HasSuccessor!, deadline, cancel).ConfigureAwait(false);
-        var before = successes();
-        await PollAsync(() => successes() > before, deadline, cancel).ConfigureAwait(false);
-    });
+    internal Task AwaitSuccessorAsync(PlannedFault fault, CancellationToken cancel) =>
+        HoldAsync(LimitOf(fault), async deadline =>
+        {
+            await PollAsync(HasSuccessor!, deadline, cancel).ConfigureAwait(false);
+            var before = successes();
+            await PollAsync(() => successes() > before, deadline, cancel).ConfigureAwait(false);
+        });
 
     /// <summary>Waits until the cluster has recovered from the faults, whose ids may change during the wait.</summary>
     internal Task AwaitRecoveryAsync(Func<IEnumerable<int>> faults, CancellationToken cancel) =>
-        HoldAsync(deadline => PollAsync(() => faults().All(hasRecovered), deadline, cancel));
+        HoldAsync(limitNanos, deadline => PollAsync(() => faults().All(hasRecovered), deadline, cancel));
+
+    private long LimitOf(PlannedFault fault) => fault.FailoverWaitNanos > 0 ? fault.FailoverWaitNanos : limitNanos;
 
     private async Task PollAsync(Func<bool> isDone, long deadline, CancellationToken cancel)
     {
@@ -57,12 +67,12 @@ public sealed class ScheduleHold(
         }
     }
 
-    private async Task HoldAsync(Func<long, Task> waitUntil)
+    private async Task HoldAsync(long maxNanos, Func<long, Task> waitUntil)
     {
         CountWaits(1);
         try
         {
-            await waitUntil(nowNanos() + limitNanos).ConfigureAwait(false);
+            await waitUntil(nowNanos() + maxNanos).ConfigureAwait(false);
         }
         finally
         {

@@ -18,6 +18,11 @@ internal static class HuntCoverage
             Tally("leader change", run => run.LeaderChanges ?? 0);
         }
 
+        if (runs.Sum(run => run.KillsWithoutSuccessor) is > 0 and int kills)
+        {
+            never.Add($"a successor after {Units.Count(kills, "kill")} of the leader");
+        }
+
         // Most stores do not report snapshots, so a count of zero is meaningless.
         if (runs.Any(run => run.SnapshotsInstalled > 0))
         {

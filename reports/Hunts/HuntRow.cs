@@ -31,6 +31,9 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
     /// <summary>The number of leader changes, or null if the store has one node or reports no leader.</summary>
     public int? LeaderChanges { get; private init; }
 
+    /// <summary>The number of a leader's kills that waited for a successor in vain.</summary>
+    public int KillsWithoutSuccessor { get; private init; }
+
     /// <summary>The number of times a node caught up from a snapshot. Only the built-in stores report this.</summary>
     public int SnapshotsInstalled { get; private init; }
 
@@ -63,6 +66,8 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
             OverlappingFaults = applied.Count(fault => applied.Exists(other => BeganDuring(fault, other))),
             Restarts = summary.Nodes.Sum(node => node.Restarts),
             LeaderChanges = summary.Nodes.Count > 1 ? CountLeaderChanges(run.Nodes) : null,
+            KillsWithoutSuccessor = LeaderKills.WithoutSuccessor(run)
+                .Count(kill => planned.Any(fault => fault.Id == kill.Id && fault.FailoverWaitNanos > 0)),
             SnapshotsInstalled = applied.Count(fault => fault.BySnapshot),
             UnknownWrites = summary.Check.IndefiniteWrites,
             Causes = summary.Verdict == VerdictKind.Invalid ? [] : summary.Causes,

@@ -45,7 +45,7 @@ internal static class PlanText
                 .Append("end at " + Seconds(o.DurationNanos))));
         foreach (var fault in run.Plan.Faults)
         {
-            if (fault.Trigger is not null || fault.Kind.IsAction)
+            if (fault.Trigger is not null || fault.Kind.IsAction || fault.FailoverWaitNanos > 0)
             {
                 yield return ("faults", FaultText.Of(fault));
                 continue;

@@ -178,6 +178,10 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
     /// <summary>The limit of each wait for a successor or a recovery, or 0 if the schedule does not wait.</summary>
     public long FailoverWaitNanos => Faults.IsEmpty ? 0 : Spec.Get(Flags.FailoverWait);
 
+    /// <summary>True if the whole schedule or one of its faults may wait, and so prolong the run.</summary>
+    public bool WaitsForFailovers =>
+        FailoverWaitNanos > 0 || (!Faults.IsEmpty && CompilePlan().Faults.Any(fault => fault.FailoverWaitNanos > 0));
+
     public bool AllowOutage => Spec.Get(Flags.AllowOutage);
 
     public string? UpgradeTo => Spec.Get(Flags.UpgradeTo);

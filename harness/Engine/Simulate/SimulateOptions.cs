@@ -149,7 +149,7 @@ internal sealed class SimulateOptions
         ThrowIf(plan.Faults.Any(fault => fault.Kind.IsDescribed),
             $"--plan: {manifest.RunId} used custom fault commands from its store description, which cannot be simulated");
         ThrowIf(plan.Faults.Any(fault => fault.NeedsRealNodes),
-            $"--plan: {manifest.RunId} used event triggers or the '|others' target, which cannot be simulated");
+            $"--plan: {manifest.RunId} used event triggers, 'failover-wait' or the '|others' target, which cannot be simulated");
         var isLed = plan.Faults.Any(fault =>
             fault.Kind.IsMembership || fault.Target.Kind is TargetKind.Leader or TargetKind.Follower);
         var other = Systems.FirstOrDefault(system => isLed && !system.Facts.HasLeader);

@@ -109,6 +109,26 @@ public sealed class FaultTimingTests
     }
 
     [Fact]
+    public void A_wait_for_a_successor_is_kept_in_text_and_in_JSON()
+    {
+        const string Text = "kill:leader@1s for 2s failover-wait 30s if possible";
+
+        var saved = Assert.Single(FaultPlan.FromJson(Compile(Text).ToJson()).Faults);
+
+        Assert.Equal(30 * Second, saved.FailoverWaitNanos);
+        Assert.Equal(Text, FaultText.Of(saved));
+    }
+
+    [Theory]
+    [InlineData("kill:follower@1s for 2s failover-wait 5s")]
+    [InlineData("kill:leader@1s failover-wait 5s")]
+    [InlineData("kill:leader@1s for 2s failover-wait 5s in warm-up")]
+    [InlineData("kill:leader@1s for 2s failover-wait 2h")]
+    [InlineData("slow-link:leader@1s for 2s failover-wait 5s")]
+    public void A_wait_for_a_successor_that_cannot_be_honoured_is_refused(string text) => Assert.Contains(
+        "'failover-wait'", Assert.Throws<FaultPlanException>(() => Compile(text)).Message, StringComparison.Ordinal);
+
+    [Fact]
     public void What_is_no_plan_is_one_line()
     {
         foreach (var text in (string[])["", "{}", """{"seed":1,"faults":[{"id":1,"kind":"flood"}]}"""])

@@ -3,7 +3,7 @@ using Testbed.Injectors;
 
 namespace Testbed.Tests.Unit.Faults;
 
-/// <summary>A plan of 5 s kills the leader from 1 to 2 s and from 3 to 4 s. Each wait is limited to 10 s.</summary>
+/// <summary>A plan of 5 s kills the leader from 1 to 2 s and from 3 to 4 s.</summary>
 public sealed class ScheduleHoldTests
 {
     private const long Second = 1_000_000_000;
@@ -17,17 +17,28 @@ public sealed class ScheduleHoldTests
     [InlineData(0, 0, 6, new[] { 1, 2, 6, 7, 8 })]
     [InlineData(99, 0, 0, new[] { 1, 12, 13, 24, 25 })]
     [InlineData(99, 99, 99, new[] { 1, 12, 23, 34, 45 })]
-    public async Task Restarts_kills_and_the_end_wait_for_the_cluster_up_to_the_limit(
-        int successorAt, int servedAt, int recoveredAt, int[] seconds)
+    public Task Restarts_kills_and_the_end_wait_for_the_cluster_up_to_the_limit(
+        int successorAt, int servedAt, int recoveredAt, int[] seconds) =>
+        AssertTimesAsync(10, Kill(1), successorAt, servedAt, recoveredAt, seconds);
+
+    [Theory]
+    [InlineData(0, new[] { 1, 2, 3, 4, 5 })]
+    [InlineData(5, new[] { 1, 5, 6, 7, 8 })]
+    [InlineData(99, new[] { 1, 8, 9, 10, 11 })]
+    public Task A_kill_with_its_own_wait_is_the_only_one_that_waits(int successorAt, int[] seconds) =>
+        AssertTimesAsync(0, Kill(1) with { FailoverWaitNanos = 6 * Second }, successorAt, 0, 99, seconds);
+
+    private async Task AssertTimesAsync(
+        int limit, PlannedFault first, int successorAt, int servedAt, int recoveredAt, int[] seconds)
     {
         var nodes = new FakeNodes(3, _time) { HasLeader = true };
         var hold = new ScheduleHold(
-            10 * Second, () => _time.Nanos, _time, () => Math.Max(0, _time.Nanos - (servedAt * Second)),
+            limit * Second, () => _time.Nanos, _time, () => Math.Max(0, _time.Nanos - (servedAt * Second)),
             _ => _time.Nanos >= recoveredAt * Second)
         {
             HasSuccessor = () => _time.Nanos >= successorAt * Second,
         };
-        var plan = new FaultPlan { Seed = 1, Faults = [Kill(1), Kill(3)] };
+        var plan = new FaultPlan { Seed = 1, Faults = [first, Kill(3)] };
         var executor = new FaultExecutor(plan, nodes, () => _time.Nanos, nodes, 0, _time)
         {
             EndNanos = 5 * Second, Hold = hold,
@@ -42,7 +53,7 @@ public sealed class ScheduleHoldTests
         var times = executor.Records.SelectMany(kill => new[] { kill.AppliedNanos, kill.HealedNanos });
         Assert.Equal(seconds, times.Append(executor.EndNanos).Select(nanos => (int)(nanos!.Value / Second)));
         Assert.All(executor.Records, kill => Assert.Equal(kill.PlannedHealNanos, kill.HealRequestedNanos));
-        Assert.InRange(hold.HeldNanos, 0, hold.MaxNanos(plan.Faults.Count));
+        Assert.InRange(hold.HeldNanos, 0, hold.MaxNanos(plan));
     }
 
     private static PlannedFault Kill(int second) => new()

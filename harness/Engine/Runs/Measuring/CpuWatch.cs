@@ -45,7 +45,7 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
         var from = found.MeasuredFromNanos ?? begin.Nanos;
         var unseen = isHere && OperatingSystem.IsLinux() ? 0 : found.GeneratorCpuSeconds;
         var nodes = found.Usage.Select(usage => usage.Known(NodeMetric.Cpu) / seconds).ToList();
-        var until = options.FailoverWaitNanos > 0 ? end.Nanos : Math.Min(end.Nanos, from + options.DurationNanos);
+        var until = options.WaitsForFailovers ? end.Nanos : Math.Min(end.Nanos, from + options.DurationNanos);
         var disturbance = DisturbanceRule.Of(found.CpuRows, from, until);
         var throttled = end.Cpu.Machine?.ThrottledPeriods - begin.Cpu.Machine?.ThrottledPeriods;
         if (disturbance is not null && throttled > 0)

@@ -6,12 +6,11 @@ namespace Testbed.Harness.Runs.Planning;
 /// <summary>Chooses <c>--failover-wait</c> for a store whose failover may outlast a kill of default length.</summary>
 internal static class SlowFailover
 {
-    private const long MaxWaitNanos = 3_600_000_000_000;
-
     public static RunOptions Resolve(RunOptions run, FaultPlan plan)
     {
         UsageException.ThrowIf(
-            run.FailoverWaitNanos > MaxWaitNanos, "--failover-wait must be at most 1h", Flags.FailoverWait);
+            run.FailoverWaitNanos > FaultPlan.MaxFailoverWaitNanos, "--failover-wait must be at most 1h",
+            Flags.FailoverWait);
         if (run.Spec.Has(Flags.FailoverWait) || !MayKillLeaderForDefaultTime(run)
             || run.System.MaxFailoverNanos is not { } limit
             || plan.Faults.All(kill => kill.HealAtNanos - kill.AtNanos >= limit))

@@ -66,7 +66,7 @@ internal sealed class ClusterWatch : IDisposable
             options.Tolerance, options.Level == Durability.Memory,
             id => CatchUp.CaughtUpNanos(id) is not null);
         Faults = new PhaseFaults(plan, cluster, () => clock.NowNanos, Tracker, guard, Healed, clock.Time);
-        if (options.FailoverWaitNanos > 0)
+        if (options.WaitsForFailovers)
         {
             Hold = new ScheduleHold(
                 options.FailoverWaitNanos, () => clock.NowNanos, clock.Time, recorder.CountSuccesses, HasRecovered)
@@ -94,7 +94,7 @@ internal sealed class ClusterWatch : IDisposable
     public ScheduleHold? Hold { get; }
 
     /// <summary>The most time that <see cref="Hold"/> can add to the measurement.</summary>
-    public long MaxHeldNanos => Hold?.MaxNanos(_plan.Faults.Count) ?? 0;
+    public long MaxHeldNanos => Hold?.MaxNanos(_plan) ?? 0;
 
     private long HeldNanos => Hold?.HeldNanos ?? 0;
 

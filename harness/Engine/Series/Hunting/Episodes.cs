@@ -41,7 +41,7 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         string[] targets = kind?.WordBetween is null || schedule.Limits.Nodes < 3
             ? ["leader", "leader", "follower"] : ["leader", "leader", "follower", "halves", "bridge", "ring"];
         var lasts = schedule.OneIn(3) ? Failovers(0.1, 0.8) : Failovers(1.2, 3);
-        schedule.Add(kind, schedule.Any(targets), atNanos, lasts, ArgumentsOf(kind));
+        Add(kind, schedule.Any(targets), atNanos, lasts, ArgumentsOf(kind));
         return atNanos + (kind is { EndsAtOnce: true } ? 0 : lasts);
     }
 
@@ -150,7 +150,7 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         }
 
         var lasts = (3 * DownNanos) + (3 * pace.FailoverNanos / 2) + (pace.RestartNanos / 2);
-        schedule.Add(kind, usesRoles ? "leader" : "any", atNanos + (DownNanos / 2), lasts, arguments);
+        Add(kind, usesRoles ? "leader" : "any", atNanos + (DownNanos / 2), lasts, arguments);
         return atNanos + (DownNanos / 2) + lasts + pace.RestartNanos;
     }
 
@@ -222,6 +222,22 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
     private void TakeAway(FaultKind? kind, string role, long atNanos, long lastsNanos, string words = "")
     {
         var target = kind == Partition && schedule.Limits.AllowOutage ? role + "|others" : role;
+        Add(kind, target, atNanos, lastsNanos, words);
+    }
+
+    /// <summary>
+    /// Adds a fault. A crashed leader stays down until it has a successor, unless the fault is meant to be shorter than
+    /// a failover, to test a leader that returns before the others have noticed.
+    /// </summary>
+    private void Add(FaultKind? kind, string target, long atNanos, long lastsNanos, string words)
+    {
+        var crashesLeader = target == "leader" && kind is { EndsNode: true, EndsAtOnce: false };
+        var hasElections = pace.FailoverWaitNanos > 0 && schedule.Limits is { HasLeader: true, Tolerance: > 0 };
+        if (crashesLeader && hasElections && lastsNanos >= pace.FailoverNanos)
+        {
+            words = $"{words} failover-wait {Time(pace.FailoverWaitNanos)}".TrimStart();
+        }
+
         schedule.Add(kind, target, atNanos, lastsNanos, words);
     }
 

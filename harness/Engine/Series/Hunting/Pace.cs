@@ -19,6 +19,15 @@ internal sealed record Pace(long FailoverNanos, long RestartNanos, long RunNanos
     /// </summary>
     private const int MinFailoversPerRun = 6;
 
+    /// <summary>A wait for a successor leaves room for a few elections with split votes.</summary>
+    private const int FailoversPerWait = 4;
+
+    /// <summary>
+    /// The longest extra time for which a killed leader waits for its successor. It is 0 until a failover was seen,
+    /// because a store without automatic failover would spend the budget waiting.
+    /// </summary>
+    public long FailoverWaitNanos { get; init; }
+
     public static Pace Of(StoreKnowledge known, int nodes)
     {
         var failover = nodes == 1 ? MinFailoverNanos
@@ -26,6 +35,9 @@ internal sealed record Pace(long FailoverNanos, long RestartNanos, long RunNanos
         var restart = Math.Clamp(known.RestartNanos ?? known.StartNanos ?? (Second / 2), 100 * Milli, 10 * Second);
         var seconds = Math.Clamp(RecoveriesPerRun * (failover + restart) / Second, 6, nodes == 1 ? 10 : 16);
         seconds = Math.Max(seconds, MinFailoversPerRun * failover / Second);
-        return new Pace(failover, restart, seconds * Second);
+        return new Pace(failover, restart, seconds * Second)
+        {
+            FailoverWaitNanos = known.Failovers.MedianNanos is null ? 0 : FailoversPerWait * failover,
+        };
     }
 }

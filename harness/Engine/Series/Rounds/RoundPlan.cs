@@ -63,6 +63,9 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <summary>True if all sides replaced their leader within a second in the last round that killed it.</summary>
     public bool ElectsQuickly { get; init; }
 
+    /// <summary>The longest catch-up of either side in a gate's kill rounds so far.</summary>
+    public long CatchUpNanos { get; init; }
+
     /// <inheritdoc cref="Runs.Planning.RunContext.HasSilentReplicas"/>
     public bool HasSilentReplicas { get; init; }
 
@@ -148,7 +151,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         {
             RoundKind.Trial => healthy.With(Flags.Duration, Math.Min(run.DurationNanos, SlicedNanos)),
             RoundKind.Kill => Kills?.AddTo(healthy, run, index)
-                ?? KillWaves.Single(run.Faults.Kill, isQuick: true).AddTo(healthy, run, killsLeader: false),
+                ?? KillWaves.UntilRecovered(run.Faults.Kill, CatchUpNanos).AddTo(healthy, run, killsLeader: false),
             RoundKind.Soak => Soak!.AddTo(healthy, run),
             RoundKind.LeaderKill => KillWaves.Single(run.Faults.Kill, run.System.UsesBundledNode || ElectsQuickly)
                 .AddTo(healthy, run, killsLeader: true),
@@ -161,7 +164,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
 
     private string? WhyWholeWithKills()
     {
-        if (!HasKillRounds && Sides.Any(side => side.FailoverWaitNanos > 0))
+        if (!HasKillRounds && Sides.Any(side => side.WaitsForFailovers))
         {
             return "the faults wait for a failover";
         }

@@ -91,10 +91,30 @@ public sealed class HuntOrderTests
         var known = new StoreKnowledge().With(StoreKnowledgeTests.Failover(9000, seconds: 15), []);
         var options = Options(KnownSystems.Of("nats"), spec => spec with { Nodes = 3 });
 
-        Assert.Equal(new Pace(9_000_000_000, 250_000_000, 54_000_000_000), Pace.Of(known, 3));
+        Assert.Equal(
+            new Pace(9_000_000_000, 250_000_000, 54_000_000_000) { FailoverWaitNanos = 36_000_000_000 },
+            Pace.Of(known, 3));
         Assert.All(
             Trials(options.Scope, 10, known: known).Skip(1),
             trial => Assert.NotEmpty(options.RunOf(trial).CompilePlan().Faults));
+    }
+
+    [Fact]
+    public void A_killed_leader_waits_for_its_successor_once_the_store_has_shown_a_failover()
+    {
+        var options = Options(KnownSystems.Of("etcd"), spec => spec with { Nodes = 3 });
+        var known = new StoreKnowledge().With(StoreKnowledgeTests.Failover(1000), []);
+        var failover = Pace.Of(known, 3).FailoverNanos;
+        List<PlannedFault> LongKills(StoreKnowledge? knowledge) =>
+        [
+            .. Trials(options.Scope, 12, known: knowledge)
+                .SelectMany(trial => options.RunOf(trial).CompilePlan().Faults)
+                .Where(fault => fault.Kind == FaultKinds.Kill && fault.Target == FaultTarget.Leader)
+                .Where(fault => fault.HealAtNanos - fault.AtNanos >= 1.5 * failover),
+        ];
+
+        Assert.Equal([4 * failover], LongKills(known).Select(kill => kill.FailoverWaitNanos).Distinct());
+        Assert.Equal([0L], LongKills(null).Select(kill => kill.FailoverWaitNanos).Distinct());
     }
 
     [Fact]
