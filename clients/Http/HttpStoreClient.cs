@@ -16,12 +16,14 @@ internal sealed class HttpStoreClient : ExternalClient
 
     private const string PoolSetting = "pool_size";
     private const int DefaultPoolSize = 64;
+    private const int MaxDefaultConnections = 512;
     private const int Confirmations = 2;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(25);
 
     private readonly ExternalClientOptions _options;
     private readonly HttpApi _api;
     private readonly HttpRules _rules;
+    private readonly HttpPools _pools;
     private readonly HttpTransport _transport;
     private readonly CancellationTokenSource _stop = new();
     private readonly Lazy<Task> _tlsWatch;
@@ -40,8 +42,10 @@ internal sealed class HttpStoreClient : ExternalClient
         _leader = options.Leader is { } probe ? new LeaderSearch(probe, options.Nodes.Count) : null;
         _preferred = (int)(options.Seed % (ulong)options.Nodes.Count);
         var security = new ClientSecurity(options);
-        var poolSize = RoutingClient.CountOf(options, PoolSetting) ?? DefaultPoolSize;
-        _transport = new HttpTransport(security, poolSize, HttpBody.LimitFor(options.MaxValueBytes));
+        _pools = RoutingClient.CountOf(options, PoolSetting) is { } limit
+            ? new HttpPools(limit, spare: 0, TimeProvider.System)
+            : new HttpPools(DefaultPoolSize, MaxDefaultConnections - DefaultPoolSize, TimeProvider.System);
+        _transport = new HttpTransport(security, _pools, HttpBody.LimitFor(options.MaxValueBytes));
         _tlsWatch = new(() => WatchTlsAsync(security, options.OwnNodes, _stop.Token));
     }
 
@@ -49,8 +53,8 @@ internal sealed class HttpStoreClient : ExternalClient
     {
         ["resends"] = Interlocked.Read(ref _resends),
         ["redirects"] = Interlocked.Read(ref _redirects),
-        [PoolWaits.Counter] = _transport.Waits.Count,
-        [ConnectionUse.Counter] = _transport.Waits.Use.Peak,
+        [HttpPools.WaitsCounter] = _pools.Waits,
+        [ConnectionUse.Counter] = _pools.Use.Peak,
     };
 
     // Use the thread pool, because HttpClient is too slow to call on the load generator's scheduling thread.

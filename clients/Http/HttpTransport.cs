@@ -12,20 +12,18 @@ internal sealed record HttpCall(HttpEndpoint Endpoint, HttpArguments Arguments, 
 /// <summary>
 /// Sends a request to one node, without using a proxy or following redirects. Writes are sent at most once.
 /// </summary>
-internal sealed class HttpTransport(ClientSecurity security, int poolSize, long maxAnswerBytes) : IDisposable
+internal sealed class HttpTransport(ClientSecurity security, HttpPools pools, long maxAnswerBytes) : IDisposable
 {
     private static readonly UriCreationOptions AsWritten =
         new() { DangerousDisablePathAndQueryCanonicalization = true };
 
-    private readonly HttpClient _keeping = NewClient(security, poolSize, Timeout.InfiniteTimeSpan);
-    private readonly HttpClient _closing = NewClient(security, poolSize, TimeSpan.Zero);
+    private readonly HttpClient _keeping = NewClient(security, pools.MaxConnections, Timeout.InfiniteTimeSpan);
+    private readonly HttpClient _closing = NewClient(security, pools.MaxConnections, TimeSpan.Zero);
 
     // An HTTP/1.0 server closes the connection after each response, but .NET still pools it. The next write would race
     // with the close and have an unknown outcome. So reuse connections only once a server has shown that it keeps them
     // open.
     private volatile bool _serversKeepConnections;
-
-    public PoolWaits Waits { get; } = new(poolSize);
 
     /// <summary>Sends a request. The response is null unless the result is <see cref="Delivery.Answered"/>.</summary>
     public async Task<(Delivery Delivery, HttpAnswer? Answer)> SendAsync(
@@ -34,9 +32,10 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize, long 
         var origin = (security.UsesTls ? "https://" : "http://") + node;
         using var request = RequestOf(call, new Uri(origin + target, AsWritten));
         HttpAnswer? answer = null;
-        Waits.Enter(node);
+        HttpPools.Lease? lease = null;
         try
         {
+            lease = await pools.EnterAsync(node, deadline).ConfigureAwait(false);
             var client = _serversKeepConnections ? _keeping : _closing;
             using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline)
                 .ConfigureAwait(false);
@@ -64,7 +63,10 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize, long 
         }
         finally
         {
-            Waits.Leave(node, isAnswered: answer is not null);
+            if (lease is { } held)
+            {
+                pools.Leave(held, isAnswered: answer is not null);
+            }
         }
     }
 
@@ -98,7 +100,7 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize, long 
         return request;
     }
 
-    private static HttpClient NewClient(ClientSecurity security, int poolSize, TimeSpan connectionLifetime)
+    private static HttpClient NewClient(ClientSecurity security, int maxConnections, TimeSpan connectionLifetime)
     {
         var client = new HttpClient(new SocketsHttpHandler
         {
@@ -108,7 +110,7 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize, long 
             ActivityHeadersPropagator = null,
             ConnectCallback = CountingStream.ConnectAsync,
             ConnectTimeout = TimeSpan.FromSeconds(5),
-            MaxConnectionsPerServer = poolSize,
+            MaxConnectionsPerServer = maxConnections,
             MaxResponseDrainSize = 0,
             PooledConnectionLifetime = connectionLifetime,
             SslOptions = security.Tls(),

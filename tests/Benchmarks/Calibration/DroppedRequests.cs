@@ -21,9 +21,8 @@ internal static class DroppedRequests
         var table = new MetricTable(2, "killed by", "timeout", "outages", "true length", "reported", "worst error");
         foreach (var timeout in (string[])["1s", "5s"])
         {
-            // Each dropped request holds a connection until it times out.
             var options = $"--system {KnownFaults.Source}.json --rate 300 --arrival constant --warmup 500ms "
-                + $"--duration {(2 * Kills) + 1}s --timeout {timeout} --client-setting pool_size=400";
+                + $"--duration {(2 * Kills) + 1}s --timeout {timeout}";
             var run = await CalibrationRuns.RunAsync(
                 $"{options} --node-program {Program} --allow-outage",
                 [.. Enumerable.Range(0, Kills).Select(i => $"kill:n1@{1 + (2 * i)}s for 1s")], cancel);

@@ -123,27 +123,59 @@ public sealed partial class HttpStoreClientTests
     }
 
     [Fact]
+    public async Task Dropped_requests_do_not_keep_later_ones_from_a_node_with_default_settings()
+    {
+        const int poolSize = 64;
+        var full = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var dropped = 0;
+        using var server = new HttpStandIn(request =>
+        {
+            if (!IsRead(request) && Interlocked.Increment(ref dropped) == poolSize)
+            {
+                full.SetResult();
+            }
+
+            return IsRead(request) ? Answer(404) : "";
+        });
+        await using var client = Connect(Plain, [server.Address]);
+        await client.GetAsync(Key, Patience);
+        var writes = Enumerable.Range(0, poolSize).Select(_ => client.PutAsync(Key, Key, 2 * Patience)).ToList();
+        await full.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+
+        // A read that comes early in the silence waits for a connection, so repeat it with growing timeouts.
+        var outcome = Outcome.Failed;
+        for (var timeout = Patience / 1024; outcome == Outcome.Failed && timeout < Patience; timeout *= 2)
+        {
+            outcome = (await client.GetAsync(Key, timeout)).Outcome;
+        }
+
+        Assert.Equal(Outcome.NotFound, outcome);
+        Assert.DoesNotContain(writes, write => write.IsCompleted);
+    }
+
+    [Fact]
     public async Task A_wait_for_a_connection_counts_only_once_the_node_has_answered_with_a_full_pool()
     {
         var cancel = TestContext.Current.CancellationToken;
         using var release = new ManualResetEventSlim();
         var requests = 0;
         using var server = new HttpStandIn(_ => requests++ == 0 && release.Wait(Patience, cancel) ? Answer(404) : "");
+        var pools = new HttpPools(size: 1, spare: 0, TimeProvider.System);
         using var transport = new HttpTransport(
-            new ClientSecurity(new ExternalClientOptions { Nodes = [], Seed = 0 }), poolSize: 1, maxAnswerBytes: 100);
+            new ClientSecurity(new ExternalClientOptions { Nodes = [], Seed = 0 }), pools, maxAnswerBytes: 100);
         var read = Describe(Plain).Client.ToApi(new Dictionary<string, string>())!.Read;
         Task SendAsync() => transport.SendAsync(server.Address, "/", new(read, new(Key, [], []), IsRead: true), cancel);
 
         var firstAnswer = Task.WhenAny(SendAsync(), SendAsync());
-        Assert.Equal(0, transport.Waits.Count);
+        Assert.Equal(0, pools.Waits);
         release.Set();
         await firstAnswer;
         _ = SendAsync();
 
-        Assert.Equal(1, transport.Waits.Count);
-        var counters = new Dictionary<string, long> { [PoolWaits.Counter] = transport.Waits.Count };
-        Assert.NotNull(PoolWaits.Warning(counters, operations: 2));
-        Assert.Null(PoolWaits.Warning(counters, operations: 1000));
+        Assert.Equal(1, pools.Waits);
+        var counters = new Dictionary<string, long> { [HttpPools.WaitsCounter] = pools.Waits };
+        Assert.NotNull(HttpPools.Warning(counters, operations: 2));
+        Assert.Null(HttpPools.Warning(counters, operations: 1000));
     }
 
     [Theory]

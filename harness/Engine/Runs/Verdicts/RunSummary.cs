@@ -250,7 +250,7 @@ internal static class RunSummary
             notes.Add(problem);
         }
 
-        if (PoolWaits.Warning(found.ClientCounters, metrics.Attempted) is { } waits)
+        if (HttpPools.Warning(found.ClientCounters, metrics.Attempted) is { } waits)
         {
             notes.Add(waits);
         }
