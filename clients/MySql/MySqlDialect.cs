@@ -86,10 +86,9 @@ internal sealed partial class MySqlDialect : SqlDialect
 
     public override DbDataSource CreateSource(string node, ExternalClientOptions options, ClientSecurity security)
     {
-        if (options.Settings.GetValueOrDefault(SessionSetting) is [_, ..] own && !Assignments().IsMatch(own + ","))
+        if (options.Settings.GetValueOrDefault(SessionSetting) is [_, ..] own)
         {
-            throw new ExternalClientException(
-                $"the client setting '{SessionSetting}' must list session variables, as in a=1,b='x'; got '{ErrorPhrases.Printable(own)}'");
+            CheckSession(own);
         }
 
         var server = HostAndPort.Parse(node, 3306);
@@ -137,6 +136,26 @@ internal sealed partial class MySqlDialect : SqlDialect
         return builder.Build();
     }
 
-    [GeneratedRegex(@"\A( *\w+ *= *(-?[\w.]+|'[^'\\]*') *,)+\z")]
+    private static void CheckSession(string text)
+    {
+        if (Assignments().Match(text + ",") is not { Success: true, Groups: var groups })
+        {
+            throw new ExternalClientException(
+                $"the client setting '{SessionSetting}' must list session variables, as in a=1,b='x'; got '{ErrorPhrases.Printable(text)}'");
+        }
+
+        foreach (var (name, value) in groups["name"].Captures.Zip(groups["value"].Captures))
+        {
+            var isOn = value.Value.Trim('\'').ToUpperInvariant() is "1" or "ON" or "TRUE";
+            if (name.Value.Equals("autocommit", StringComparison.OrdinalIgnoreCase) && !isOn)
+            {
+                throw new ExternalClientException(
+                    "the client cannot turn 'autocommit' off, because its writes would never be committed; "
+                    + "remove it from the session variables");
+            }
+        }
+    }
+
+    [GeneratedRegex(@"\A( *(?<name>\w+) *= *(?<value>-?[\w.]+|'[^'\\]*') *,)+\z")]
     private static partial Regex Assignments();
 }

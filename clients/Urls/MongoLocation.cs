@@ -22,6 +22,13 @@ internal static class MongoLocation
             throw new FormatException("MongoDB's driver rejects the URL: " + why, e);
         }
 
+        // Every URL from Atlas has this option.
+        if (parsed.RetryWrites is true)
+        {
+            throw new FormatException(
+                "change retryWrites=true to retryWrites=false in the URL, because a retry would hide a failed write");
+        }
+
         // Refuse unsupported options before waiting for DNS.
         _ = UrlScheme.MongoDb.Translate(OptionsOf(parsed));
         var resolved = Resolve(parsed);

@@ -30,9 +30,10 @@ internal sealed partial record StoreUrl(
         var scheme = UrlScheme.Find(name) ?? throw new FormatException(
             "this kind of URL is not supported; use redis://, rediss://, mongodb://, mongodb+srv://, postgres://, mysql:// "
             + "or their jdbc: forms, or name the store with --system NAME --cluster attach --nodes host:port");
+        RefuseSplitPassword(scheme, parts);
         var location = scheme == UrlScheme.MongoDb
             ? MongoLocation.Parse($"{name}://{parts["hosts"]}/{parts["path"]}{parts["query"]}")
-            : LocationOf(parts);
+            : LocationOf(parts, parts["query"].Value);
         var settings = scheme.Translate(location.Options);
         var login = parts["login"].Value.Split(':', 2);
         if (scheme == UrlScheme.Redis && login.Length == 1)
@@ -72,10 +73,29 @@ internal sealed partial record StoreUrl(
         }
     }
 
-    private static UrlLocation LocationOf(GroupCollection parts)
+    /// <summary>
+    /// A password that contains "?x=" looks like the start of the options. So options up to the last "@" must be
+    /// checked without quoting them.
+    /// </summary>
+    private static void RefuseSplitPassword(UrlScheme scheme, GroupCollection parts)
+    {
+        var query = parts["query"].Value;
+        try
+        {
+            _ = scheme.Translate(LocationOf(parts, query[..(query.LastIndexOf('@') + 1)]).Options);
+        }
+        catch (FormatException)
+        {
+            throw new FormatException(
+                "the URL has an unsupported option before an '@', or a '?' in its password; percent-encode special "
+                + "characters in the password and in options: %3F for '?' and %40 for '@'");
+        }
+    }
+
+    private static UrlLocation LocationOf(GroupCollection parts, string query)
     {
         var options =
-            from option in parts["query"].Value.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries)
+            from option in query.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries)
             let pair = option.Split('=', 2)
             select (pair[0], Decode(pair.ElementAtOrDefault(1) ?? "true"));
         return new UrlLocation(parts["hosts"].Value.Split(','), Decode(parts["path"].Value), [.. options]);

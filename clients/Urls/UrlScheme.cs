@@ -1,12 +1,14 @@
 namespace Testbed.Clients.Urls;
 
 /// <summary>The URLs of one store, and the client settings that their options stand for.</summary>
-/// <param name="Store">The name of the bundled store description.</param>
+/// <param name="Name">The usual scheme, such as <c>mysql</c>.</param>
+/// <param name="Title">The name of the servers that such a URL may lead to.</param>
 /// <param name="Renamed">Maps an option to the setting that takes its value. Keys are in <see cref="Plain"/>
 /// form.</param>
 /// <param name="Fixed">Maps an option with a certain value to settings. They are empty if the client always behaves as
 /// the option asks.</param>
-internal sealed record UrlScheme(string Store, Dictionary<string, string> Renamed, Dictionary<string, string> Fixed)
+internal sealed record UrlScheme(
+    string Name, string Title, Dictionary<string, string> Renamed, Dictionary<string, string> Fixed)
 {
     private const string NoTls = "tls=false";
     private const string Tls = "tls=true";
@@ -16,7 +18,7 @@ internal sealed record UrlScheme(string Store, Dictionary<string, string> Rename
     private const string Verified = "tls=true tls_verify=full";
 
     public static UrlScheme Redis { get; } = new(
-        "redis",
+        "redis", "Redis",
         new()
         {
             ["db"] = "database", ["username"] = "user", ["password"] = "password",
@@ -25,7 +27,7 @@ internal sealed record UrlScheme(string Store, Dictionary<string, string> Rename
         new() { ["sslcertreqs=none"] = AnyCertificate, ["sslcertreqs=required"] = Tls, ["protocol=2"] = "" });
 
     public static UrlScheme MongoDb { get; } = new(
-        "mongodb",
+        "mongodb", "MongoDB",
         new()
         {
             ["authsource"] = "auth_database", ["authmechanism"] = "auth_mechanism", ["replicaset"] = "replica_set",
@@ -44,7 +46,7 @@ internal sealed record UrlScheme(string Store, Dictionary<string, string> Rename
         });
 
     public static UrlScheme Postgres { get; } = new(
-        "postgres",
+        "postgres", "PostgreSQL",
         new()
         {
             ["user"] = "user", ["password"] = "password", ["dbname"] = "database", ["options"] = "options",
@@ -63,7 +65,7 @@ internal sealed record UrlScheme(string Store, Dictionary<string, string> Rename
     { PrefersTls = true };
 
     public static UrlScheme MySql { get; } = new(
-        "mariadb",
+        "mysql", "MySQL or MariaDB",
         new()
         {
             ["user"] = "user", ["password"] = "password", ["sessionvariables"] = "session",
@@ -78,7 +80,10 @@ internal sealed record UrlScheme(string Store, Dictionary<string, string> Rename
             ["verifyservercertificate=false"] = "tls_verify=none", ["verifyservercertificate=true"] = AnyHostName,
             ["allowpublickeyretrieval=true"] = "", ["autoreconnect=true"] = "",
         })
-    { PrefersTls = true };
+    { Store = "mariadb", PrefersTls = true };
+
+    /// <summary>The name of the bundled store description.</summary>
+    public string Store { get; private init; } = Name;
 
     /// <summary>True if the store's own tools use TLS whenever the server offers it.</summary>
     public bool PrefersTls { get; private init; }

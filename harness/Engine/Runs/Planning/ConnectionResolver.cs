@@ -45,7 +45,8 @@ internal static class ConnectionResolver
             spec = spec.Derive(Flags.Nodes, WithPorts(nodes, spec.Get(Flags.Strategy)));
         }
 
-        return WithSettings(spec.Derive(WorkloadChoice.OfLogin, used), login?.Settings ?? [], nodes?.Url, directory);
+        var settings = login?.SettingsBeside(nodes?.Url) ?? [];
+        return WithSettings(spec.Derive(WorkloadChoice.OfLogin, used), settings, nodes?.Url, directory);
     }
 
     private static RunSpec WithStore(RunSpec spec, StoreUrl? url)
@@ -56,7 +57,7 @@ internal static class ConnectionResolver
         }
 
         ThrowIf(spec.IsMeant(Flags.Strategy),
-            $"the URL is for {url.Scheme.Store}, but {spec.Get(Flags.Strategy).Name} has another client; omit --system",
+            $"the URL is for {url.Scheme.Title}, but {spec.Get(Flags.Strategy).Name} has another client; omit --system",
             Flags.Strategy, Flags.Nodes);
         return spec.Derive(Flags.Strategy, KnownSystems.Of(url.Scheme.Store));
     }
@@ -100,12 +101,13 @@ internal static class ConnectionResolver
         var system = spec.Get(Flags.Strategy);
         var client = (system as ExternalSystem)?.File.Client;
         var known = client?.Kind.Settings ?? [];
+        var store = NodeChoice.InferredTitle(spec) ?? system.Name;
         Dictionary<string, string> settings = [];
         var given = login.Concat(url?.Settings.AsEnumerable() ?? []).Concat(spec.Said.Get(Flags.ClientSetting));
         foreach (var (name, value) in given)
         {
             var setting = known.FirstOrDefault(each => JsonPart.Plain(each) == JsonPart.Plain(name));
-            ThrowIf(setting is null, $"the client of {system.Name} has no setting '{name}'{Advice(name, known)}",
+            ThrowIf(setting is null, $"the client of {store} has no setting '{name}'{Advice(name, known)}",
                 Flags.ClientSetting);
             settings[setting!] = value;
         }

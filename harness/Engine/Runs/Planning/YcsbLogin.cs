@@ -9,7 +9,9 @@ namespace Testbed.Harness.Runs.Planning;
 /// <param name="Schemes">The kinds of store that the binding connects to.</param>
 internal sealed record YcsbLogin(string Prefix, UrlScheme[] Schemes, IReadOnlyDictionary<string, string> Properties)
 {
-    private static readonly string[] OfServer = ["url", "addr", "host", "port", "sslmode"];
+    private const string SslMode = "sslmode";
+
+    private static readonly string[] OfServer = ["url", "addr", "host", "port"];
 
     private static readonly (string Prefix, UrlScheme[] Schemes)[] Bindings =
     [
@@ -27,23 +29,49 @@ internal sealed record YcsbLogin(string Prefix, UrlScheme[] Schemes, IReadOnlyDi
 
     public bool NamesServer => (this["url"] ?? this["addr"] ?? this["host"]) is not null;
 
-    public IEnumerable<KeyValuePair<string, string>> Settings =>
+    public IEnumerable<string> ServerProperties => OfServer.Select(name => $"{Prefix}.{name}");
+
+    public IEnumerable<string> SettingProperties => SettingOf.Keys.Append(SslMode).Select(name => $"{Prefix}.{name}");
+
+    private IEnumerable<KeyValuePair<string, string>> Settings =>
         from each in SettingOf
         where this[each.Key] is not null
         select KeyValuePair.Create(each.Value, this[each.Key]!);
-
-    public IEnumerable<string> ServerProperties => OfServer.Select(name => $"{Prefix}.{name}");
-
-    public IEnumerable<string> SettingProperties => SettingOf.Keys.Select(name => $"{Prefix}.{name}");
 
     private string? this[string name] => Properties.GetValueOrDefault($"{Prefix}.{name}") is [_, ..] text ? text : null;
 
     public static IEnumerable<YcsbLogin> AllIn(IReadOnlyDictionary<string, string> properties) => Bindings
         .Select(binding => new YcsbLogin(binding.Prefix, binding.Schemes, properties))
-        .Where(login => login.NamesServer || login.Settings.Any());
+        .Where(login => login.NamesServer || login.Settings.Any() || login[SslMode] is not null);
 
     public static bool HasPassword(IReadOnlyDictionary<string, string> properties) => AllIn(properties).Any(login =>
         login.Settings.Any(each => each.Key == "password") || (login["url"] is { } url && Passwords.Hide(url) != url));
+
+    /// <summary>
+    /// Returns the client settings that accompany a URL, or a list of hosts if it is null. Throws
+    /// <see cref="UsageException"/> if the TLS mode cannot be honoured.
+    /// </summary>
+    public IEnumerable<KeyValuePair<string, string>> SettingsBeside(StoreUrl? url)
+    {
+        if (this[SslMode] is not { } mode)
+        {
+            return Settings;
+        }
+
+        Dictionary<string, string> tls;
+        try
+        {
+            tls = (url?.Scheme ?? Schemes[0]).Translate([(SslMode, mode)]);
+        }
+        catch (FormatException)
+        {
+            throw new UsageException($"the client cannot honour '{Prefix}.{SslMode}={mode}'; remove that property");
+        }
+
+        UsageException.ThrowIf(tls.Any(each => (url?.Settings.GetValueOrDefault(each.Key) ?? each.Value) != each.Value),
+            $"'{Prefix}.{SslMode}={mode}' contradicts the URL's TLS options; remove one of them");
+        return Settings.Concat(tls);
+    }
 
     /// <summary>Parses the server's address. Throws <see cref="UsageException"/> if it is invalid.</summary>
     public NodeChoice Server()
@@ -54,11 +82,10 @@ internal sealed record YcsbLogin(string Prefix, UrlScheme[] Schemes, IReadOnlyDi
             UsageException.ThrowIf(Schemes.Length > 1, $"the properties do not say which database they mean; set {Prefix}.url");
             var host = this["host"] is { } bare && bare.Count(c => c == ':') > 1 ? $"[{bare.Trim('[', ']')}]" : this["host"];
             var hosts = this["addr"]?.Replace(';', ',') ?? $"{host}:{this["port"]}".TrimEnd(':');
-            var options = this["sslmode"] is { } mode ? "?sslmode=" + mode : "";
-            url = $"{Schemes[0].Store}://{hosts}{options}";
+            url = $"{Schemes[0].Name}://{hosts}";
         }
 
-        UsageException.ThrowIf(!StoreUrl.IsUrl(url), $"{Prefix}.url must be a URL, such as {Schemes[0].Store}://host:port");
+        UsageException.ThrowIf(!StoreUrl.IsUrl(url), $"{Prefix}.url must be a URL, such as {Schemes[0].Name}://host:port");
         return (NodeChoice)Flags.Nodes.Read(url, "", ServerProperties.First(Properties.ContainsKey));
     }
 }

@@ -16,6 +16,14 @@ internal sealed record NodeChoice(int Count, IReadOnlyList<string> Addresses)
     private string Text { get; init; } =
         Addresses.Count > 0 ? string.Join(',', Addresses) : Count.ToString(CultureInfo.InvariantCulture);
 
+    /// <summary>
+    /// Returns the name for messages about a store that was inferred from a URL or a login, and otherwise null. The
+    /// description's own name could mislead: <c>mariadb</c> also serves MySQL.
+    /// </summary>
+    public static string? InferredTitle(RunSpec spec) =>
+        spec.Said.Get(Flags.Strategy).Name != spec.Get(Flags.Strategy).Name
+            ? UrlScheme.Find(spec.Get(Flags.Strategy).Name)?.Title : null;
+
     /// <summary>Parses a count, a URL or a list of hosts. Throws a one-line <see cref="FormatException"/>.</summary>
     public static NodeChoice Parse(string text)
     {
@@ -23,7 +31,7 @@ internal sealed record NodeChoice(int Count, IReadOnlyList<string> Addresses)
         {
             var url = StoreUrl.Parse(text);
             return AreHosts(url.Hosts) ? new NodeChoice(url.Hosts.Count, url.Hosts) { Url = url, Text = text }
-                : throw new FormatException($"the URL must name 1 to {Max} distinct hosts, as in {url.Scheme.Store}://host:port; "
+                : throw new FormatException($"the URL must name 1 to {Max} distinct hosts, as in {url.Scheme.Name}://host:port; "
                     + "Unix sockets are not supported, and special characters in a password must be percent-encoded");
         }
 

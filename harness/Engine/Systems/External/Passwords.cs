@@ -54,10 +54,12 @@ internal static partial class Passwords
     [GeneratedRegex(@"^\{env:(\w+)\}$")]
     private static partial Regex Reference();
 
-    // In order: a URL's user:password@, Redis's password@, a URL's option, one of several pairs in an argument, and an
-    // argument that is one pair. "pass=2" is more likely a label than a password.
+    // In order: a URL's user:password@, the same with "?x=" in a password that cannot be a port, Redis's password@, a
+    // URL's option, one of several pairs in an argument, and an argument that is one pair. "pass=2" is more likely a
+    // label than a password.
     [GeneratedRegex(
         @"(?<=://[^:/?\[]*:)" + StoreUrl.LoginCharacter + "+(?=@)"
+        + @"|(?<=://[^:/?\[]*:)(?!\d+[/?,])(?:(?!://).)+(?=@)"
         + @"|(?<=(?:redis|valkey)s?://)(?:(?!:)" + StoreUrl.LoginCharacter + ")+(?=@(?!" + StoreUrl.LoginCharacter + "*@))"
         + @"|(?<=[?&][\w.-]*" + Secrets.Name + "=)[^&]+"
         + @"|(?<=[\s;,][\w.=-]*" + Secrets.Name + @"=)(?:(?!\s+[\w.-]+=).)+"

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Text.Json;
 using CsCheck;
+using Testbed.Clients;
 using Testbed.Clients.Urls;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Systems.External;
@@ -38,6 +39,7 @@ public sealed class ConnectionStringTests : IDisposable
     [InlineData("mongodb://u:p@h/d?authSource=a", "mongodb h:27017 auth_database=a database=d password=p user=u")]
     [InlineData("mongodb://h?w=1 --client-setting writeConcern=2", "mongodb h:27017 write_concern=2")]
     [InlineData("redis://h --system valkey -p redis.password=p -p db.user=u", "valkey h:6379 password=p")]
+    [InlineData("postgres://h -p pg.sslmode=verify-full", "postgres h:5432 tls=true tls_verify=full")]
     [InlineData("h,10.0.0.1 --system etcd --cluster attach", "etcd h:2379,10.0.0.1:2379")]
     public async Task The_nodes_give_the_store_its_addresses_and_the_clients_settings(string nodes, string expected)
     {
@@ -46,6 +48,8 @@ public sealed class ConnectionStringTests : IDisposable
 
     [Theory]
     [InlineData("db.url=jdbc:mysql://h/d\r\ndb.user = u\r\ndb.passwd: p", "mariadb h:3306 database=d password=p tls=prefer user=u")]
+    [InlineData("pg.url=postgres://h\npg.sslmode=verify-full", "postgres h:5432 tls=true tls_verify=full")]
+    [InlineData("pg.host=h\npg.sslmode=require\npg.tls_ca=/ca", "postgres h:5432 tls=true tls_ca=/ca tls_verify=ca")]
     [InlineData("redis.host=h\nredis.port=1\nredis.password=", "redis h:1")]
     [InlineData("mongodb.url=mongodb://h/ycsb?w=1", "mongodb h:27017 database=ycsb write_concern=1")]
     public async Task The_login_in_a_YCSB_file_applies_only_if_the_user_attaches(string login, string expected)
@@ -64,7 +68,19 @@ public sealed class ConnectionStringTests : IDisposable
     }
 
     [Theory]
-    [InlineData("run --nodes mongodb+srv://u:example-Pw@a.b.invalid/?retryWrites=true", "'retrywrites=true'")]
+    [InlineData("run --nodes mongodb+srv://u:example-Pw@a.b.invalid/?retryWrites=true&w=majority&appName=a",
+        "change retryWrites=true to retryWrites=false")]
+    [InlineData("run --cluster attach -p pg.url=postgres://h -p pg.sslmode=allow", "'pg.sslmode=allow'")]
+    [InlineData("run --nodes postgres://h?sslmode=disable -p pg.sslmode=require", "'pg.sslmode=require' contradicts")]
+    [InlineData("run --nodes postgres://u:a?example-Pw=b@h", "percent-encode")]
+    [InlineData("run --nodes postgres://u:1?sslmode=example-Pw@h", "percent-encode")]
+    [InlineData("run --nodes redis://a@b?c=d&example-Pw@h", "percent-encode")]
+    [InlineData("run --nodes postgres://h:1?user=u@x&connect_timeout=1", "'connect_timeout'")]
+    [InlineData("run postgres://u:a?x=example-Pw@h", "unexpected argument")]
+    [InlineData("run --nodes mysql://h --system etcd", "is for MySQL or MariaDB")]
+    [InlineData("run --nodes mysql://h --client-setting wait=1", "client of MySQL or MariaDB")]
+    [InlineData("run --nodes mysql://h --system mariadb --client-setting wait=1", "client of mariadb has")]
+    [InlineData("run --nodes mysql:///d", "as in mysql://")]
     [InlineData("run --nodes postgres://h?connect_timeout=1&sslpassword=example-Pw", "'connect_timeout', 'sslpassword'")]
     [InlineData("run --nodes postgres://h?ssl=true&sslmode=disable", "contradicts")]
     [InlineData("run --nodes postgres://u:example-Pw@/db", "Unix sockets")]
@@ -95,6 +111,7 @@ public sealed class ConnectionStringTests : IDisposable
 
     [Theory]
     [InlineData("--nodes=postgres://u:example-Pw@h")]
+    [InlineData("-p db.url=postgres://u:a?x=example-Pw@h")]
     [InlineData("--nodes redis://example-Pw@h --label redis://example-Pw@h")]
     [InlineData("--nodes jdbc:mysql://h?password=example-Pw&user=u")]
     [InlineData("--system redis --client-setting=password=a&example-Pw --client-setting sentinel_password=example-Pw")]
@@ -109,6 +126,20 @@ public sealed class ConnectionStringTests : IDisposable
 
         Assert.DoesNotContain(Password, saved, StringComparison.Ordinal);
         Assert.Contains(Passwords.Placeholder, saved, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("autocommit=0", true)]
+    [InlineData("a='b',%20AutoCommit%20=%20OFF", true)]
+    [InlineData("a='b,autocommit=0',autocommit=on", false)]
+    public void Session_variables_that_turn_autocommit_off_are_refused_by_name(string variables, bool isRefused)
+    {
+        var settings = StoreUrl.Parse("mysql://h?sessionVariables=" + variables).Settings;
+        var options = new ExternalClientOptions { Nodes = ["h:1"], Seed = 0, Settings = settings };
+
+        var error = Record.Exception(() => ClientKind.MySql.OpenQueries!(options).Dispose());
+
+        Assert.Equal(isRefused ? true : null, error?.Message.Contains("'autocommit'", StringComparison.Ordinal));
     }
 
     [Fact]
