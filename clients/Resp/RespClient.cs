@@ -203,20 +203,15 @@ internal sealed class RespClient : ExternalClient, IBatchClient
 
     // Treat an authentication failure as a configuration error only until the first successful login. After that, it is
     // an ordinary store error.
-    private void Denied(RespReply error)
+    private bool Denied(RespReply error)
     {
         if (_wasAdmitted || RespFault.Of(error).IsTransient)
         {
-            return;
+            return false;
         }
 
-        var words = error.Text.Split(". ")[0].TrimEnd('.');
-        ReportFault(error.Error switch
-        {
-            "NOAUTH" => $"the server requires a password ({words}); set the client setting 'password'",
-            "WRONGPASS" => $"the server rejected the login ({words}); check the client settings 'user' and 'password'",
-            _ => $"the server refused the connection: {words}",
-        });
+        ReportFault(RespLogin.Explain(error));
+        return error.Error == "WRONGPASS";
     }
 
     private DnsEndPoint[] Addresses(IReadOnlyList<string> addresses) => [.. addresses.Select(_login.AddressOf)];

@@ -32,6 +32,18 @@ internal sealed class RespLogin
             ? $"*{words.Length}\r\n" + string.Concat(words.Select(word => $"${Encoding.UTF8.GetByteCount(word)}\r\n{word}\r\n"))
             : null;
 
+    /// <summary>Explains a server's refusal of a connection in one line.</summary>
+    public static string Explain(RespReply refusal)
+    {
+        var words = refusal.Text.Split(". ")[0].TrimEnd('.');
+        return refusal.Error switch
+        {
+            "NOAUTH" => $"the server requires a password ({words}); set the client setting 'password'",
+            "WRONGPASS" => $"the server rejected the login ({words}); check the client settings 'user' and 'password'",
+            _ => $"the server refused the connection: {words}",
+        };
+    }
+
     public DnsEndPoint AddressOf(string text) => HostAndPort.Parse(text, Security.UsesTls ? 6380 : 6379);
 
     /// <summary>

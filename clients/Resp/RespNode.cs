@@ -30,9 +30,10 @@ internal sealed class RespNode : IDisposable
     /// <param name="number">The node index to report in <see cref="ClientAnswer.Node"/>.</param>
     /// <param name="heard">Called whenever the node reports its role, before <c>Role</c> is updated. Returns true if
     /// the client may use the node.</param>
-    /// <param name="denied">Called with the server's error when it refuses a connection.</param>
+    /// <param name="denied">Called with the server's error when it refuses a connection. Returns true to stop
+    /// connecting, since repeated failed logins may raise an alarm.</param>
     public RespNode(
-        DnsEndPoint address, int number, RespLogin login, Func<RespRole, bool> heard, Action<RespReply> denied,
+        DnsEndPoint address, int number, RespLogin login, Func<RespRole, bool> heard, Func<RespReply, bool> denied,
         CancellationToken stop)
     {
         Address = address;
@@ -129,9 +130,10 @@ internal sealed class RespNode : IDisposable
         }
     }
 
-    private async Task WatchAsync(Func<RespRole, bool> heard, Action<RespReply> denied)
+    private async Task WatchAsync(Func<RespRole, bool> heard, Func<RespReply, bool> denied)
     {
-        while (!_stop.IsCancellationRequested)
+        var givesUp = false;
+        while (!givesUp && !_stop.IsCancellationRequested)
         {
             var connection = Connect(Doubt);
             var login = _login.SendAsync(connection);
@@ -155,7 +157,7 @@ internal sealed class RespNode : IDisposable
 
                 if (role.Refusal is { } refusal)
                 {
-                    denied(refusal);
+                    givesUp = denied(refusal);
                     break;
                 }
 

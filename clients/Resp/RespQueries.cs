@@ -31,16 +31,21 @@ internal sealed class RespQueries : INodeQueries
 
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
     {
+        using var connection = new RespConnection(_address, _login.Security, null, cancel);
+        var role = await RespRole.AskAsync(connection, _address, _login.SendAsync(connection), int.MaxValue)
+            .ConfigureAwait(false);
+        await LeaveEventThread();
+        if (role?.Refusal is { Error: "NOAUTH" or "WRONGPASS" } refusal)
+        {
+            throw new StoreFaultException(new StoreFault(refusal.Text) { Mistake = RespLogin.Explain(refusal) });
+        }
+
         // The Sentinels choose the primary, whatever the nodes say.
         if (_hasSentinels)
         {
             return null;
         }
 
-        using var connection = new RespConnection(_address, _login.Security, null, cancel);
-        var role = await RespRole.AskAsync(connection, _address, _login.SendAsync(connection), int.MaxValue)
-            .ConfigureAwait(false);
-        await LeaveEventThread();
         return role switch
         {
             // The client finds all shards of a Redis Cluster through any of its nodes.

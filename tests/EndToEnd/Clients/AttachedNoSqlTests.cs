@@ -55,6 +55,9 @@ public sealed class AttachedNoSqlTests : IDisposable
         Assert.Equal(ReplicaState.Equal, summary.Replicas!.State);
         Assert.Matches(@"db0:keys=1,.*\s+db3:keys=20,", await AdministerAsync(0, "INFO keyspace"));
         Assert.DoesNotMatch("NOAUTH|WRONGPASS", await AdministerAsync(0, "INFO errorstats"));
+        await IsRefusedAsync(_nodes[0], $"{Tls} user=ann password=not-hers", "rejected the login");
+        await IsNamedAsync(0, $"{Tls} user=ann password=not-hers", "rejected the login");
+        Assert.Matches(@"WRONGPASS:count=3\s", await AdministerAsync(0, "INFO errorstats"));
         await IsNamedAsync(0, Ann + " database=99", "DB index is out of range");
         await AdministerAsync(0, "CONFIG SET maxmemory 1");
         await IsNamedAsync(0, Ann, "OOM: command not allowed");

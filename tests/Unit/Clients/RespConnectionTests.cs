@@ -171,7 +171,7 @@ public sealed class RespConnectionTests : IDisposable
         var heard = new TaskCompletionSource<RespRole>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var node = new RespNode(
             slow.Address, 0, new RespLogin(new ExternalClientOptions { Nodes = [], Seed = 1 }), heard.TrySetResult,
-            _ => { }, slow.Timeout);
+            _ => false, slow.Timeout);
 
         await slow.ExpectAsync(Asking + Asking);
         await slow.WriteAsync(Answer + Answer);

@@ -21,7 +21,7 @@ internal static class ExternalAttachment
         using var connections = probe as IDisposable;
         foreach (var address in options.AttachTo)
         {
-            await AwaitReadyAsync(options.System.Facts.Title, probe, address, cancel).ConfigureAwait(false);
+            await AwaitReadyAsync(TitleOf(options.Spec, options.System), probe, address, cancel).ConfigureAwait(false);
         }
 
         var cluster = options.Cluster with { Level = options.Spec.Find(Flags.Level) };
@@ -33,6 +33,9 @@ internal static class ExternalAttachment
 
         return options.With(options.Context with { RunningCluster = cluster });
     }
+
+    private static string TitleOf(RunSpec spec, SystemDescription system) =>
+        NodeChoice.InferredTitle(spec) ?? system.Facts.Title;
 
     private static async Task AwaitReadyAsync(string store, INodeProbe probe, string address, CancellationToken cancel)
     {
@@ -91,6 +94,11 @@ internal static class ExternalAttachment
                 {
                     standbys[address] = survey;
                 }
+            }
+            catch (StoreFaultException e) when (e.Fault.Mistake is { } mistake)
+            {
+                var store = TitleOf(spec, cluster.System);
+                throw new AttachException($"cannot attach to {store} at {address}: {Shown(mistake)}");
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
