@@ -65,6 +65,7 @@ public static class BlameTable
         [CauseKind.Interrupted] = new(Blame.Test),
         [CauseKind.RecordsNotReadBack] = new(Blame.Test) { ExplainedBy = Outage },
         [CauseKind.HarnessInterfered] = new(Blame.Test),
+        [CauseKind.DataSetRemoved] = new(Blame.Test),
         [CauseKind.ClientFailed] = new(Blame.Test) { ExplainedBy = LostNode },
         [CauseKind.GeneratorFailed] = new(Blame.Test) { ExplainedBy = LostNode },
         [CauseKind.FaultHadNoEffect] = new(Blame.Test, IsTransient: true),

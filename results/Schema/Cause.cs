@@ -58,6 +58,9 @@ public enum CauseKind
     FaultNotAsPlanned,
     UpgradeUnfinished,
 
+    /// <summary>Another command removed the data set while the run was using it.</summary>
+    DataSetRemoved,
+
     /// <summary><c>--fail-fast</c> saw a violation that the check of the whole history does not find.</summary>
     CheckersDisagree,
     FilesIncomplete,

@@ -19,7 +19,7 @@ public static class VerdictTable
         new(VerdictKind.Invalid, InvalidExitCode, CauseKind.Crashed, CauseKind.RefusedToStart),
         new(VerdictKind.Void, VoidExitCode,
             CauseKind.PortTaken, CauseKind.ClusterDidNotStart, CauseKind.RecordsNotLoaded, CauseKind.NodeEnded,
-            CauseKind.RecordsNotReadBack, CauseKind.OutOfMemory, CauseKind.HarnessInterfered,
+            CauseKind.RecordsNotReadBack, CauseKind.OutOfMemory, CauseKind.HarnessInterfered, CauseKind.DataSetRemoved,
             CauseKind.NodeKilled, CauseKind.ClientFailed, CauseKind.GeneratorFailed, CauseKind.FaultHadNoEffect,
             CauseKind.FaultNotAsPlanned, CauseKind.UpgradeUnfinished, CauseKind.CheckersDisagree,
             CauseKind.FilesIncomplete, CauseKind.LoadLate, CauseKind.LoadShed, CauseKind.NotRecorded),

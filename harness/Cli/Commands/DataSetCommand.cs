@@ -46,7 +46,9 @@ internal static class DataSetCommand
         UsageException.ThrowIf(run.DataSet is null, "the data set needs a name; add --data-set NAME");
         UsageException.ThrowIf(run.Spec.Get(Force) && !run.Spec.Get(Remove), "--force applies only to --remove", Force);
         var (workload, warnings) = WorkloadChoice.Resolve(run, context.DirectoryPath);
-        DataSetRules.Check(run, workload);
+        DataSetRules.Check(run);
+        UsageException.ThrowIf(workload.HasTransactions,
+            $"workload {workload.Name} has no records to load; omit --workload", Flags.Workload);
         await using var view = (context with { Interactive = false }).CreateView(run.Quiet);
         if (run.Spec.Get(Remove))
         {

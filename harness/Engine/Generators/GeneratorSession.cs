@@ -150,7 +150,8 @@ internal sealed class GeneratorSession(
         string? problem = null;
         try
         {
-            report = await _generator!.RunAsync(order.DurationNanos, order.CountFromNanos, order.StartNanos, stop)
+            var warmupNanos = order.CountFromNanos - order.StartNanos;
+            report = await _generator!.RunAsync(order.DurationNanos, warmupNanos, order.StartNanos, stop)
                 .ConfigureAwait(false);
         }
         catch (Exception e) when (e is not OutOfMemoryException)

@@ -26,6 +26,7 @@ internal sealed class LoadGenerator
     private readonly int _clients;
     private readonly int _loadConcurrency;
     private readonly List<LoadedRecord> _firstRecords = [];
+    private readonly TaskCompletionSource<long> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile LoadPhase? _phase;
 
     /// <summary>Creates a generator. It does not take ownership of the client or the sink.</summary>
@@ -59,6 +60,9 @@ internal sealed class LoadGenerator
     };
 
     public WorkloadSpec Spec => _spec;
+
+    /// <summary>Completes with the start time of the first <see cref="RunAsync"/>, once it has begun.</summary>
+    public Task<long> Started => _started.Task;
 
     /// <summary>The keys that any generator tried to write. Read this only between phases.</summary>
     public IEnumerable<long> WrittenKeys => _engine.Written.All();
@@ -100,11 +104,9 @@ internal sealed class LoadGenerator
     /// Runs the workload for the given time, or until <see cref="LoadOptions.OperationCount"/> operations have started.
     /// Then waits for the operations in flight.
     /// </summary>
-    /// <param name="countFromNanos">The end of the warm-up. Earlier operations do not count toward the operation
-    /// limit.</param>
-    /// <param name="startNanos">The start time, or null to start immediately.</param>
-    public async Task<LoadReport> RunAsync(
-        long nanos, long countFromNanos, long? startNanos, CancellationToken cancel)
+    /// <param name="warmupNanos">The first part of the time, whose operations do not count toward the limit.</param>
+    /// <param name="startNanos">The start time, or null to start as soon as a thread is free.</param>
+    public async Task<LoadReport> RunAsync(long nanos, long warmupNanos, long? startNanos, CancellationToken cancel)
     {
         if (!IsOpenLoop && startNanos is { } start)
         {
@@ -112,19 +114,33 @@ internal sealed class LoadGenerator
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        var budget = new OperationBudget(_options.OperationCount, countFromNanos);
-        var report = await (IsOpenLoop
-            ? RunPhaseAsync(() => CreateOpenPhase(nanos, budget, startNanos), cancel)
-            : RunPhaseAsync(() => CreateClosedPhase(nanos, budget), cancel))
-            .ConfigureAwait(false);
+        long fromNanos = 0;
+        var budget = new OperationBudget(_options.OperationCount, (startNanos ?? 0) + warmupNanos);
+        var report = await RunPhaseAsync(CreatePhase, cancel).ConfigureAwait(false);
         if (IsOpenLoop && !budget.IsSpent)
         {
             // Wait for the full duration even after the last arrival, because goodput is computed over all of it.
-            await _engine.Clock.DelayUntilAsync((startNanos ?? report.StartNanos) + nanos, cancel)
+            await _engine.Clock.DelayUntilAsync(fromNanos + nanos, cancel)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return report with { CountReached = budget.IsSpent };
+
+        LoadPhase CreatePhase()
+        {
+            try
+            {
+                // An open loop reads the clock itself, so that the time to set it up does not count as schedule lag.
+                var open = IsOpenLoop ? CreateOpenPhase(nanos, budget, startNanos) : null;
+                fromNanos = open?.StartNanos ?? startNanos ?? _engine.Clock.NowNanos;
+                budget.FromNanos = fromNanos + warmupNanos;
+                return open ?? CreateClosedPhase(nanos, budget);
+            }
+            finally
+            {
+                _started.TrySetResult(fromNanos);
+            }
+        }
     }
 
     /// <summary>

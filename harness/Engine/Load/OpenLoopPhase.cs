@@ -16,7 +16,6 @@ internal sealed class OpenLoopPhase : LoadPhase
     private readonly StreamPart _stream;
     private readonly ArrivalSchedule _schedule;
     private readonly OperationBudget _budget;
-    private readonly long _startNanos;
     private readonly long _endNanos;
     private long _nextNanos;
 
@@ -28,10 +27,12 @@ internal sealed class OpenLoopPhase : LoadPhase
         _stream = stream;
         _schedule = schedule;
         _budget = budget;
-        _startNanos = startNanos ?? engine.Clock.NowNanos;
-        _endNanos = _startNanos + durationNanos;
+        StartNanos = startNanos ?? engine.Clock.NowNanos;
+        _endNanos = StartNanos + durationNanos;
         Advance();
     }
+
+    public long StartNanos { get; }
 
     /// <summary>The time at which the next operation is due. Safe to read from any thread.</summary>
     public long NextNanos => Volatile.Read(ref _nextNanos);
@@ -102,7 +103,7 @@ internal sealed class OpenLoopPhase : LoadPhase
         long next;
         do
         {
-            next = _startNanos + _schedule.NextNanos();
+            next = StartNanos + _schedule.NextNanos();
         }
         while (next < _endNanos && _stream.PassOver() && !_budget.Spend(next));
 

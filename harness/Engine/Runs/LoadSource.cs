@@ -85,13 +85,18 @@ internal class LoadSource : IAsyncDisposable
     public virtual Task<long?> AgreeAsync(CancellationToken cancel) =>
         Task.FromResult<long?>(_clock.NowNanos);
 
-    /// <summary>Runs the warm-up and the measurement, then waits for in-flight operations.</summary>
-    public virtual Task<LoadReport> RunAsync(
-        long startNanos, long durationNanos, long countFromNanos, CancellationToken cancel)
+    /// <summary>
+    /// Starts the warm-up and the measurement. Returns their start time, and a task that ends with the last operation.
+    /// On a busy machine, the harness's own generator may start much later than agreed.
+    /// </summary>
+    public virtual async Task<(long StartNanos, Task<LoadReport> Running)> BeginAsync(
+        long agreedNanos, long durationNanos, long warmupNanos, CancellationToken cancel)
     {
         // Time-sliced runs get a fixed start time, so that all compared configurations measure the same operations even
         // if their threads start late.
-        return Own.RunAsync(durationNanos, countFromNanos, _clock is SliceClock ? startNanos : null, cancel);
+        long? fixedNanos = _clock is SliceClock ? agreedNanos : null;
+        var running = Own.RunAsync(durationNanos, warmupNanos, fixedNanos, cancel);
+        return (fixedNanos ?? await Own.Started.ConfigureAwait(false), running);
     }
 
     /// <summary>Adds client failures and counters to the findings after the load ends.</summary>
@@ -176,9 +181,12 @@ internal class LoadSource : IAsyncDisposable
 
         public override Task<long?> AgreeAsync(CancellationToken cancel) => group.AgreeAsync(cancel);
 
-        public override Task<LoadReport> RunAsync(
-            long startNanos, long durationNanos, long countFromNanos, CancellationToken cancel) =>
-            group.RunAsync(startNanos, durationNanos, countFromNanos, cancel);
+        public override Task<(long StartNanos, Task<LoadReport> Running)> BeginAsync(
+            long agreedNanos, long durationNanos, long warmupNanos, CancellationToken cancel)
+        {
+            var running = group.RunAsync(agreedNanos, durationNanos, agreedNanos + warmupNanos, cancel);
+            return Task.FromResult((agreedNanos, running));
+        }
 
         public override RunFindings Report(RunFindings found) =>
             base.Report(found.With(CauseKind.GeneratorFailed, group.Problems)) with

@@ -2,6 +2,7 @@ using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs.Chaos;
+using Testbed.Harness.Runs.DataSets;
 using Testbed.Injectors;
 using Testbed.Operations;
 using Testbed.Results;
@@ -55,6 +56,8 @@ internal sealed class RunPhases(
     /// </summary>
     private bool IsBroken => watch.CatchUp.IsLost || cluster.HasTooFewLeft;
 
+    private bool SharesRecords => DataSetRules.SharesRecords(options, load.Own.Spec);
+
     public async Task RunAsync(CancellationToken cancel)
     {
         Found = Found with
@@ -66,11 +69,11 @@ internal sealed class RunPhases(
         try
         {
             if (await ConnectAsync(cancel).ConfigureAwait(false)
-                && (options.DataSet is not null || await TryFirstRecordsAsync(cancel).ConfigureAwait(false))
-                && (options.DataSet is not null || await LoadRecordsAsync(cancel).ConfigureAwait(false))
+                && (SharesRecords || await TryFirstRecordsAsync(cancel).ConfigureAwait(false))
+                && (SharesRecords || await LoadRecordsAsync(cancel).ConfigureAwait(false))
                 && await PreconditionAsync(cancel).ConfigureAwait(false)
-                && await AwaitStartAsync(cancel).ConfigureAwait(false) is { } warmupFrom
-                && await MeasureAsync(warmupFrom, cancel).ConfigureAwait(false))
+                && await AwaitStartAsync(cancel).ConfigureAwait(false) is { } agreedNanos
+                && await MeasureAsync(agreedNanos, cancel).ConfigureAwait(false))
             {
                 await DrainAsync(cancel).ConfigureAwait(false);
             }
@@ -223,7 +226,7 @@ internal sealed class RunPhases(
     }
 
     /// <summary>
-    /// Waits for other runs and the generators. Returns the start time of the warm-up, or null on failure.
+    /// Waits for other runs and the generators. Returns the agreed start of the warm-up, or null on failure.
     /// </summary>
     private async Task<long?> AwaitStartAsync(CancellationToken cancel)
     {
@@ -251,19 +254,22 @@ internal sealed class RunPhases(
     }
 
     /// <summary>Runs the warm-up and the measurement with their faults. Returns false if the run must stop.</summary>
-    private async Task<bool> MeasureAsync(long warmupFrom, CancellationToken cancel)
+    private async Task<bool> MeasureAsync(long agreedNanos, CancellationToken cancel)
     {
+        // The phases count from the actual start of the load. Otherwise its delay would be measured as idle time.
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation, EndOfLoad);
+        var loadNanos = options.WarmupNanos + options.DurationNanos + watch.MaxHeldNanos;
+        var (warmupFrom, running) = await load.BeginAsync(agreedNanos, loadNanos, options.WarmupNanos, end.Token)
+            .ConfigureAwait(false);
         recording.Recorder.SetPhase(PhaseNames.WarmUp, warmupFrom);
         view.Phase(PhaseNames.WarmUp);
         watch.MeasuredFromNanos = _measuredFrom = warmupFrom + options.WarmupNanos;
         var executor = watch.Faults.Measured(_measuredFrom, PlannedUntil, watch.Hold);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation, EndOfLoad);
         using var restarts = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _clock.Time);
         using var faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(end.Token, restarts.Token);
         var faults = Task.WhenAll(
             watch.Faults.WarmUpAsync(warmupFrom, _measuredFrom, faultsEnd.Token),
             BeginMeasuringAsync(executor, faultsEnd.Token));
-        var running = load.RunAsync(warmupFrom, MeasuredUntil - warmupFrom, _measuredFrom, end.Token);
         var room = new CapacityWatch(options, load.Own, recording).WatchAsync(running, end);
         var futility = new FutilityWatch(options, cluster, load, watch.Tracker, recording).WatchAsync(running, end);
         var held = EndHeldLoadAsync(faults, running, end);
@@ -385,7 +391,7 @@ internal sealed class RunPhases(
 
     private async Task BeginMeasuringAsync(FaultExecutor executor, CancellationToken cancel)
     {
-        await _clock.DelayUntilAsync(_measuredFrom - FirstSampleLeadNanos, cancel).ConfigureAwait(false);
+        await ReachAsync(_measuredFrom - FirstSampleLeadNanos, cancel).ConfigureAwait(false);
         await Task.WhenAll(BeginPhaseAsync(cancel), watch.Sampler.SampleAsync(cancel)).ConfigureAwait(false);
         watch.Sampler.Measuring = true;
         cluster.Syncs?.BeginMeasuring();
@@ -397,9 +403,16 @@ internal sealed class RunPhases(
 
     private async Task BeginPhaseAsync(CancellationToken cancel)
     {
-        await _clock.DelayUntilAsync(_measuredFrom, cancel).ConfigureAwait(false);
+        await ReachAsync(_measuredFrom, cancel).ConfigureAwait(false);
         watch.Tracker.Begin(_measuredFrom, MeasuredUntil);
     }
+
+    /// <summary>
+    /// Waits until a time. If it has passed, cancellation is ignored, because the load was already being measured.
+    /// </summary>
+    private Task ReachAsync(long nanos, CancellationToken cancel) =>
+        cancel.IsCancellationRequested && nanos <= _clock.NowNanos
+            ? Task.CompletedTask : _clock.DelayUntilAsync(nanos, cancel);
 
     private async Task EndMeasuringAsync(Task<LoadReport> running)
     {
@@ -485,7 +498,7 @@ internal sealed class RunPhases(
     /// <summary>Deletes or reports the records left in a store that outlives the run. Also runs after Ctrl-C.</summary>
     private async Task CleanUpAsync()
     {
-        if (!options.MayHoldOthersKeys || options.DataSet is not null || load.Own.WrittenKeyCount == 0)
+        if (!options.MayHoldOthersKeys || SharesRecords || load.Own.WrittenKeyCount == 0)
         {
             return;
         }

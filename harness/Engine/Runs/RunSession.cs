@@ -37,6 +37,10 @@ internal sealed class RunSession(
         {
             found = await dataSet.EndAsync(found, view).ConfigureAwait(false);
         }
+        else if (DataSetRules.OwnKeysNote(options, workload.Spec) is { } note)
+        {
+            found = found with { Notes = [note, .. found.Notes] };
+        }
 
         found = Check(found with
         {
@@ -93,7 +97,14 @@ internal sealed class RunSession(
         var history = found.History;
         var check = HistoryCheck.Run([], corruptReads) with { Missing = "the history cannot be read" };
         var wrongBeforeLoss = false;
-        if (history is not null)
+        if (found.Causes.Any(cause => cause.Kind == CauseKind.DataSetRemoved))
+        {
+            // The history lacks the removal's deletes, so any check would report them as lost writes.
+            const string why = "the data set was removed";
+            check = check with { Missing = why };
+            found = found with { StoppedBy = null, Replicas = ReplicaComparison.NotCompared(why) };
+        }
+        else if (history is not null)
         {
             history = history.InRun(workload.Spec.CreateKeyFormat(), found.Metrics!.Phases, found.FaultRows ?? []);
             history = history with { AllowsMisses = options.Promises.AllowsMisses };

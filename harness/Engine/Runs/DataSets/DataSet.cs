@@ -14,9 +14,11 @@ namespace Testbed.Harness.Runs.DataSets;
 /// </summary>
 /// <param name="Prefix">The random prefix of the keys. A new data set with the same name gets a new prefix.</param>
 /// <param name="Properties">The workload properties that determine the key names and the record sizes.</param>
+/// <param name="IsRemoved">True if the records are gone, and the description remains only for active runs. Without it,
+/// they could not distinguish the removal from a store that has lost all its data.</param>
 internal sealed record DataSet(
     string Schema, string Prefix, long Records, RecordSizes Sizes, IReadOnlyDictionary<string, string> Properties,
-    DataSetLoad Load, IReadOnlyList<DataSetWriter> Writers, bool IsBeingRemoved = false)
+    DataSetLoad Load, IReadOnlyList<DataSetWriter> Writers, bool IsBeingRemoved = false, bool IsRemoved = false)
 {
     public const string CurrentSchema = "testbed.data-set/1";
     public const int MaxWriters = 64;
@@ -34,6 +36,9 @@ internal sealed record DataSet(
         + $"({Units.Count((long)(Load.Records / Math.Max(Load.Seconds, 1e-3)))} records/s); latency of a "
         + (Load.BatchRecords == 1 ? "put" : $"batch of {Units.Count(Load.BatchRecords)}")
         + $": mean {Units.Micros(Load.MeanUs)}, p50 {Units.Micros(Load.P50Us)}, p99 {Units.Micros(Load.P99Us)}";
+
+    [JsonIgnore]
+    public bool IsInUse => Writers.Any(writer => writer.ActiveUntil > DateTime.UtcNow);
 
     private int ZeroPadding =>
         int.TryParse(Properties.GetValueOrDefault("zeropadding"), CultureInfo.InvariantCulture, out var digits) ? digits : -1;

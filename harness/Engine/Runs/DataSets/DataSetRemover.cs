@@ -54,11 +54,23 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
         var records = new DataSetRemover(store, set.KeysOf(), view);
         var end = await records.FindEndAsync(set.Load.Records, set.Records, cancel).ConfigureAwait(false);
         await records.DeleteAsync(0, end, cancel).ConfigureAwait(false);
+        var removed = $"removed data set '{store.Name}' with its {Units.Count(end, "record")}";
+        if (set is { IsBeingRemoved: true, IsRemoved: false, IsInUse: true })
+        {
+            set = await store.UpdateAsync(set, stored => stored with { IsRemoved = true }, cancel)
+                .ConfigureAwait(false);
+            if (set.IsInUse)
+            {
+                return removed + "; its description stays until the run that uses it ends; "
+                    + "if that run was killed, repeat this command";
+            }
+        }
+
         await store.DeleteAsync(set, cancel).ConfigureAwait(false);
-        return $"removed data set '{store.Name}' with its {Units.Count(end, "record")}";
+        return removed;
 
         void RequireUnused(DataSet stored) => UsageException.ThrowIf(
-            !force && !stored.IsBeingRemoved && stored.Writers.Any(writer => writer.ActiveUntil > DateTime.UtcNow),
+            !force && !stored.IsBeingRemoved && stored.IsInUse,
             $"a run is using data set '{store.Name}'; wait until it ends, or add --force if it was killed");
     }
 

@@ -20,42 +20,47 @@ internal static class DataSetRules
     public static bool IsOfLayout(string property) =>
         KeyProperties.Contains(property) || SizeProperties.Contains(property);
 
-    /// <summary>Returns the reason why a workload needs records of its own, or null if it can share them.</summary>
+    /// <summary>Returns the reason why a workload needs keys of its own, or null if it can share records.</summary>
     public static string? WhyNot(WorkloadSpec workload)
     {
         if (workload.HasTransactions)
         {
-            return $"workload {workload.Name} uses lists instead of records; omit --data-set";
+            return "uses lists instead of records";
         }
 
         if (workload.Weights[(int)OperationType.CompareAndSet] > 0)
         {
-            return $"workload {workload.Name} has compare-and-sets, which must know the stored values; omit --data-set";
+            return "must know the stored values to compare and set them";
         }
 
-        return workload.Weights[(int)OperationType.Delete] == 0 ? null
-            : $"workload {workload.Name} deletes records, which other runs would report as lost; "
-                + "add -p deleteproportion=0, or omit --data-set";
+        return workload.Weights[(int)OperationType.Delete] > 0 ? "would delete records that other runs need" : null;
     }
 
-    /// <summary>Checks the rules that need no connection to the store.</summary>
-    public static void Check(RunOptions run, WorkloadSpec workload)
+    /// <summary>Returns true if the run uses the records of a data set, and false if it has keys of its own.</summary>
+    public static bool SharesRecords(RunOptions run, WorkloadSpec workload) =>
+        run.DataSet is not null && WhyNot(workload) is null;
+
+    /// <summary>Says that a run does not use the records of its data set. Returns null for any other run.</summary>
+    public static string? OwnKeysNote(RunOptions run, WorkloadSpec workload)
     {
-        if (run.DataSet is null)
+        if (run.DataSet is null || WhyNot(workload) is not { } why)
         {
-            return;
+            return null;
         }
 
-        ThrowIf(!run.MayHoldOthersKeys,
-            "--data-set needs a store that is already running; give its URL with --nodes, or use --cluster attach",
-            Flags.DataSet);
-        ThrowIf(WhyNot(workload) is not null, "--data-set: " + WhyNot(workload), Flags.DataSet, Flags.Workload);
+        return $"workload {workload.Name} {why}, so it runs beside data set '{run.DataSet}' on keys of its own"
+            + (run.CleansUp ? ", with --clean-up" : "");
     }
+
+    /// <summary>Checks the rule that needs no connection to the store.</summary>
+    public static void Check(RunOptions run) => ThrowIf(run.DataSet is not null && !run.MayHoldOthersKeys,
+        "--data-set needs a store that is already running; give its URL with --nodes, or use --cluster attach",
+        Flags.DataSet);
 
     /// <summary>Throws <see cref="UsageException"/> unless the data set exists and is completely loaded.</summary>
     public static DataSet RequireLoaded(string name, DataSet? set)
     {
-        if (set is null)
+        if (set is null or { IsRemoved: true })
         {
             throw new UsageException(
                 $"the store has no data set '{name}'; create it with 'harness load --data-set {name}'", Flags.DataSet);

@@ -15,10 +15,15 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
 {
     private readonly DateTime _began = DateTime.UtcNow;
 
+    /// <summary>The description at the end of the run, or null if it could not be read.</summary>
+    private DataSet? _latest;
+
     /// <summary>The facts that the checker needs. The history's header stores them.</summary>
     public SharedRecords Shared { get; } = new(
         records, writer.Id, set.Writers.Where(other => other.Settled > 0).ToDictionary(w => w.Id, w => w.Settled),
         set.Writers.Where(other => other.SettledFrom is not null).ToDictionary(w => w.Id, w => w.SettledFrom!.Value));
+
+    private bool WasRemoved => _latest is not null && (_latest.IsBeingRemoved || _latest.Prefix != set.Prefix);
 
     /// <summary>Reads the description of a run's data set, and throws if it is missing or incomplete.</summary>
     public static async Task<DataSet> FindAsync(RunOptions options, CancellationToken cancel)
@@ -51,16 +56,21 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
             notes.Add($"the workload uses only the first {Units.Count(records, "record")} of the data set; --records sets the number");
         }
 
-        var latest = set;
         long contested = 0;
         try
         {
             contested = found.History?.Parts.Sum(part => (long)Shared.CountContestedKeys(part)) ?? 0;
-            latest = await SignOffAsync(found, view).ConfigureAwait(false);
+            await SignOffAsync(found, view).ConfigureAwait(false);
         }
         catch (Exception e) when (e is AttachException or UsageException or ClusterStartException or ResultsException)
         {
             notes.Add("WARNING: the end of the run was not recorded in the store: " + e.Message);
+        }
+
+        if (WasRemoved)
+        {
+            return found.With(CauseKind.DataSetRemoved,
+                $"data set '{options.DataSet}' was removed during the run; load it again, and repeat the run");
         }
 
         if (contested > 0)
@@ -69,7 +79,7 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
                 + "writer's concurrent or unknown write was read after this run's; use a new data set for an exact check");
         }
 
-        if (latest.Writers.Concat(set.Writers).Any(MayHaveOverlapped))
+        if ((_latest ?? set).Writers.Concat(set.Writers).Any(MayHaveOverlapped))
         {
             notes.Add("another run on the data set overlapped this one, or was killed before its planned end; "
                 + "its load may have affected the measurements");
@@ -85,7 +95,7 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
     private bool MayHaveOverlapped(DataSetWriter other) =>
         other.Id != writer.Id && (other.ActiveUntil > _began || !set.Writers.Contains(other));
 
-    private async Task<DataSet> SignOffAsync(RunFindings found, IRunView view)
+    private async Task SignOffAsync(RunFindings found, IRunView view)
     {
         var writes = OwnWrites.Of(found.History?.Operations ?? [], records);
         var isWhole = found.History is { Truncated: false }
@@ -97,16 +107,25 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
         }
 
         await using var store = await DataSetStore.ConnectAsync(options, CancellationToken.None).ConfigureAwait(false);
+        var remover = new DataSetRemover(store, set.KeysOf(writer), view);
 
         // Without a whole history, the last insert is unknown. The removal of the data set then searches for it.
         if (isWhole && options.System.CanDelete)
         {
-            await new DataSetRemover(store, set.KeysOf(writer), view)
-                .DeleteAsync(records, writes.InsertsEnd, CancellationToken.None).ConfigureAwait(false);
+            await remover.DeleteAsync(records, writes.InsertsEnd, CancellationToken.None).ConfigureAwait(false);
             ended = ended with { InsertsFrom = null };
         }
 
-        return await store.UpdateAsync(set, stored => stored.With(ended), CancellationToken.None).ConfigureAwait(false);
+        _latest = await store.SignOffAsync(set, ended).ConfigureAwait(false);
+        if (WasRemoved && options.System.CanDelete)
+        {
+            // The run's writes have recreated records that the removal had already deleted.
+            await remover.DeleteAsync(0, records, CancellationToken.None).ConfigureAwait(false);
+            if (_latest is { IsRemoved: true, IsInUse: false })
+            {
+                await store.DeleteAsync(set, CancellationToken.None).ConfigureAwait(false);
+            }
+        }
     }
 }
 

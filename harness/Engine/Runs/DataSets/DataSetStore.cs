@@ -16,6 +16,8 @@ namespace Testbed.Harness.Runs.DataSets;
 /// </summary>
 internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyncDisposable
 {
+    private const string Gone = "it was removed meanwhile, or the store lost it";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -57,14 +59,22 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
 
     /// <summary>Stores a new description unless there is one. Returns the description that is in the store.</summary>
     public Task<DataSet> CreateAsync(DataSet set, CancellationToken cancel) =>
-        ChangeAsync(stored => stored ?? set, cancel);
+        ChangeAsync(stored => stored is { IsRemoved: false } ? stored : set, cancel);
 
     /// <summary>Applies an idempotent change to the stored description of a data set, and returns the result.</summary>
     public Task<DataSet> UpdateAsync(DataSet set, Func<DataSet, DataSet> change, CancellationToken cancel) =>
         ChangeAsync(
             stored => stored?.Prefix == set.Prefix && stored.IsBeingRemoved == set.IsBeingRemoved
-                ? change(stored) : throw Failure("it was removed meanwhile, or the store lost it"),
+                ? change(stored) : throw Failure(Gone),
             cancel);
+
+    /// <summary>
+    /// Records the end of a run, even during a removal. Returns the stored description, which may be that of a new data
+    /// set with the same name.
+    /// </summary>
+    public Task<DataSet> SignOffAsync(DataSet set, DataSetWriter writer) => ChangeAsync(
+        stored => stored?.Prefix == set.Prefix ? stored.With(writer) : stored ?? throw Failure(Gone),
+        CancellationToken.None);
 
     /// <summary>Closes the data set to runs and loads, unless the check throws.</summary>
     public Task<DataSet> BeginRemovalAsync(DataSet set, Action<DataSet> check, CancellationToken cancel) => ChangeAsync(

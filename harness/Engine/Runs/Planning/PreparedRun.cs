@@ -59,12 +59,23 @@ internal sealed record PreparedRun(
 
         var plan = options.CompilePlan();
         DataSet? dataSet = null;
-        if (options.DataSet is not null)
+        if (DataSetRules.SharesRecords(options, workload))
         {
             UsageException.ThrowIf(plan.Faults.Any(fault => fault.Phase == FaultPhase.Load),
                 "--fault: a run on a data set has no load phase; choose another phase, or omit --data-set", Flags.Fault);
             dataSet = await DataSetRun.FindAsync(options, cancel).ConfigureAwait(false);
             workload = DataSetRules.Fit(WithOperationCount(options), dataSet);
+        }
+        else if (options.DataSet is not null)
+        {
+            // The data set still gives the store its size, so it must exist.
+            await DataSetRun.FindAsync(options, cancel).ConfigureAwait(false);
+            if (options.System.CanDelete)
+            {
+                options = options.With(options.Spec.Derive(Flags.CleanUp, true));
+            }
+
+            notes.Add(DataSetRules.OwnKeysNote(options, workload)!);
         }
 
         return new PreparedRun(

@@ -61,7 +61,7 @@ internal static class RunResolver
             run, each => WorkloadChoice.Resolve(each, context.DirectoryPath).Spec, Flags.In(Flags.OfWorkload));
         run = RunLength.Resolve(run.With(WithDefaults(run, workload)), workload);
         RunRules.CheckLoad(run, workload);
-        DataSetRules.Check(run, workload);
+        DataSetRules.Check(run);
         if (RandomFaults.LevelOf(spec.Get(Flags.Chaos)) is { } level)
         {
             run = RandomFaults.Add(level, run);

@@ -1,3 +1,4 @@
+using Testbed.Harness.Runs.DataSets;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Workloads;
@@ -48,7 +49,8 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
         var offered = (options.RatePerSecond ?? 0) * (options.WarmupNanos + options.ExpectedNanos) / 1e9;
         offered += options.Precondition;
         var insertShare = workload.Weights[(int)OperationType.Insert] / workload.Weights.Sum();
-        var loaded = workload.HasTransactions || options.DataSet is not null ? 0 : workload.InsertCount;
+        var loadsNothing = workload.HasTransactions || DataSetRules.SharesRecords(options, workload);
+        var loaded = loadsNothing ? 0 : workload.InsertCount;
         var records = loaded + Math.Floor(offered * insertShare);
         return new RunSize(options, workload, records, loaded + offered + records);
     }

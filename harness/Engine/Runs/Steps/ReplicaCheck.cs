@@ -43,7 +43,7 @@ internal static class ReplicaCheck
                 cluster.Count == 1 ? "there is only one node" : "the client cannot query individual nodes");
         }
 
-        if (options.DataSet is not null && load.Own.WrittenKeyCount == 0)
+        if (load.Own.Spec.DataSetWriter is not null && load.Own.WrittenKeyCount == 0)
         {
             return ReplicaComparison.NotCompared("the run wrote no record");
         }

@@ -160,8 +160,72 @@ public sealed class DataSetTests : IDisposable
 
         Assert.True(_store.Values.Count > 21);
         await RefusesAsync("a run is using", () => RemoveAsync());
-        await RemoveAsync(force: true);
+        Assert.Contains("repeat this command", await RemoveAsync(force: true), StringComparison.Ordinal);
+        Assert.Equal([Description], _store.Values.Keys);
+        await RefusesAsync("has no data set", () => RunAsync(VerdictKind.Valid, ""));
+        await RemoveAsync();
         Assert.Empty(_store.Values);
+    }
+
+    [Theory]
+    [InlineData("--workload cas --clients 1")]
+    [InlineData("--workload cache --records 10 --property deleteproportion=0.3")]
+    public async Task A_workload_that_cannot_share_records_runs_beside_them_and_leaves_nothing(string options)
+    {
+        await LoadAsync("--records 20");
+        var before = _store.Values.ToDictionary();
+
+        var summary = await RunAsync(VerdictKind.Valid, options);
+
+        Assert.Equal(10, summary.Load!.Records);
+        Assert.Single(summary.Notes, note => note.Contains("beside data set 'users'", StringComparison.Ordinal));
+        Assert.Equal(before, _store.Values.ToDictionary());
+    }
+
+    [Theory]
+    [InlineData("--workload a --property insertproportion=0.2", false)]
+    [InlineData("--workload a --fail-fast true", false)]
+    [InlineData("--workload a", true)]
+    public async Task A_run_whose_data_set_is_removed_is_void_and_leaves_nothing(string options, bool isLoadedAgain)
+    {
+        await LoadAsync("--records 20");
+        var writes = 0;
+        _store.BeforeWrite = async () =>
+        {
+            if (Interlocked.Increment(ref writes) == 20)
+            {
+                await RemoveAsync(force: true);
+                if (isLoadedAgain)
+                {
+                    await LoadAsync("--records 5");
+                }
+            }
+        };
+
+        var run = await RunExecutor.MakeAsync(Options(options + " --clients 1"), View, Cancel);
+
+        Assert.True(run.Summary.Verdict == VerdictKind.Void, run.Text);
+        Assert.Equal(CauseKind.DataSetRemoved, Assert.Single(VerdictTable.Deciding(run.Summary.Causes)).Kind);
+        Assert.False(run.Summary.HasStoreFailed());
+        Assert.Equal(isLoadedAgain ? 6 : 0, _store.Values.Count);
+    }
+
+    [Fact]
+    public async Task A_store_that_loses_the_description_with_the_records_is_not_excused_as_a_removal()
+    {
+        await LoadAsync("--records 20");
+        var writes = 0;
+        _store.Write = (_, value) =>
+        {
+            if (Interlocked.Increment(ref writes) == 20)
+            {
+                _store.Values.Clear();
+            }
+
+            return value;
+        };
+
+        await RunAsync(VerdictKind.Invalid, "--workload a");
     }
 
     [Theory]
@@ -169,8 +233,7 @@ public sealed class DataSetTests : IDisposable
     [InlineData("--value-size 100", "has records of 1,024 bytes, but the workload has 100 bytes")]
     [InlineData("--records 6", "has 5 records, but the workload has 6")]
     [InlineData("--property insertorder=ordered", "has insertorder=hashed")]
-    [InlineData("--workload cas", "has compare-and-sets")]
-    [InlineData("--workload cache", "deletes records")]
+    [InlineData("--data-set other --workload cas", "has no data set 'other'")]
     public async Task A_run_that_does_not_fit_the_data_set_is_refused_in_one_line(string options, string phrase)
     {
         await LoadAsync("--records 5");
@@ -251,7 +314,7 @@ public sealed class DataSetTests : IDisposable
             + "--property operationcount=300 " + options).Split(' ', StringSplitOptions.RemoveEmptyEntries);
         foreach (var option in words.Chunk(2).GroupBy(pair => pair[0], pair => pair[1]))
         {
-            spec = spec.WithOption(option.Key, [.. option]);
+            spec = spec.WithOption(option.Key, option.Key == "--clients" ? [option.Last()] : [.. option]);
         }
 
         return RunResolver.Resolve(spec, new RunContext(_cli.DirectoryPath, _cli.DirectoryPath, 1) { QuietNanos = 0 });
@@ -268,18 +331,20 @@ public sealed class DataSetTests : IDisposable
 
         public Func<string, byte[]?, byte[]?> Read { get; set; } = (_, value) => value;
 
+        public Func<Task> BeforeWrite { get; set; } = () => Task.CompletedTask;
+
         public Task<byte[]?> ReadAsync(string key, CancellationToken cancel) =>
             Task.FromResult(Read(key, Values.GetValueOrDefault(key)));
 
-        public Task WriteAsync(string key, byte[] value, CancellationToken cancel)
+        public async Task WriteAsync(string key, byte[] value, CancellationToken cancel)
         {
+            await BeforeWrite();
             if (IsFull)
             {
                 throw new OperationFailedException("out of memory");
             }
 
             Values[key] = key == Description ? value : Write(key, value);
-            return Task.CompletedTask;
         }
 
         public Task DeleteAsync(string key, CancellationToken cancel) => Task.FromResult(Values.TryRemove(key, out _));

@@ -8,6 +8,22 @@ namespace Testbed.Tests.Unit.Runs;
 public sealed partial class WholeRunTests
 {
     [Fact]
+    public void A_delay_at_the_start_takes_no_operations_from_a_measurement_without_warm_up()
+    {
+        _view.Began += phase =>
+        {
+            if (phase == PhaseNames.WarmUp)
+            {
+                _time.Advance(TimeSpan.FromMilliseconds(300));
+            }
+        };
+
+        var (summary, _) = Run(Options with { WarmupNanos = 0, DurationNanos = Second, MaxLagNanos = Second });
+
+        Assert.Equal((100, 100), Measured(summary));
+    }
+
+    [Fact]
     public void Loading_is_counted_while_it_lasts_and_its_time_excludes_preconditioning()
     {
         var spec = Options.Spec.With(Flags.Clients, 1).With(Flags.Precondition, 1000);
