@@ -180,31 +180,6 @@ public sealed class GateAssessment
             || (outcome with { Change = inTheEnd with { Mean = 0 } }).RulesOutRegression;
     }
 
-    /// <summary>
-    /// Returns true if a metric looks too bad for a pass, whatever its e-value. A very bad pair adds variance and so
-    /// lowers the e-value, but cannot make this false.
-    /// </summary>
-    private bool IsUnconfirmed(MetricOutcome outcome)
-    {
-        if (outcome.Worsening is not double mean || mean < 1 + outcome.Margin)
-        {
-            return false;
-        }
-
-        PairedMetric metric = outcome.Metric;
-        bool isLarge = mean >= (metric.IsTail ? UnconfirmedTailRatio : UnconfirmedRatio) + outcome.Margin;
-        bool isUnanimous = outcome.Pairs >= SeriesJudge.MinGateRounds && PairedComparison.Paired(metric).All(IsBeyond);
-        return isLarge || isUnanimous || Enumerable.Range(1, metric.Candidate.Count - 1).Any(WasSuspiciousAndNoWorse);
-
-        bool IsBeyond(PairedValue pair) => metric.Direction == Direction.LowerIsBetter
-            ? pair.Candidate >= pair.Baseline * (1 + outcome.Margin)
-            : pair.Baseline >= pair.Candidate * (1 + outcome.Margin);
-
-        bool WasSuspiciousAndNoWorse(int pairs) =>
-            PairedComparison.Compare([metric with { Candidate = [.. metric.Candidate.Take(pairs)] }], state.Rules)
-                .Any(earlier => earlier.Worsening <= mean && IsSuspicious(earlier));
-    }
-
     /// <summary>Judges the discarded rounds of one kind, so that rounds of another kind cannot dilute them.</summary>
     private FailState DiscardsOf(RoundShare share)
     {
@@ -213,6 +188,40 @@ public sealed class GateAssessment
         // Only main rounds are numerous enough to show that a single discard was chance.
         bool isExcused = share.Kind != RoundKind.Main && blamed.CandidateOnly == 1;
         return isExcused ? FailState.Kept : (blamed with { Pairs = blamed.Pairs + share.Done }).State;
+    }
+
+    /// <summary>
+    /// Returns true if a metric looks too bad for a pass, whatever its e-value. A very bad pair adds variance and so
+    /// lowers the e-value, but cannot make this false.
+    /// </summary>
+    private static bool IsUnconfirmed(MetricOutcome outcome)
+    {
+        if (outcome.Worsening is not double mean || mean < 1 + outcome.Margin)
+        {
+            return false;
+        }
+
+        double large = (outcome.Metric.IsTail ? UnconfirmedTailRatio : UnconfirmedRatio) + outcome.Margin;
+        return mean >= large || CappedEvidence(outcome) >= SuspiciousEvidence;
+    }
+
+    /// <summary>
+    /// Returns the highest e-value that the metric would have if its worst pairs were less bad, but its mean still
+    /// beyond the margin. Making a pair worse can therefore never lower the result.
+    /// </summary>
+    private static double CappedEvidence(MetricOutcome outcome)
+    {
+        int sign = outcome.Metric.Direction == Direction.LowerIsBetter ? 1 : -1;
+        double[] logs =
+            [.. PairedComparison.Paired(outcome.Metric).Select(p => sign * PlatformMath.Log(p.Candidate / p.Baseline))];
+        double margin = PlatformMath.Log(1 + outcome.Margin);
+        double best = Bisection.Find(0, logs.Max(), cap => Capped(cap).Average() >= margin && !GainsAbove(cap));
+        return PairedChange.Of([.. Capped(best).Select((log, i) => new PairedValue(0, log, (ulong)i))]).Evidence;
+
+        IEnumerable<double> Capped(double cap) => logs.Select(log => Math.Min(log, cap));
+
+        // This sum has the sign of the t statistic's derivative with respect to the cap.
+        bool GainsAbove(double cap) => logs.Where(log => log < cap).Sum(log => log * (log - cap)) > 0;
     }
 
     private static bool MayBeWorse(MetricOutcome outcome) =>

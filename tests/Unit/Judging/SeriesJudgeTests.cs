@@ -130,6 +130,7 @@ public sealed class SeriesJudgeTests
     [InlineData(true, new[] { 300.0, 3000, 500, 2000 })]
     [InlineData(true, new[] { 100.0, 3000, 500, 2000 })]
     [InlineData(true, new[] { 400.0, 120, 120, 120 })]
+    [InlineData(false, new[] { 109.0, 250, 115, 115, 115, 115 })]
     public void Bad_pairs_forbid_a_pass_however_much_they_vary(bool isTail, double[] candidate) =>
         Assert.False(PassesWith(candidate, isTail));
 
@@ -142,6 +143,32 @@ public sealed class SeriesJudgeTests
                 Assert.True(PassesWith(before, isTail) || !PassesWith([.. before, before.Average() + excess], isTail));
             },
             iter: 2_000);
+
+    [Fact]
+    public void Making_any_pair_worse_never_leads_to_a_pass() =>
+        Gen.Select(Gen.Int[95, 130], Gen.Int[0, 20].Array[1, 10], Gen.Int[0, 9], Gen.Int[1, 300], Gen.Bool).Sample(
+            (level, noise, pair, excess, isTail) =>
+            {
+                double[] before = [.. noise.Select(each => (double)(level + each))];
+                double[] after = [.. before.Select((value, i) => i == pair % before.Length ? value + excess : value)];
+                Assert.True(PassesWith(before, isTail) || !PassesWith(after, isTail));
+            },
+            iter: 2_000);
+
+    [Fact]
+    public void Past_the_budget_the_judge_asks_only_for_rounds_that_it_requires() =>
+        Gen.Select(Gen.Enum<RoundKind>(), Gen.Int[0, 5], Gen.Int[0, 2], Gen.Bool).Sample(
+            (kind, done, required, looksWorse) =>
+            {
+                RoundShare share = new(kind, Weight: 1) { Done = done, Required = required };
+                RoundShare[] rounds = kind == RoundKind.Main ? [share] : [new(RoundKind.Main, 1) { Done = 4 }, share];
+                PairedMetric metric = MetricOf([looksWorse ? 300 : 100]) with { Round = kind };
+
+                Decision decision = SeriesJudge.Decide(new(Rules, rounds, [new([metric], [])], SecondsLeft: 0));
+
+                Assert.Equal(decision.Next is not null, decision.IsRequired);
+                Assert.True(done < PairedComparison.MinPairs || decision.Next is null);
+            });
 
     private static bool PassesWith(double[] candidate, bool isTail)
     {
