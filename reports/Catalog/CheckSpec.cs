@@ -28,6 +28,11 @@ internal sealed record CheckSpec(
 {
     public CheckScope Scope { get; init; }
 
+    /// <summary>
+    /// Gets the label that says when a run showed the regression. Null if the check covers only one such time.
+    /// </summary>
+    public Func<SoakRun, string>? LabelIn { get; init; }
+
     /// <summary>True for a yes-or-no event, which a sign test judges without a margin.</summary>
     public bool IsEvent { get; init; }
 

@@ -16,6 +16,7 @@ public static class GateChecks
     internal const string Speed = "speed in real time";
 
     private const string LostShare = "lost-share";
+    private const string Returned = "speed after a node's return";
 
     /// <summary>
     /// The number of pairs needed to confirm a regression in memory, disk space or handles, which vary little between
@@ -46,7 +47,7 @@ public static class GateChecks
         Event("lost-writes", "lost writes", run => Findings.LostWritesOf(run) is long lost ? lost > 0 : null),
         Check(LostShare, "share of writes lost", "lost writes", Units.Percent,
             run => PhaseValues.Lost(run.Run.Summary).Value,
-            new(Margin: 1, Erratic, (_, _) => 0.01) { Scope = CheckScope.EachKind }) with { Follows = "lost-writes" },
+            new(Margin: 1, Erratic, (_, _) => 0.01) { Scope = CheckScope.EachKind }) with { Follows = ["lost-writes"] },
         Memory("memory", "memory after loading", run => run.Footprint?.LoadedRssBytes,
             new(Margin: 0.2, Amount, LoadedFloor)),
         Memory("memory-growth", "memory growth under load", AtFixedRate(MemoryGrowth),
@@ -68,38 +69,47 @@ public static class GateChecks
             new(Margin: 0.5, Timing, (baseline, _) => Math.Max(2e-4, 5.0 / baseline.Offered), run => run.FailedShares)),
         Check("start", "time to start", "startup", Units.Micros, run => run.Footprint?.StartNs / 1e3,
             new(Margin: 0.25, Erratic + 1, Millis(250)) { Scope = CheckScope.AllRounds }),
-        Check(Recovery, "time to recover", "recovery", Units.Micros, AtFixedRate(run => run.RecoveryMicros),
+        Check(Recovery, "time to recover", "time to recover", Units.Micros, AtFixedRate(run => run.RecoveryMicros),
             new(Margin: 0.5, Timing, Millis(250))),
-        Check("follower-stall", "stall when a follower dies", "the stall at a kill", Units.Micros, run => run.FaultStallMicros,
+        StallAtKill("follower-stall", "a follower", "the stall at a follower's kill or return",
             new(Margin: 0.5, Erratic, Millis(50)) { Scope = CheckScope.FollowerKill }),
-        Degraded("degraded-failed", "failed operations", "failures", Units.Percent, run => run.NotOkShare,
+        Degraded("degraded-failed", "failed operations after a kill", "failures", Units.Percent, run => run.NotOkShare,
             new(Margin: 1, Erratic, (baseline, _) => Math.Max(0.005, 10.0 / baseline.Attempted))),
-        Degraded("degraded-p99", "p99", "degraded p99", Units.Micros, run => run.Latency(LatencyPoint.P99, PhaseNames.Degraded),
-            new(Margin: 1, Erratic, Millis(10))),
-        Degraded("degraded-cpu", "node CPU per operation", "degraded CPU time", Units.Micros,
-            run => run.Run.Summary.Bytes.CpuMicrosPerOperation, new(Margin: 0.5, Erratic, Millis(0.01))),
-        Check("catch-up", "time to catch up under load", "catch-up", Units.Micros, AtFixedRate(run => run.RecoveryMicros),
-            new(Margin: 1, Erratic, Millis(250)) { Scope = CheckScope.FollowerKill }) with { Follows = Recovery },
-        Check(LeaderStall, "stall when the leader dies", "failover", Units.Micros, run => run.FaultStallMicros,
+        Degraded("degraded-p99", "p99 with a node down", "degraded p99", Units.Micros,
+            run => run.Latency(LatencyPoint.P99, PhaseNames.Degraded), new(Margin: 1, Erratic, Millis(10))),
+        OfPeriod("degraded-cpu", "node CPU per operation with a node down", "degraded CPU time", Units.Micros,
+            run => run.WhileDown?.CpuMicros, new(Margin: 0.5, Erratic, Millis(0.01)))
+            with { Follows = [MetricOptions.Degraded] },
+        Check("catch-up", "time to catch up under load", "time to catch up", Units.Micros, AtFixedRate(run => run.RecoveryMicros),
+            new(Margin: 1, Erratic, Millis(250)) { Scope = CheckScope.FollowerKill }) with { Follows = [Recovery] },
+        OfPeriod("recovered-p50", "p50 after a node's return", Returned, Units.Micros, run => run.AfterRecovery?.MedianMicros,
+            new(Margin: 0.35, Erratic, Millis(0.1))) with { Follows = ["read-p50", "write-p50"] },
+        OfPeriod("recovered-cpu", "node CPU per operation after a node's return", Returned, Units.Micros,
+            run => run.AfterRecovery?.CpuMicros, new(Margin: 0.5, Erratic, Millis(0.01)))
+            with { IsOfProcesses = true, Follows = ["node-cpu"] },
+        OfPeriod("kill-memory", "memory growth after a kill", "memory after a kill", Units.Bytes, AtFixedRate(GrowthAfterKill),
+            new(Margin: 0.5, Erratic, KillGrowthFloor) { LabelIn = GrowthLabel })
+            with { IsOfProcesses = true, Follows = ["memory-growth"] },
+        StallAtKill(LeaderStall, "the leader", "failover",
             new(Margin: 0.5, Erratic, Millis(100)) { Scope = CheckScope.LeaderKill }),
         Check("failover-p50", "p50 under a new leader", "failover", Units.Micros,
             run => run.Latency(LatencyPoint.P50, PhaseNames.Degraded),
             new(Margin: 1, Erratic, Millis(0.2)) { Scope = CheckScope.LeaderKill })
-            with { Follows = MetricOptions.Degraded },
+            with { Follows = [MetricOptions.Degraded] },
         Check(Stall, "longest stall", Speed, Units.Micros, run => Max(run.StallMicros),
             new(Margin: 0.5, Timing, Millis(50), run => run.StallMicros)),
         Check("soak-p99", "p99 in real time", Speed, Units.Micros, run => run.Latency(LatencyPoint.P99),
             new(Margin: 1, Timing, Millis(5), run => run.P99Micros)),
         Check("soak-read-p50", "late read p50", Speed, Units.Micros, run => run.LateMedian(run.ReadP50Micros),
-            new(Margin: 0.25, Timing, Millis(0.1), run => run.ReadP50Micros)) with { Follows = "read-p50" },
+            new(Margin: 0.25, Timing, Millis(0.1), run => run.ReadP50Micros)) with { Follows = ["read-p50"] },
         Check("soak-write-p50", "late write p50", Speed, Units.Micros, run => run.LateMedian(run.WriteP50Micros),
-            new(Margin: 0.25, Timing, Millis(0.1), run => run.WriteP50Micros)) with { Follows = "write-p50" },
+            new(Margin: 0.25, Timing, Millis(0.1), run => run.WriteP50Micros)) with { Follows = ["write-p50"] },
         Check("soak-cpu", "late node CPU per operation", Speed, Units.Micros, AtFixedRate(run => run.LateCpuMicros),
             new(Margin: 0.25, Timing, Millis(0.01), run => run.CpuMicros))
-            with { IsOfProcesses = true, Follows = "node-cpu" },
+            with { IsOfProcesses = true, Follows = ["node-cpu"] },
         Check("soak-goodput", "top goodput in real time", Speed, Units.Rate,
             run => run.HasFixedRate ? run.Footprint?.PreconditionPerSecond : run.Goodput,
-            new(Margin: 0.35, Timing, (_, _) => 10)) with { Direction = Direction.HigherIsBetter, Follows = "goodput" },
+            new(Margin: 0.35, Timing, (_, _) => 10)) with { Direction = Direction.HigherIsBetter, Follows = ["goodput"] },
     ];
 
     public static IReadOnlyList<string> Names { get; } = [.. All.Select(check => check.Name)];
@@ -134,8 +144,26 @@ public static class GateChecks
     private static Metric Degraded(
         string name, string label, string topic, Func<double?, string> format, Func<SoakRun, double?> value,
         CheckSpec spec) =>
-        Check(name, $"{label} with a node down", topic, format, run => run.Run.Faults.Count > 0 ? value(run) : null,
-            spec with { Scope = CheckScope.FollowerKill }) with { Follows = MetricOptions.Degraded };
+        Check(name, label, topic, format, run => run.Run.Faults.Count > 0 ? value(run) : null,
+            spec with { Scope = CheckScope.FollowerKill }) with { Follows = [MetricOptions.Degraded] };
+
+    /// <summary>
+    /// Declares a check of a <see cref="RunPeriod"/>. A pair gives no sample if the period was too short on either
+    /// side. A late catch-up, which shortens it, has its own check.
+    /// </summary>
+    private static Metric OfPeriod(
+        string name, string label, string topic, Func<double?, string> format, Func<SoakRun, double?> value,
+        CheckSpec spec)
+    {
+        return Check(name, label, topic, format, value, spec with { Scope = CheckScope.FollowerKill, Floor = Floor });
+
+        double? Floor(SoakRun baseline, SoakRun candidate) =>
+            value(candidate) is null ? null : spec.Floor(baseline, candidate);
+    }
+
+    private static Metric StallAtKill(string name, string victim, string topic, CheckSpec spec) => Check(
+        name, $"stall when {victim} dies or returns", topic, Units.Micros, run => run.FaultStallMicros,
+        spec with { LabelIn = run => $"stall when {victim} {(run.StallsAtReturn ? "returns" : "dies")}" });
 
     private static Metric Event(string name, string label, Func<Summary, bool?> occurred) => Check(
         name, label, label, Units.Percent, run => occurred(run.Run.Summary) switch { true => 1, false => 0, _ => null },
@@ -176,6 +204,24 @@ public static class GateChecks
         double ofHeap = baseline.LateMedian(baseline.Memory) / 10 ?? 0;
         double saved = baseline.Footprint?.LoadedRssBytes - candidate.Footprint?.LoadedRssBytes ?? 0;
         return Math.Max(ofHeap, MemoryFloorPerNode * baseline.Run.Manifest.Nodes) + Math.Max(0, saved);
+    }
+
+    private static double? GrowthAfterKill(SoakRun run) =>
+        run.WhileDown?.MemoryGrowth is double down && run.AfterRecovery?.MemoryGrowth is double back
+            ? Math.Max(down, back) : null;
+
+    private static string GrowthLabel(SoakRun run) => 2 * run.WhileDown?.MemoryGrowth >= GrowthAfterKill(run)
+        ? "memory growth while a node is down" : "memory growth after a node's return";
+
+    /// <summary>
+    /// Computes the equivalent of <see cref="GrowthFloor"/> for a single node. A young garbage-collected heap, such as
+    /// etcd's, grows by a fifth within seconds.
+    /// </summary>
+    private static double? KillGrowthFloor(SoakRun baseline, SoakRun candidate)
+    {
+        double before = baseline.WhileDown?.MemoryBeforeFault ?? 0;
+        double saved = before - candidate.WhileDown?.MemoryBeforeFault ?? 0;
+        return Math.Max(before / 5, MemoryFloorPerNode) + Math.Max(0, saved);
     }
 
     private static double? Max(IEnumerable<TimedValue> values) => values.Max(each => (double?)each.Value);

@@ -31,10 +31,10 @@ internal sealed record Metric(
     public Metric? Parent { get; init; }
 
     /// <summary>
-    /// The <c>--allow</c> name of a related metric, if any. A change that the user allows there would also show in this
-    /// metric, which therefore inherits a larger margin or is switched off with it.
+    /// The <c>--allow</c> names of related metrics. A change that the user allows there would also show in this metric,
+    /// which therefore inherits a larger margin or is switched off with them.
     /// </summary>
-    public string? Follows { get; init; }
+    public IReadOnlyList<string> Follows { get; init; } = [];
 
     /// <summary>All names of the metric, normalized by <see cref="FailRule.NameOf"/>.</summary>
     public IEnumerable<string> Names =>

@@ -51,7 +51,7 @@ internal static class Metrics
     [
         .. GateChecks.All,
         Lower(TotalCpu, "CPU per operation", TotalCpuMicros, Units.Micros)
-            with { Name = "cpu", Topic = "CPU time", IsOfProcesses = true, Follows = "node-cpu" },
+            with { Name = "cpu", Topic = "CPU time", IsOfProcesses = true, Follows = ["node-cpu"] },
         Compared(NodeCpu, "node CPU per operation", Units.Micros, Whole(
             "node_cpu_us_per_op", "CPU time of all nodes per operation", ThresholdUnit.Micros, MetricSource.Host,
             run => run.Bytes.CpuMicrosPerOperation) with { Also = [NodeCpu, "node-cpu"] })

@@ -44,6 +44,14 @@ internal sealed class SoakRun(Findings findings)
     /// </summary>
     public double? FaultStallMicros => new[] { findings.ReadStallNs, findings.WriteStallNs }.Max() / 1e3;
 
+    /// <summary>True if <see cref="FaultStallMicros"/> is an outage that began once a node was restarted.</summary>
+    public bool StallsAtReturn => findings.Outages.Any(outage =>
+        outage.StartNs >= Run.Faults.Min(fault => fault.HealRequestedNs) && outage.LengthNs / 1e3 >= FaultStallMicros);
+
+    public RunPeriod? WhileDown => RunPeriod.WhileDown(findings);
+
+    public RunPeriod? AfterRecovery => RunPeriod.AfterRecovery(findings);
+
     /// <summary>The fraction of unanswered operations in the whole run, including the time after its faults.</summary>
     public double? NotOkShare => PhaseValues.NotOkShare(findings);
 

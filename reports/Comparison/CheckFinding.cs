@@ -14,7 +14,8 @@ internal sealed class CheckFinding
         bool lacksCandidate = false;
         foreach (RunPair pair in pairs)
         {
-            if (Units.Finite(metric.Value(pair.Baseline)) is not double baseline)
+            if (Units.Finite(metric.Value(pair.Baseline)) is not double baseline
+                || spec.Floor(new SoakRun(pair.Baseline), new SoakRun(pair.Candidate)) is not double floor)
             {
                 continue;
             }
@@ -23,7 +24,7 @@ internal sealed class CheckFinding
             {
                 lacksCandidate = true;
             }
-            else if (spec.Floor(new SoakRun(pair.Baseline), new SoakRun(pair.Candidate)) is double floor)
+            else
             {
                 values.Add(new FlooredPair(baseline, candidate, floor));
                 measured.Add(pair);
@@ -50,7 +51,18 @@ internal sealed class CheckFinding
     public bool IsEvent => Samples.Rule is null;
 
     /// <summary>The last pair in which the candidate was worse than allowed. Throws if there is none.</summary>
-    public RunPair Example => Runs.Where((_, i) => (Samples with { Pairs = [Values[i]] }).Beyond > 0).Last();
+    public RunPair Example => WorsePairs.Last();
+
+    /// <summary>The metric's label, which also says when the candidate was worse if all such pairs agree.</summary>
+    public string Label
+    {
+        get
+        {
+            string?[] labels =
+                [.. WorsePairs.Select(pair => Metric.Check!.LabelIn?.Invoke(new SoakRun(pair.Candidate))).Distinct()];
+            return labels is [string only] ? only : Metric.Label;
+        }
+    }
 
     public double? Baseline => Typical(pair => pair.Baseline);
 
@@ -82,11 +94,13 @@ internal sealed class CheckFinding
                     + $"{Units.Count(Values.Count, "run")} (baseline: {Values.Count(pair => pair.Baseline > 0)})";
             }
 
-            string change = $"{Metric.Label} {Metric.Format(Candidate)} against {Metric.Format(Baseline)}";
+            string change = $"{Label} {Metric.Format(Candidate)} against {Metric.Format(Baseline)}";
             return State == FailState.Failed ? change
                 : $"{change} (beyond its limit in {Samples.Beyond} of {Units.Count(Values.Count, "pair")})";
         }
     }
+
+    private IEnumerable<RunPair> WorsePairs => Runs.Where((_, i) => (Samples with { Pairs = [Values[i]] }).Beyond > 0);
 
     /// <summary>
     /// Returns the median of a numeric metric or, for an event, the fraction of runs in which it occurred.

@@ -64,11 +64,13 @@ internal sealed record GateCoverage(
         into topics
         select PlainAnswer.List([.. topics]) + topics.Key;
 
+    /// <summary>Lists the clean checks. A topic is named as a whole only if all of its checks were measured.</summary>
     private static IEnumerable<string> Passed(CheckFinding[] checks) =>
         from topic in checks.GroupBy(check => check.Metric.Topic)
         where topic.All(IsClean)
-        group topic.Key by topic.First().IsEvent into topics
-        select (topics.Key ? "" : "large regressions in ") + PlainAnswer.List([.. topics]);
+        from check in topic
+        group check.Metric.Name by topic.First().IsEvent into names
+        select (names.Key ? "" : "large regressions in ") + Words(names);
 
     private static bool IsClean(CheckFinding check) =>
         check.Samples is { State: FailState.Kept, IsTooNoisy: false, Beyond: 0 };
@@ -81,7 +83,7 @@ internal sealed record GateCoverage(
         }
 
         return check.Samples.IsTooNoisy ? $"{check.Metric.Label} (too noisy)"
-            : $"{check.Metric.Label} (worse in {check.Samples.Beyond} of {Units.Count(check.Values.Count, "pair")})";
+            : $"{check.Label} (worse in {check.Samples.Beyond} of {Units.Count(check.Values.Count, "pair")})";
     }
 
     private static IEnumerable<string> Missing(GateSeries series, ComparisonModel model)
@@ -111,6 +113,11 @@ internal sealed record GateCoverage(
         if (missing.Count > 0)
         {
             yield return Words(missing.Select(check => check.Metric.Name));
+        }
+
+        if (model.Candidate[0].Run.Manifest.SystemFacts.HidesCatchUp)
+        {
+            yield return "catching up after a node accepts connections (its ready probe shows no more)";
         }
 
         if (Lacks(MetricOptions.Connections, metric => metric.Round == RoundKind.Connections))

@@ -82,7 +82,7 @@ internal sealed record GateLead(
     }
 
     private static GateLead Of(CheckFinding outcome) => new(
-        outcome.Metric.Label, outcome.Example, [.. outcome.Values.Select(pair => pair.Baseline)],
+        outcome.Label, outcome.Example, [.. outcome.Values.Select(pair => pair.Baseline)],
         [.. outcome.Values.Select(pair => pair.Candidate)], outcome.Metric.Format, outcome.Metric.Check!.Curve)
     {
         NeedsKill = outcome.IsEvent || outcome.Metric.Name == GateChecks.Recovery,

@@ -132,9 +132,10 @@ public sealed class GateSeries(double margin)
         Dictionary<string, double> margins = new(given);
         foreach (Metric metric in Metrics.All)
         {
-            if (metric.Follows is { } related && given.TryGetValue(related, out double inherited))
+            double[] inherited = [.. metric.Follows.Where(given.ContainsKey).Select(related => given[related])];
+            if (inherited.Length > 0)
             {
-                margins.TryAdd(metric.Name, Math.Max(inherited, DefaultMargin(metric)));
+                margins.TryAdd(metric.Name, Math.Max(inherited.Max(), DefaultMargin(metric)));
             }
         }
 

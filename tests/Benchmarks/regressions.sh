@@ -2,18 +2,23 @@
 # Runs `harness gate` with its default options, and prints one line for each gate:
 #   tests/Benchmarks/regressions.sh [CASE...] [-- OPTION...]
 # A case is a regression that regressions/store.py or cluster.c plants, `cpu` for 30 % more CPU time in the latter, or
-# a store that is compared with itself. Without cases it runs every regression once, and raft, redis, etcd and garnet
-# five times each. That takes two to three hours, and needs Linux and a C compiler.
+# a store that is compared with itself; redis has replicas, and redis-one has none. Without cases it runs every
+# regression once, and raft, redis, etcd and garnet five times each. That takes two to three hours, and needs
+# Linux and a C compiler.
 # BUSY=1 adds a competing load, which takes one CPU for 1 to 4 s and then pauses for 1 to 4 s.
-# HARNESS names another command than ./harness.sh, and TESTBED_NODE_PROGRAM other nodes of Raft.
+# RECORD=tests/Unit/Judging/Data keeps the rounds of equal builds there, as noise for GateErrorRateTests.
+# HARNESS names another command than ./harness.sh, and TESTBED_NODE_PROGRAM other nodes of Raft and ECC.
 set -u -o pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 small=$root/tests/Benchmarks/regressions
 flaws=(stall6 drip records log start replay flusher late stall8 stall2 leak errors wait child)
-cluster_flaws=(degraded blocks election contention descriptors forgets threads refuses hiccups successor rejoin)
+cluster_flaws=(degraded blocks election contention descriptors forgets threads refuses hiccups successor rejoin
+  slower busier larger backlog welcome)
+node=${TESTBED_NODE_PROGRAM:-$root/artifacts/node/testbed-node}
+results=${TESTBED_RESULTS:-$root/artifacts/gates}
 declare -A programs=(
-  [small]=$small/store.py [raft]=${TESTBED_NODE_PROGRAM:-$root/artifacts/node/testbed-node}
-  [redis]=redis-server [etcd]=etcd [garnet]=garnet-server
+  [small]=$small/store.py [raft]=$node [ecc]=$node
+  [redis]=redis-server [redis-one]=redis-server [etcd]=etcd [garnet]=garnet-server
 )
 
 cases=()
@@ -40,7 +45,16 @@ compile() {
   printf '#!/bin/sh\nPLANT_BACKGROUND=30 LD_PRELOAD=%q exec %q "$@"\n' "$scratch"/{regress.so,cluster} >"$scratch/cpu"
 }
 
+# record CASE: copies the rounds of the newest gate to the next free name.
+record() {
+  local name=$RECORD/$1-$noise number=1 gates=("$results"/gate-*)
+  while [ -e "$name-$number.csv" ]; do number=$((number + 1)); done
+  cp "${gates[-1]}/rounds.csv" "$name-$number.csv"
+}
+
+noise=quiet
 if [ -n "${BUSY-}" ]; then
+  noise=busy
   while [ -d "$scratch" ]; do
     sleep $((1 + RANDOM % 4))
     timeout $((1 + RANDOM % 4)) sh -c 'while :; do :; done'
@@ -49,11 +63,12 @@ fi
 
 right=0
 for case in "${cases[@]}"; do
-  system=$small/store.json baseline=$scratch/none candidate=$scratch/$case expected=1
+  system=$small/store.json baseline=$scratch/none candidate=$scratch/$case expected=1 size=()
   if [ -n "${programs[$case]-}" ]; then
     baseline=$(command -v "${programs[$case]}") || { echo "$case: there is no ${programs[$case]}"; continue; }
     candidate=$baseline expected=0
-    [ "$case" = small ] || system=$case
+    [ "$case" = small ] || system=${case%-one}
+    [ "$case" != redis-one ] || size=(--nodes 1)
   elif [[ " ${flaws[*]} " != *" $case "* ]]; then
     compile cluster
     compile "$case"
@@ -63,10 +78,12 @@ for case in "${cases[@]}"; do
 
   begun=$SECONDS
   said=$("${HARNESS:-$root/harness.sh}" gate --system "$system" --baseline "$baseline" --candidate "$candidate" \
-    --results "${TESTBED_RESULTS:-$root/artifacts/gates}" --quiet "${@:2}")
+    --results "$results" --quiet "${size[@]}" "${@:2}")
   status=$?
   right=$((right + (status == expected)))
-  printf '%-8s  exit %d  %3d s  %s\n' "$case" "$status" "$((SECONDS - begun))" "${said%%$'\n'*}"
+  # Failed and undecided gates are recorded too, or the recordings would understate the noise.
+  if [ -n "${RECORD-}" ] && [ "$expected" = 0 ] && [[ $status == [013] ]]; then record "$case"; fi
+  printf '%-9s  exit %d  %3d s  %s\n' "$case" "$status" "$((SECONDS - begun))" "${said%%$'\n'*}"
 done
 echo "$right of ${#cases[@]} gates gave the right answer"
 [ "$right" = ${#cases[@]} ]

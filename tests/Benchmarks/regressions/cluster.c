@@ -26,7 +26,8 @@ struct request { char word[3][MAX_WORD]; int length[3]; };
 static struct record records[SLOTS];
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static FILE *followers[MAX_NODES];
-static int id, nodes, ports[MAX_NODES], follower_count, writes;
+static int id, nodes, ports[MAX_NODES], follower_count, writes, has_lost, has_regained;
+static void *volatile leaked;
 static _Atomic int is_leader, is_ready;
 
 static void spin(long micros) {
@@ -73,6 +74,21 @@ static void *idle(void *unused) {
   return unused;
 }
 
+static void *retry(void *unused) {
+  for (;; usleep(1000)) spin(100);
+  return unused;
+}
+
+static void leak(size_t bytes) { leaked = memset(malloc(bytes), 1, bytes); }
+
+/* The leader calls this once a follower has caught up after a restart. */
+static void regain(void) {
+  has_regained = 1;
+  if (HAS("busier")) pthread_create(&(pthread_t){0}, NULL, retry, NULL);
+  if (HAS("larger")) leak(8 << 20);
+  if (HAS("welcome")) usleep(400000);
+}
+
 static void set(const struct request *request) {
   writes++;
   if (HAS("descriptors") && writes % 20 == 0) open("/dev/null", O_RDONLY);
@@ -87,6 +103,7 @@ static void set(const struct request *request) {
 
 static void execute(const struct request *request, FILE *out) {
   const char *command = request->word[0];
+  if (HAS("slower") && has_regained) usleep(400);
   if (!strcmp(command, "INFO")) {
     const char *role = is_leader ? "role:master" : "role:slave";
     bulk(out, role, strlen(role));
@@ -104,13 +121,16 @@ static void execute(const struct request *request, FILE *out) {
     if (HAS("hiccups") && follower_count < nodes - 1 && writes % 100 == 0) usleep(30000);
     if (HAS("successor") && id > 0) usleep(600);
     if (HAS("degraded") && follower_count < nodes - 1) usleep(400);
+    if (HAS("backlog") && follower_count < nodes - 1 && has_lost) leak(8192);
     set(request);
     fputs("+OK\r\n", out);
   } else if (!strcmp(command, "SYNC") && follower_count < MAX_NODES) {
     for (int i = 0; i < SLOTS; i++)
       if (records[i].key) forward(out, &records[i]);
     fputs("*1\r\n$4\r\nDONE\r\n", out);
+    fflush(out);
     followers[follower_count++] = out;
+    if (has_lost) regain();
   } else {
     fputs("-ERR unknown command\r\n", out);
   }
@@ -133,6 +153,7 @@ static void *serve(void *socket) {
   for (int i = 0; i < follower_count; i++) {
     if (followers[i] != out) continue;
     followers[i] = followers[--follower_count];
+    has_lost = 1;
     if (HAS("blocks")) usleep(700000);
   }
   pthread_mutex_unlock(&lock);

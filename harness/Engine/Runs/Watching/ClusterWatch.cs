@@ -158,6 +158,12 @@ internal sealed class ClusterWatch : IDisposable
             return SamplePace.Frequent;
         }
 
+        // A gate reads CPU time and memory from the second after a recovery, however late that comes.
+        if (_options.Round == RoundKind.Kill && Hold is null && Tracker.Phase == PhaseNames.Recovered)
+        {
+            return SamplePace.Frequent;
+        }
+
         var measuredNanos = _recording.Clock.NowNanos - MeasuredFromNanos;
         var isStarting = Tracker.Records.Any(record =>
             record is { TookEffect: true, HealedNanos: null } && record.Fault.HealAtNanos <= measuredNanos);

@@ -140,6 +140,11 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
             _plan = _plan with { WaveNanos = kills.WaveNanosAfter(share.Done, runs.Select(run => run.Run)) };
         }
 
+        if (kind == RoundKind.Kill && _plan.IsGate)
+        {
+            _plan = _plan with { CatchUpNanos = Math.Max(_plan.CatchUpNanos, KillWaves.LongestCatchUpNanos(runs)) };
+        }
+
         if (kind == RoundKind.LeaderKill)
         {
             _plan = _plan with { ElectsQuickly = KillWaves.ElectsQuickly(runs) };

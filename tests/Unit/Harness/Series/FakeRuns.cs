@@ -31,6 +31,9 @@ internal sealed class FakeRuns : IDisposable
     /// <summary>Gives the samples of each run's nodes; by default it has none.</summary>
     public Func<RunData, IReadOnlyList<NodeRow>> Samples { get; set; } = _ => [];
 
+    /// <summary>The faults of each run that plans any; by default none is recorded.</summary>
+    public IReadOnlyList<FaultRow> Faults { get; set; } = [];
+
     public void Dispose() => _results.Dispose();
 
     public SeriesHost Host(Func<RunOptions, CauseKind[]> causesOf, bool isVerbose = false)
@@ -60,7 +63,8 @@ internal sealed class FakeRuns : IDisposable
             Round = options.Round,
         });
         directory.Write(summary with { RunId = $"{Made.Count}", VerdictReason = string.Join(", ", kinds) });
-        run = RunData.Load(directory.FullPath) with { Nodes = Samples(run) };
+        var faults = options.Faults.IsEmpty ? [] : Faults;
+        run = RunData.Load(directory.FullPath) with { Nodes = Samples(run), Faults = faults };
         return new FinishedRun(directory.FullPath, run.Summary, "", "", run);
     }
 }

@@ -148,6 +148,7 @@ public sealed partial class GateExecutorTests : IDisposable
         await GateOfMemoryAsync(badSoaks: 0, "--allow=stall=off");
 
         Assert.Matches(@"not measured: .*disk use.*; longest stall \(switched off\).*own client", Read("gate.md"));
+        Assert.DoesNotMatch("ruled out: .*speed in real time", Read("gate.md"));
         Assert.Matches("name=\"disk-kept\".*\n *<skipped", Read("junit.xml"));
     }
 
@@ -291,6 +292,27 @@ public sealed partial class GateExecutorTests : IDisposable
         };
 
         Assert.Equal(exitCode, await GateAsync(WithoutCounters, _ => [], "--kill=0", option));
+    }
+
+    [Theory]
+    [InlineData(50, 1_500)]
+    [InlineData(2_000, 3_300)]
+    [InlineData(60_000, 1_500)]
+    public async Task The_load_of_a_kill_round_outlasts_the_catch_up_of_either_side(long catchUpMillis, long loadMillis)
+    {
+        Summary? first = null;
+        _runs.Faults = [new(1, "kill", "n1", 0, 0, 0, HealRequestedNs: 0, 0, "", "")];
+        _runs.Change = summary =>
+        {
+            var nanos = IsCandidate(_runs.Made[^1]) ? catchUpMillis * 1_000_000 : 1;
+            FaultMetrics kill = new(1, "kill", "n1", 0, 0, null, null, null, null, null, CaughtUpNs: nanos, 0);
+            return (first ??= summary) with { Faults = [kill] };
+        };
+
+        await GateAsync(WithoutCounters, _ => [], "--soak=0s", "--allow=recovery=off", "--allow=connections=off");
+
+        var last = _runs.Made.Last(run => run.Round == RoundKind.Kill);
+        Assert.Equal(loadMillis * 1_000_000, last.DurationNanos - last.CompilePlan().Faults[0].HealAtNanos);
     }
 
     private void MakeRunsAlike()

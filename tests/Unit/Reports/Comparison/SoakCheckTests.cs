@@ -112,7 +112,6 @@ public sealed class SoakCheckTests
         Assert.Equal("degraded-failed", Found(In(PhaseNames.Measured, each => each with { Failed = each.Ok / 50 })));
         Assert.Equal("degraded-p99", Found(In(PhaseNames.Degraded, each => each with { LatencyP99Us = 30_000 })));
         Assert.Equal("failover-p50", Found(In(PhaseNames.Degraded, each => each with { LatencyP50Us = 2_500 })));
-        Assert.Equal("degraded-cpu", Found(usual with { Bytes = usual.Bytes with { CpuMicrosPerOperation = 120 } }));
         Assert.Contains("catch-up", Failed(killed with { Summary = usual with { Faults = [late] } }, killed));
 
         string Found(Summary candidate) => Assert.Single(Failed(killed with { Summary = candidate }, killed));
