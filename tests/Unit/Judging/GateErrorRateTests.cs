@@ -7,30 +7,43 @@ namespace Testbed.Tests.Unit.Judging;
 
 /// <summary>
 /// Measures the error rates that docs/design/methodology.md publishes. The files in Data are the <c>rounds.csv</c> of
-/// real gates of equal builds. A simulated gate draws whole rounds from them in random order, and tosses a coin for
-/// the baseline of each.
+/// real gates of equal builds, as tests/Benchmarks/regressions.sh records them. A simulated gate draws whole rounds
+/// from all files STORE-NOISE-*.csv in random order, and tosses a coin for the baseline of each.
 /// </summary>
 public sealed class GateErrorRateTests(ITestOutputHelper output)
 {
+    private const int Gates = 1_000;
+
+    private static readonly string Data = Path.Combine(ProjectReferenceTests.Root, "tests", "Unit", "Judging", "Data");
+
+    public static TheoryData<string> Recordings => [.. Directory.GetFiles(Data).Select(RecordingOf).Distinct()];
+
     [Theory]
     [Slow]
-    [InlineData("quiet", 0)]
-    [InlineData("busy", 0)]
-    [InlineData("raft-busy", 0)]
-    [InlineData("older-raft-busy", 0)]
-    [InlineData("redis-busy", 0)]
-    [InlineData("quiet", 0.5)]
-    [InlineData("busy", 0.5)]
-    public void At_most_one_in_a_hundred_gates_of_equal_builds_fails(string noise, double stallingShare)
+    [MemberData(nameof(Recordings))]
+    public void Of_a_hundred_gates_of_equal_builds_98_pass_and_at_most_one_fails(string recording)
     {
-        const int gates = 1_000;
+        ILookup<GateVerdict, double> ends = Simulate(recording, Gates, budgetSeconds: 600, (row, _) => row);
 
-        Assert.InRange(CountRegressions(noise, gates, budgetSeconds: 600, WithStalls), 0, gates / 100);
+        Assert.InRange(ends[GateVerdict.Passed].Count(), Gates * 98 / 100, Gates);
+        Assert.InRange(ends[GateVerdict.Regression].Count(), 0, Gates / 100);
+    }
 
-        GateRoundRow WithStalls(GateRoundRow row, Random random) => row.Metric != GateChecks.Stall ? row
+    [Theory]
+    [Slow]
+    [InlineData("cluster-quiet")]
+    [InlineData("cluster-busy")]
+    public void If_half_of_all_soak_runs_stall_96_of_a_hundred_gates_pass_and_at_most_one_fails(string recording)
+    {
+        ILookup<GateVerdict, double> ends = Simulate(recording, Gates, budgetSeconds: 600, WithStalls);
+
+        Assert.InRange(ends[GateVerdict.Passed].Count(), Gates * 96 / 100, Gates);
+        Assert.InRange(ends[GateVerdict.Regression].Count(), 0, Gates / 100);
+
+        static GateRoundRow WithStalls(GateRoundRow row, Random random) => row.Metric != GateChecks.Stall ? row
             : row with { Baseline = row.Baseline + Stall(random), Candidate = row.Candidate + Stall(random) };
 
-        double Stall(Random random) => random.NextDouble() < stallingShare ? 200_000 : 0;
+        static double Stall(Random random) => random.NextDouble() < 0.5 ? 200_000 : 0;
     }
 
     [Theory]
@@ -47,32 +60,40 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
     {
         const int gates = 200;
 
-        int found = CountRegressions("busy", gates, budgetSeconds: 240, (row, _) =>
+        ILookup<GateVerdict, double> ends = Simulate("cluster-busy", gates, budgetSeconds: 240, (row, _) =>
             row.Metric == metric ? row with { Candidate = (row.Candidate * factor) + added } : row);
 
-        Assert.InRange(found, gates * 9 / 10, gates);
+        Assert.InRange(ends[GateVerdict.Regression].Count(), gates * 9 / 10, gates);
     }
 
-    private int CountRegressions(
-        string noise, int gates, double budgetSeconds, Func<GateRoundRow, Random, GateRoundRow> change)
+    private static string RecordingOf(string file) => string.Join('-', Path.GetFileName(file).Split('-')[..^1]);
+
+    /// <summary>Returns the durations of the simulated gates, by verdict.</summary>
+    private ILookup<GateVerdict, double> Simulate(
+        string recording, int gates, double budgetSeconds, Func<GateRoundRow, Random, GateRoundRow> change)
     {
-        string data = Path.Combine(ProjectReferenceTests.Root, "tests", "Unit", "Judging", "Data");
-        ILookup<string, GateRoundRow[]> recorded = Directory.GetFiles(data, noise + "*.csv").Order(StringComparer.Ordinal)
+        ILookup<string, GateRoundRow[]> recorded = Directory.GetFiles(Data)
+            .Where(file => RecordingOf(file) == recording).Order(StringComparer.Ordinal)
             .SelectMany(file => CsvRows.Read<GateRoundRow>(file).GroupBy(row => row.Attempt))
             .ToLookup(attempt => attempt.First().Kind, attempt => attempt.ToArray());
 
         var ends = Enumerable.Range(0, gates).AsParallel().Select(Gate).ToList();
 
+        output.WriteLine($"{recording}: {string.Join(", ", recorded.Select(kind => $"{kind.Count()} {kind.Key}"))}; "
+            + $"{recorded.SelectMany(kind => kind).Count(rows => rows[0].IsDiscarded)} of them discarded");
         output.WriteLine($"seeds 0 to {gates - 1}: {string.Join(", ", ends.CountBy(end => end.Verdict))}, median "
             + Units.Seconds(Quantiles.Median(ends.ConvertAll(end => end.Seconds)))
             + $", longest {Units.Seconds(ends.Max(end => end.Seconds))}");
-        return ends.Count(end => end.Verdict == GateVerdict.Regression);
+        return ends.ToLookup(end => end.Verdict, end => end.Seconds);
 
         (GateVerdict Verdict, double Seconds) Gate(int seed)
         {
             Random random = new(seed);
             Dictionary<string, List<GateRoundRow[]>> unused = [];
-            return SimulatedGate.Run(budgetSeconds, kind =>
+            return SimulatedGate.Run(
+                budgetSeconds, Draw, kind => recorded[GateRounds.NameOf(kind)].Any(rows => !rows[0].IsDiscarded));
+
+            GateRoundRow[] Draw(RoundKind kind)
             {
                 // A round recurs only after all others, since duplicates would understate the noise.
                 string name = GateRounds.NameOf(kind);
@@ -85,7 +106,7 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
                 left.Remove(rows);
                 bool swaps = random.Next(2) == 1;
                 return Array.ConvertAll(rows, row => change(swaps ? Swapped(row) : row, random));
-            });
+            }
         }
     }
 

@@ -21,11 +21,13 @@ internal static class SimulatedGate
     public static PairedSamples Template { get; } = Declared.Samples;
 
     /// <param name="measure">Returns the rows of one attempt at a round.</param>
+    /// <param name="hasRounds">Selects the kinds of rounds that the store has. Null selects all.</param>
     public static (GateVerdict Verdict, double Seconds) Run(
-        double budgetSeconds, Func<RoundKind, IReadOnlyList<GateRoundRow>> measure)
+        double budgetSeconds, Func<RoundKind, IReadOnlyList<GateRoundRow>> measure,
+        Predicate<RoundKind>? hasRounds = null)
     {
         const double trialSeconds = 10;
-        RoundShare[] shares = [.. Shares];
+        RoundShare[] shares = Array.FindAll(Shares, share => hasRounds?.Invoke(share.Kind) ?? true);
         PairedSamples samples = new(
             [.. Template.Metrics.Select(each => each with { Baseline = [], Candidate = [], IsSliced = true })],
             [.. Template.Checks.Select(each => each with { Pairs = [] })]);
@@ -68,12 +70,14 @@ internal static class SimulatedGate
 
         PairedCheck ExtendCheck(PairedCheck check)
         {
-            if (!byName.TryGetValue(check.Name, out GateRoundRow? row) || (check.Round != kind && check.Name != "start"))
+            // An empty value is infinite, and an infinite baseline gives no sample.
+            if (byName.GetValueOrDefault(check.Name) is not { Baseline: double baseline } row
+                || (check.Round != kind && check.Name != "start"))
             {
                 return check;
             }
 
-            FlooredPair pair = new(row.Baseline!.Value, row.Candidate!.Value, row.Floor!.Value);
+            FlooredPair pair = new(baseline, row.Candidate ?? double.PositiveInfinity, row.Floor!.Value);
             return check with { Pairs = [.. check.Pairs, pair] };
         }
     }
