@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
+using System.Text;
 using System.Text.Json;
 using Testbed.Client;
 using Testbed.Harness.Load;
@@ -93,7 +94,10 @@ internal sealed class GeneratorSession(
 
             var workload = KnownWorkloads.Of(job.Workload);
             _client = new Connections(
-                job.Load.Connections, job.Client, one => connect(job with { Client = one }), job.Load.PinnedNodes > 0);
+                job.Load.Connections, job.Client, one => connect(job with { Client = one }), job.Load.PinnedNodes > 0)
+            {
+                KeyPrefix = job.Workload.KeyPrefix,
+            };
             _sink = new SendingSink(stream);
             _generator = new LoadGenerator(_client, workload, job.Load, _sink, clock);
             await _client.AwaitPinnedAsync().ConfigureAwait(false);
@@ -115,14 +119,15 @@ internal sealed class GeneratorSession(
     /// Warms up the JIT by reading a key that is never written. Otherwise the first seconds of the load would measure
     /// compilation. The harness gets the same effect from loading the records.
     /// </summary>
-    private static async Task PractiseAsync(IKvClient client)
+    private static async Task PractiseAsync(Connections client)
     {
+        var key = Encoding.UTF8.GetBytes(client.ProbeKey);
         var begun = Stopwatch.GetTimestamp();
         await Task.WhenAll(Enumerable.Range(0, PractisingClients).Select(async _ =>
         {
             for (var i = 0; i < MaxPractice && Stopwatch.GetElapsedTime(begun) < s_practice; i++)
             {
-                await client.GetAsync("readiness"u8.ToArray()).ConfigureAwait(false);
+                await client.GetAsync(key).ConfigureAwait(false);
             }
         })).ConfigureAwait(false);
     }

@@ -1,3 +1,4 @@
+using System.Text;
 using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Operations;
@@ -45,6 +46,12 @@ internal sealed class Connections : IKvClient
         _working = pins ? [.. _clients, .. _pinned.Select(client => client.Value)] : _clients;
     }
 
+    /// <summary>The prefix of the run's keys. A store may hold other people's data outside it.</summary>
+    public string KeyPrefix { get; init; } = "";
+
+    /// <summary>The key that probes read. It is never written.</summary>
+    public string ProbeKey => KeyPrefix + "readiness";
+
     /// <summary>The reason why a client is unusable, such as a crashed program. Null if all clients work.</summary>
     public string? Fault => _working.Select(one => one.Fault).FirstOrDefault(why => why is not null);
 
@@ -90,6 +97,6 @@ internal sealed class Connections : IKvClient
 
     // Probe with a transaction in transactional workloads, because the client may not support plain reads.
     private Task<KvResult> ProbeAsync(IKvClient client, TimeSpan? timeout) => _hasTransactions
-        ? client.TransactAsync([new ListStep(0, "readiness")], timeout)
-        : client.GetAsync("readiness"u8.ToArray(), timeout);
+        ? client.TransactAsync([new ListStep(0, ProbeKey)], timeout)
+        : client.GetAsync(Encoding.UTF8.GetBytes(ProbeKey), timeout);
 }

@@ -54,7 +54,10 @@ internal class LoadSource : IAsyncDisposable
         var load = LoadOptionsOf(options, workload, cluster);
         var (clock, recorder) = (recording.Clock, recording.Recorder);
         var client = new Connections(options.Connections, clientOptions,
-            one => options.System.Connect(one, options.Settings, cluster.FurtherAddresses), options.PinsClients);
+            one => options.System.Connect(one, options.Settings, cluster.FurtherAddresses), options.PinsClients)
+        {
+            KeyPrefix = workload.Spec.KeyPrefix,
+        };
         var sink = new RecorderSink(recorder.CreateWorker(), recording.History);
         if (options.Generators == 0)
         {

@@ -31,6 +31,17 @@ public sealed class ConnectionsTests
         Assert.Equal(12, connections.Counters()["submitted"]);
     }
 
+    [Fact]
+    public async Task A_probe_reads_a_key_with_the_runs_prefix()
+    {
+        var client = new MemoryClient();
+        await using var connections = new Connections(1, s_options, _ => client) { KeyPrefix = "ours:" };
+
+        await connections.ProbeAsync();
+
+        Assert.StartsWith("ours:", Assert.Single(client.Submitted).Key, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("a")]
     [InlineData("f")]
