@@ -57,7 +57,7 @@ public sealed class ScheduleHold(
     internal Task AwaitRecoveryAsync(Func<IEnumerable<int>> faults, CancellationToken cancel) =>
         HoldAsync(limitNanos, deadline => PollAsync(() => faults().All(hasRecovered), deadline, cancel));
 
-    private long LimitOf(PlannedFault fault) => fault.FailoverWaitNanos > 0 ? fault.FailoverWaitNanos : limitNanos;
+    private long LimitOf(PlannedFault fault) => Math.Max(fault.FailoverWaitNanos, limitNanos);
 
     private async Task PollAsync(Func<bool> isDone, long deadline, CancellationToken cancel)
     {

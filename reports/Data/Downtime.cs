@@ -77,8 +77,8 @@ public static class Downtime
     }
 
     /// <summary>Adds the lost writes to a summary's outages, if the run could count them.</summary>
-    public static IReadOnlyList<Outage> WithLosses(Summary summary, IReadOnlyList<AnomalyRow> anomalies) =>
-        OutageCauses.WithLosses(summary.Outages ?? [], anomalies, Findings.LostWritesOf(summary));
+    public static IReadOnlyList<Outage> WithLosses(Summary summary, HistoryCheck check) =>
+        OutageCauses.WithLosses(summary.Outages ?? [], check.Anomalies, check.Losses, Findings.LostWritesOf(summary));
 
     private static List<FaultSpan> Spans(IReadOnlyList<FaultRow> faults, int nodes, ReportClock clock)
     {

@@ -16,16 +16,15 @@ internal static class LeaderKills
     public static bool? AreIn(RunData run) => Kills(run).Any() && Leaders(run).Any() ? Of(run).Any() : null;
 
     /// <summary>
-    /// Returns the kills after which the next leader was the killed node itself, or none was seen. Kills that left too
-    /// few nodes for an election are omitted.
+    /// Returns the kills during which no other node was seen to lead. Kills that left too few nodes for an election are
+    /// omitted.
     /// </summary>
     public static IEnumerable<FaultRow> WithoutSuccessor(RunData run) =>
         from kill in Of(run)
         let down = Kills(run).Count(each => each.AppliedNs < kill.HealRequestedNs && !(each.HealedNs < kill.AppliedNs))
         where kill.HealRequestedNs is not null && down <= run.Manifest.Tolerance
-        let back = kill.HealedNs + SampleAgeNanos
-        let next = Leaders(run).FirstOrDefault(row => row.TNs > (row.Node == kill.Node ? back : kill.AppliedNs))
-        where next is null || next.Node == kill.Node
+        let until = kill.HealRequestedNs + SampleAgeNanos
+        where !Leaders(run).Any(row => row.Node != kill.Node && row.TNs > kill.AppliedNs && row.TNs <= until)
         select kill;
 
     private static IEnumerable<FaultRow> Kills(RunData run) =>

@@ -19,7 +19,7 @@ internal static class OutageBlocks
             .Text("not answering", o => string.Join(", ", o.Nodes))
             .Text("after", o => OutageText.Causes(o, faults))
             .Number("failed or unknown", o => Units.Count(o.Failed))
-            .Number("lost writes seen", o => o.LostWrites is long lost ? Units.Count(lost) : "not known")
+            .Number("lost writes seen", OutageText.Losses)
             .Number("stale reads after", o => o.StaleReads == 0 ? "" : Units.Count(o.StaleReads));
         return new Section("Outages",
             new LabelledList(new Labelled("outages", [.. sentences, .. Remarks(findings, maxSentences)]))

@@ -32,11 +32,18 @@ public static class OutageText
         {
             clauses.Add($"at least {Units.Count(lost, "write")} LOST");
         }
-        else if (outage.StaleReads > 0)
+
+        if (outage.LostHereOrLater > 0)
         {
-            clauses.Add($"{Units.Count(outage.StaleReads, "stale read")} followed, so writes may have been lost");
+            clauses.Add($"{Units.Count(outage.LostHereOrLater, "write")} LOST in this outage or a later one");
         }
-        else if (outage.LostWrites == 0)
+
+        bool hasLoss = outage.LostWrites > 0 || outage.LostHereOrLater > 0;
+        if (!hasLoss && outage.StaleReads > 0)
+        {
+            clauses.Add($"{Units.Count(outage.StaleReads, "stale read")} followed, so this or an earlier outage may have lost writes");
+        }
+        else if (!hasLoss && outage.LostWrites == 0)
         {
             clauses.Add("no lost write seen");
         }
@@ -51,6 +58,13 @@ public static class OutageText
         1 => $"1 outage of {Length(outages[0])}",
         _ => $"{Units.Count(outages.Count, "outage")}, the longest {Length(outages.MaxBy(each => each.LengthNs)!)}",
     };
+
+    internal static string Losses(Outage outage)
+    {
+        string certain = outage.LostWrites is long lost ? Units.Count(lost) : "not known";
+        return outage.LostHereOrLater == 0 ? certain
+            : $"{certain}, and {Units.Count(outage.LostHereOrLater)} here or later";
+    }
 
     internal static string TimeOfDay(Outage outage) =>
         outage.StartUtc.ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture);

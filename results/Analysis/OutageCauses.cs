@@ -1,3 +1,5 @@
+using Testbed.Checker;
+
 namespace Testbed.Results;
 
 /// <summary>Relates outages to the faults and the lost writes of their run.</summary>
@@ -31,23 +33,42 @@ public static class OutageCauses
             && Math.Abs(timeouts - Math.Max(1, Math.Round(timeouts))) < 0.05;
     }
 
-    /// <summary>Attributes each lost write to the first outage that ended after the write was acknowledged.</summary>
+    /// <summary>
+    /// Attributes each lost write to the outage in whose time it vanished. If there are several, the first counts it
+    /// separately.
+    /// </summary>
     /// <param name="lostWrites">The run's total, or null if it is not known.</param>
     public static IReadOnlyList<Outage> WithLosses(
-        IReadOnlyList<Outage> outages, IReadOnlyList<AnomalyRow> anomalies, long? lostWrites)
+        IReadOnlyList<Outage> outages, IReadOnlyList<AnomalyRow> anomalies,
+        IReadOnlyDictionary<LossPeriod, long> losses, long? lostWrites)
     {
+        var certain = new long[outages.Count];
+        var ambiguous = new long[outages.Count];
+        foreach (var (period, count) in losses)
+        {
+            var suspects = Enumerable.Range(0, outages.Count)
+                .Where(i => outages[i].EndNs > period.FromNanos && outages[i].StartNs < period.UntilNanos)
+                .Take(2).ToList();
+            if (suspects is [var only])
+            {
+                certain[only] += count;
+            }
+            else if (suspects is [var first, _])
+            {
+                ambiguous[first] += count;
+            }
+        }
+
         // The checker does not date the losses of transactions, or those that a cluster declares.
-        var losses = anomalies.Where(row => row.LostWrites > 0).ToList();
-        var areDated = losses.Sum(row => row.LostWrites) == lostWrites;
+        var areDated = losses.Values.Sum() == lostWrites;
         return [.. outages.Select((outage, i) => outage with
         {
-            LostWrites = areDated ? LostUntil(i) - LostUntil(i - 1) : null,
+            LostWrites = areDated ? certain[i] : null,
+            LostHereOrLater = ambiguous[i],
             StaleReads = StaleFrom(i) - StaleFrom(i + 1),
         })];
 
         long StaleFrom(int i) => i == outages.Count ? 0
             : anomalies.Where(row => row.TNs >= outages[i].StartNs).Sum(row => row.StaleReads);
-
-        long LostUntil(int i) => i < 0 ? 0 : losses.Where(row => row.TNs < outages[i].EndNs).Sum(row => row.LostWrites);
     }
 }

@@ -29,6 +29,9 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
     /// <summary>The windows in which stale reads and lost writes occurred.</summary>
     public IReadOnlyList<AnomalyRow> Anomalies { get; init; } = [];
 
+    /// <inheritdoc cref="StalenessMeter.Losses"/>
+    public IReadOnlyDictionary<LossPeriod, long> Losses { get; init; } = new Dictionary<LossPeriod, long>();
+
     /// <summary>
     /// For each node, the first read that returned a corrupt value or a value never written to that key.
     /// </summary>
@@ -153,6 +156,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
                 promise => promise, promise => Counterexample.Around(breaches.Example(promise)!, ofKey, options.Texts)),
             Staleness = checks.Staleness.Rows(),
             Anomalies = checks.Staleness.Windows(),
+            Losses = checks.Staleness.Losses,
             WrongData = [.. wrongData.DistinctBy(violation => violation.Offending?.Node)],
             Missing = checks.Missing,
         };

@@ -24,6 +24,10 @@ internal sealed class StalenessMeter(IReadOnlyList<PhaseSpan> phases)
 
     private readonly Cell?[] _cells = new Cell?[Math.Max(1, phases.Count) * Places];
     private readonly Dictionary<(long Window, int? Node), (long Stale, long MaxAge, long Lost)> _windows = [];
+    private readonly Dictionary<LossPeriod, long> _losses = [];
+
+    /// <summary>The number of lost writes in each period. The periods are rounded to windows to be few.</summary>
+    public IReadOnlyDictionary<LossPeriod, long> Losses => _losses;
 
     public void AddRead(long nanos, int? node) => At(nanos, node).Reads++;
 
@@ -56,6 +60,13 @@ internal sealed class StalenessMeter(IReadOnlyList<PhaseSpan> phases)
         foreach (var write in breaches.LostWrites)
         {
             WindowOf(write).Lost++;
+        }
+
+        foreach (var (from, until) in breaches.LossPeriods)
+        {
+            const long Window = WindowRow.LengthNanos;
+            var rounded = new LossPeriod(from - (from % Window), until - (until % Window) + Window);
+            CollectionsMarshal.GetValueRefOrAddDefault(_losses, rounded, out _)++;
         }
     }
 

@@ -25,8 +25,11 @@ public sealed record Outage(long StartNs, long EndNs, long ReadNs, long WriteNs)
     /// <summary>The number of operations that failed, have an unknown outcome or were shed.</summary>
     public long Failed { get; init; }
 
-    /// <summary>The lost writes that were acknowledged since the previous outage. Null if unknown.</summary>
+    /// <summary>The writes that vanished while there was no other outage. Null if unknown.</summary>
     public long? LostWrites { get; init; }
+
+    /// <summary>Further lost writes, last seen before this outage and not read again before the next.</summary>
+    public long LostHereOrLater { get; init; }
 
     /// <summary>The stale reads until the next outage: the only trace of a lost write that was overwritten.</summary>
     public long StaleReads { get; init; }

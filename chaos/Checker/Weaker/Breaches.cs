@@ -3,6 +3,9 @@ namespace Testbed.Checker;
 /// <summary>A stale read with its start time and age, or a lost write with its acknowledgement time.</summary>
 public readonly record struct Anomaly(long Nanos, long AgeNanos, int? Node);
 
+/// <summary>The time between the last sign of a lost write and the first read that missed it.</summary>
+public readonly record struct LossPeriod(long FromNanos, long UntilNanos);
+
 /// <summary>
 /// Counts the violations of each guarantee weaker than linearizability, and keeps the best example of each.
 /// </summary>
@@ -12,6 +15,7 @@ public sealed class Breaches
     private readonly Dictionary<Promise, ((long, long, long) Rank, Violation Violation)> _examples = [];
     private readonly List<Anomaly> _stale = [];
     private readonly List<Anomaly> _lost = [];
+    private readonly List<LossPeriod> _lossPeriods = [];
 
     /// <summary>
     /// The number of keys that were not proven linearizable and could not be checked for weaker guarantees, because
@@ -27,6 +31,9 @@ public sealed class Breaches
     public IEnumerable<Anomaly> StaleReads => _stale;
 
     public IEnumerable<Anomaly> LostWrites => _lost;
+
+    /// <summary>One period for each of <see cref="LostWrites"/>.</summary>
+    public IEnumerable<LossPeriod> LossPeriods => _lossPeriods;
 
     public long MaxAgeNanos => Example(Promise.Staleness)?.StalenessNanos ?? 0;
 
@@ -48,6 +55,7 @@ public sealed class Breaches
         ImpossibleKeys += other.ImpossibleKeys;
         _stale.AddRange(other._stale);
         _lost.AddRange(other._lost);
+        _lossPeriods.AddRange(other._lossPeriods);
         foreach (var (promise, example) in other._examples)
         {
             Add(promise, other.Count(promise), example.Rank, () => example.Violation);
@@ -61,12 +69,17 @@ public sealed class Breaches
     {
         _stale.Clear();
         _lost.Clear();
+        _lossPeriods.Clear();
     }
 
     internal void AddStale(in HistoryOperation read, long age) =>
         _stale.Add(new Anomaly(read.InvokeNanos, age, read.Node));
 
-    internal void AddLost(in HistoryOperation write) => _lost.Add(new Anomaly(write.CompleteNanos, 0, write.Node));
+    internal void AddLost(in HistoryOperation write, LossPeriod period)
+    {
+        _lost.Add(new Anomaly(write.CompleteNanos, 0, write.Node));
+        _lossPeriods.Add(period);
+    }
 
     /// <summary>
     /// Adds to a guarantee's violation count and keeps the example with the lowest rank, so that the result does not

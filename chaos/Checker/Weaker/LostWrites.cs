@@ -41,11 +41,55 @@ internal sealed class LostWrites(VersionOrder order)
             if (isLost)
             {
                 lost.Add(order[version].End, _lastReads[^1], version);
-                breaches.AddLost(operations[write < 0 ? _lastReads[^1] : write]);
             }
         }
 
+        if (lost.Count > 0)
+        {
+            Date(operations, breaches);
+        }
+
         return lost;
+    }
+
+    /// <summary>Records each lost write with the time in which it vanished.</summary>
+    private void Date(ReadOnlySpan<HistoryOperation> operations, Breaches breaches)
+    {
+        var lastRead = long.MinValue;
+        var lastSign = long.MinValue;
+        for (var i = 0; i < operations.Length; i++)
+        {
+            if (order.Of(i) >= 0 && _isLost[order.Of(i)])
+            {
+                var isRead = operations[i].Kind == HistoryKind.Read;
+                lastRead = isRead ? Math.Max(lastRead, operations[i].InvokeNanos) : lastRead;
+                lastSign = Math.Max(lastSign, isRead ? operations[i].InvokeNanos : operations[i].CompleteNanos);
+            }
+        }
+
+        var missed = operations[_lastReads[^1]].CompleteNanos;
+        for (var i = 0; i < operations.Length; i++)
+        {
+            if (order.Of(i) >= 0 && operations[i].Kind == HistoryKind.Read && operations[i].InvokeNanos > lastSign)
+            {
+                missed = Math.Min(missed, operations[i].CompleteNanos);
+            }
+        }
+
+        for (var version = 0; version < _isLost.Count; version++)
+        {
+            if (!_isLost[version])
+            {
+                continue;
+            }
+
+            var write = order[version].Write;
+            var from = write < 0 ? lastRead : Math.Max(lastRead, operations[write].CompleteNanos);
+
+            // An initial value that no read returned may have vanished before the history began.
+            var period = new LossPeriod(from == long.MinValue ? missed : from, missed);
+            breaches.AddLost(operations[write < 0 ? _lastReads[^1] : write], period);
+        }
     }
 
     private void FindLastReads(ReadOnlySpan<HistoryOperation> operations)

@@ -128,6 +128,20 @@ public sealed class WeakerPromiseTests(ITestOutputHelper output)
             .Count(Promise.ReadYourWrites));
     }
 
+    [Theory]
+    [InlineData(1, 20, 31)]
+    [InlineData(0, 1, 21)]
+    public void A_write_is_lost_between_its_last_sign_and_the_first_read_without_it(ulong seen, long from, long until)
+    {
+        HistoryOperation[] history =
+        [
+            Op(1, HistoryKind.Write, 1, 0, 1), Op(2, HistoryKind.Read, seen, 20, 21),
+            Op(2, HistoryKind.Read, 0, 30, 31), Op(2, HistoryKind.Read, 0, 40, 41),
+        ];
+
+        Assert.Equal([new LossPeriod(from, until)], LinearizabilityChecker.Check(history).Breaches.LossPeriods);
+    }
+
     private static HistoryOperation Op(int process, HistoryKind kind, ulong value, long from, long to) =>
         new(process, kind, 7, value, from, to, Outcome.Ok);
 

@@ -89,7 +89,7 @@ internal static class RunSummary
         {
             Judgements = [.. RunJudgements.Of(summary, found.PlannedFaults, options.Nodes)
                 .Select(judgement => judgement with { Because = options.System.Redact(judgement.Because) })],
-            Outages = Downtime.WithLosses(summary, check.Anomalies),
+            Outages = Downtime.WithLosses(summary, check),
             WhileDown = metrics.Times is { } times
                 ? Downtime.WhileDown(summary, [.. rows.Where(TakesAway)], options.Nodes, () => times) : null,
         }, options.Thresholds.All);

@@ -20,6 +20,7 @@ internal sealed class OutageWatch(RunOptions options, RunRecording recording, IR
     private readonly OrderedDictionary<string, List<(long From, long Until)>> _absences = [];
     private long _lastSampleNanos;
     private LiveMetrics? _before;
+    private long _lastTickNanos;
     private long _searchedUntil;
     private long _searchFrom;
 
@@ -52,8 +53,17 @@ internal sealed class OutageWatch(RunOptions options, RunRecording recording, IR
         IsSuspected = isMeasuring && (live.Failures > _before?.Failures || (live.Ok == _before?.Ok && inFlight > 0));
         _before = live;
 
+        // Search only once the time after a pause of the harness is known, or the pause would seem to end an outage.
+        var now = recording.Clock.NowNanos;
+        if (now - _lastTickNanos > Outage.CalmNanos * 3 / 4)
+        {
+            _searchedUntil = now;
+        }
+
+        _lastTickNanos = now;
+
         // A request that the store has dropped is recorded only when it times out.
-        var knownUntil = recording.Clock.NowNanos - RecordingNanos - (inFlight == 0 ? 0 : options.TimeoutNanos);
+        var knownUntil = now - RecordingNanos - (inFlight == 0 ? 0 : options.TimeoutNanos);
         var isWatched = options.Context.Argv is not null;
         if (isWatched && isMeasuring && measuredFrom is { } origin && knownUntil >= _searchedUntil + (SecondNanos / 2))
         {

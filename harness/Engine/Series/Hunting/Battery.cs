@@ -199,7 +199,7 @@ internal sealed class Battery(HuntScope scope)
     /// </summary>
     private long AddAbsences(Schedule schedule, FaultKind kind, StoreKnowledge known)
     {
-        var failover = Pace.Of(known, Cluster.Limits.Nodes).FailoverNanos;
+        var failover = Pace.Of(known, Cluster).FailoverNanos;
         long[] lengths = [(2 * failover) + (Second / 2), 3 * failover / 2];
         if (AwaitsSuccessor(known))
         {
@@ -235,7 +235,7 @@ internal sealed class Battery(HuntScope scope)
             outages = [LastToFail.None];
         }
 
-        var pace = Pace.Of(known, Cluster.Limits.Nodes);
+        var pace = Pace.Of(known, Cluster);
         var episodes = new Episodes(schedule, pace);
 
         // Restart times vary, and an outage finds nothing unless all nodes have caught up and writes have resumed.

@@ -169,7 +169,7 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
     public long InterruptedRecovery(long atNanos)
     {
         var lasts = Failovers(0.1, 1.5);
-        schedule.Add(schedule.AnyKind(Kill, PowerOff), schedule.Any("leader", "follower"), atNanos, lasts);
+        Add(schedule.AnyKind(Kill, PowerOff), schedule.Any("leader", "follower"), atNanos, lasts, "");
         var after = schedule.Between(0.2, 1.3, pace.RestartNanos);
         var wait = $"on node-start after {Time(after)} within {Time(lasts + pace.FailoverNanos)}";
         schedule.Add(schedule.AnyKind(Kill, PowerOff), "same", atNanos, 50 * Milli, wait);
@@ -232,8 +232,7 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
     private void Add(FaultKind? kind, string target, long atNanos, long lastsNanos, string words)
     {
         var crashesLeader = target == "leader" && kind is { EndsNode: true, EndsAtOnce: false };
-        var hasElections = pace.FailoverWaitNanos > 0 && schedule.Limits is { HasLeader: true, Tolerance: > 0 };
-        if (crashesLeader && hasElections && lastsNanos >= pace.FailoverNanos)
+        if (crashesLeader && pace.FailoverWaitNanos > 0 && lastsNanos >= pace.FailoverNanos)
         {
             words = $"{words} failover-wait {Time(pace.FailoverWaitNanos)}".TrimStart();
         }

@@ -98,7 +98,7 @@ internal sealed class HuntOrder
     /// </summary>
     private Trial? Dense(HuntCluster cluster, StoreKnowledge known)
     {
-        var pace = Pace.Of(known, cluster.Limits.Nodes);
+        var pace = Pace.Of(known, cluster);
         var schedule = NewSchedule(cluster, known, pace.RunNanos, cluster.SurvivesOutage);
         _dense.Fill(schedule, pace, known, cluster.HasFiles);
         if (schedule.Faults.Count == 0)
@@ -135,7 +135,7 @@ internal sealed class HuntOrder
     private Trial? WithPattern(
         HuntCluster cluster, StoreKnowledge known, string theme, HuntLoad? load, Func<Episodes, Episode> pattern)
     {
-        var pace = Pace.Of(known, cluster.Limits.Nodes);
+        var pace = Pace.Of(known, cluster);
         var schedule = NewSchedule(cluster, known, pace.RunNanos, cluster.SurvivesOutage);
         var episodes = new Episodes(schedule, pace);
         episodes.Repeat(pattern(episodes));
@@ -158,7 +158,7 @@ internal sealed class HuntOrder
     /// </summary>
     private Trial? WithLateAnswers(HuntCluster cluster, StoreKnowledge known)
     {
-        var pace = Pace.Of(known, cluster.Limits.Nodes);
+        var pace = Pace.Of(known, cluster);
         var schedule = NewSchedule(cluster, known, 2 * pace.RunNanos, cluster.SurvivesOutage);
         var canBeGiven = schedule.Kinds.Contains(FaultKinds.SlowLink) && schedule.Kinds.Contains(FaultKinds.Pause);
         if (!canBeGiven || !cluster.HasElections)

@@ -23,21 +23,20 @@ internal sealed record Pace(long FailoverNanos, long RestartNanos, long RunNanos
     private const int FailoversPerWait = 4;
 
     /// <summary>
-    /// The longest extra time for which a killed leader waits for its successor. It is 0 until a failover was seen,
-    /// because a store without automatic failover would spend the budget waiting.
+    /// The longest extra time for which a killed leader waits for its successor. It is 0 unless a failover was seen or
+    /// declared, because a store without automatic failover would spend the budget waiting.
     /// </summary>
     public long FailoverWaitNanos { get; init; }
 
-    public static Pace Of(StoreKnowledge known, int nodes)
+    public static Pace Of(StoreKnowledge known, HuntCluster cluster)
     {
+        var nodes = cluster.Limits.Nodes;
         var failover = nodes == 1 ? MinFailoverNanos
             : Math.Clamp(known.Failovers.MedianNanos ?? Second, MinFailoverNanos, 60 * Second);
         var restart = Math.Clamp(known.RestartNanos ?? known.StartNanos ?? (Second / 2), 100 * Milli, 10 * Second);
         var seconds = Math.Clamp(RecoveriesPerRun * (failover + restart) / Second, 6, nodes == 1 ? 10 : 16);
         seconds = Math.Max(seconds, MinFailoversPerRun * failover / Second);
-        return new Pace(failover, restart, seconds * Second)
-        {
-            FailoverWaitNanos = known.Failovers.MedianNanos is null ? 0 : FailoversPerWait * failover,
-        };
+        var wait = known.Failovers.MedianNanos is null ? cluster.MaxFailoverNanos ?? 0 : FailoversPerWait * failover;
+        return new Pace(failover, restart, seconds * Second) { FailoverWaitNanos = cluster.HasElections ? wait : 0 };
     }
 }

@@ -112,7 +112,8 @@ public sealed class BatteryTests
         var known = new StoreKnowledge().With(StoreKnowledgeTests.Failover(21_000, seconds: 25), []);
 
         Assert.Equal(45_000_000_000, new Battery(scope).Next(new StoreKnowledge(), 1)!.FailoverWaitNanos);
-        Assert.Equal(known.Failovers.MedianNanos, Pace.Of(known, 3).FailoverNanos);
+        Assert.Equal(known.Failovers.MedianNanos, Pace.Of(known, scope.Clusters[0]).FailoverNanos);
+        Assert.Equal(45_000_000_000, Pace.Of(new StoreKnowledge(), scope.Clusters[0]).FailoverWaitNanos);
     }
 
     [Fact]

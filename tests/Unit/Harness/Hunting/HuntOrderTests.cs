@@ -93,7 +93,7 @@ public sealed class HuntOrderTests
 
         Assert.Equal(
             new Pace(9_000_000_000, 250_000_000, 54_000_000_000) { FailoverWaitNanos = 36_000_000_000 },
-            Pace.Of(known, 3));
+            Pace.Of(known, options.Scope.Clusters[0]));
         Assert.All(
             Trials(options.Scope, 10, known: known).Skip(1),
             trial => Assert.NotEmpty(options.RunOf(trial).CompilePlan().Faults));
@@ -104,7 +104,7 @@ public sealed class HuntOrderTests
     {
         var options = Options(KnownSystems.Of("etcd"), spec => spec with { Nodes = 3 });
         var known = new StoreKnowledge().With(StoreKnowledgeTests.Failover(1000), []);
-        var failover = Pace.Of(known, 3).FailoverNanos;
+        var failover = Pace.Of(known, options.Scope.Clusters[0]).FailoverNanos;
         List<PlannedFault> LongKills(StoreKnowledge? knowledge) =>
         [
             .. Trials(options.Scope, 12, known: knowledge)

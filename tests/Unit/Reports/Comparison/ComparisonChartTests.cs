@@ -97,14 +97,15 @@ public sealed partial class ComparisonChartTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_run_says_so_if_its_killed_leader_had_no_successor(bool hasSuccessor)
+    [InlineData(-1, true)]
+    [InlineData(900, false)]
+    [InlineData(null, false)]
+    public void A_run_says_so_if_its_killed_leader_had_no_successor(int? millisAfterRestart, bool hasSuccessor)
     {
         RunData run = Killed("raft", 2);
-        NodeRow next = run.Nodes[0] with { Node = "n2", Role = "leader", TNs = run.Faults[0].AppliedNs!.Value + Milli };
-        if (hasSuccessor)
+        if (run.Faults[0].HealRequestedNs + (millisAfterRestart * Milli) is long elected)
         {
+            NodeRow next = run.Nodes[0] with { Node = "n2", Role = "leader", TNs = elected };
             run = run with { Nodes = [.. run.Nodes.Append(next).OrderBy(row => row.TNs)] };
         }
 

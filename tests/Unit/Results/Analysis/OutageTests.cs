@@ -1,3 +1,4 @@
+using Testbed.Checker;
 using CsCheck;
 using Testbed.Operations;
 using Testbed.Reports;
@@ -144,14 +145,18 @@ public sealed class OutageTests
     }
 
     [Fact]
-    public void A_lost_write_belongs_to_the_outage_after_it_and_a_stale_read_to_the_one_before()
+    public void A_lost_write_belongs_to_the_outage_in_which_it_vanished_and_a_stale_read_to_the_one_before()
     {
         Outage[] outages = [new(10, 20, 10, 10), new(50, 60, 10, 10), new(80, 90, 10, 10)];
-        AnomalyRow[] lost = [new(9, "", 0, 0, 2), new(70, "", 4, 0, 3)];
+        AnomalyRow[] stale = [new(70, "", 4, 0, 0)];
+        Dictionary<LossPeriod, long> lost = new() { [new(9, 30)] = 2, [new(70, 95)] = 3, [new(40, 95)] = 7 };
 
-        Assert.Equal([2, 0, 3], OutageCauses.WithLosses(outages, lost, 5).Select(outage => outage.LostWrites));
-        Assert.Equal([0, 4, 0], OutageCauses.WithLosses(outages, lost, 5).Select(outage => outage.StaleReads));
-        Assert.All(OutageCauses.WithLosses(outages, [], 5), outage => Assert.Null(outage.LostWrites));
+        var dated = OutageCauses.WithLosses(outages, stale, lost, 12);
+
+        Assert.Equal([2, 0, 3], dated.Select(outage => outage.LostWrites));
+        Assert.Equal([0, 7, 0], dated.Select(outage => outage.LostHereOrLater));
+        Assert.Equal([0, 4, 0], dated.Select(outage => outage.StaleReads));
+        Assert.All(OutageCauses.WithLosses(outages, [], lost, 13), outage => Assert.Null(outage.LostWrites));
     }
 
     [Theory]
