@@ -41,9 +41,9 @@ internal sealed class StoreCall(KvOperation operation)
 }
 
 /// <summary>
-/// The base class for clients that use one node until it fails, and then probe all nodes to find a healthy one. During
-/// an outage, operations wait for this shared search instead of each trying the nodes on its own. A write is retried
-/// only after an error that proves it had no effect.
+/// The base class for clients that use one node until it fails or falls silent, and then probe all nodes to find a
+/// healthy one. During an outage, operations wait for this shared search instead of each trying the nodes on its own. A
+/// write is retried only after an error that proves it had no effect.
 /// </summary>
 internal abstract class RoutingClient : ExternalClient
 {
@@ -56,6 +56,7 @@ internal abstract class RoutingClient : ExternalClient
     private static readonly StoreFault Late = new("no answer before the deadline");
 
     private readonly CancellationTokenSource _stop = new();
+    private readonly SilenceWatch _silence = new(TimeProvider.System);
     private readonly ExternalClientOptions _options;
 
     // The reason why each node last failed a request or a probe. Null if it has not failed since it last served.
@@ -172,7 +173,14 @@ internal abstract class RoutingClient : ExternalClient
 
             var node = !call.ReadsReplica ? await server.Task.ConfigureAwait(false)
                 : _options.PinnedNode ?? (int)(Interlocked.Increment(ref _turn) % _options.Nodes.Count);
+            if (!call.ReadsReplica && _options.Nodes.Count > 1 && _silence.IsSilent(node, call.IsRead))
+            {
+                Doubt(node, Late, server);
+                continue;
+            }
+
             var (answer, fault) = await AttemptAsync(node, call, deadline.Token).ConfigureAwait(false);
+            _silence.Ended(node, call.IsRead);
             if (fault is null)
             {
                 return answer.GetValueOrDefault();

@@ -26,6 +26,7 @@ internal sealed class HttpStoreClient : ExternalClient
     private readonly HttpPools _pools;
     private readonly HttpTransport _transport;
     private readonly CancellationTokenSource _stop = new();
+    private readonly SilenceWatch _silence = new(TimeProvider.System);
     private readonly Lazy<Task> _tlsWatch;
     private readonly LeaderSearch? _leader;
     private int _preferred;
@@ -130,7 +131,14 @@ internal sealed class HttpStoreClient : ExternalClient
                 node = leader;
             }
 
+            if (!isLocal && count > 1 && _silence.IsSilent(node, call.IsRead))
+            {
+                search?.Doubt(node);
+                Interlocked.CompareExchange(ref _preferred, (node + 1) % count, node);
+            }
+
             var (step, isAnswered) = await AttemptAsync(node, target, call, deadline).ConfigureAwait(false);
+            _silence.Ended(node, call.IsRead);
             if (isAnswered)
             {
                 lastAnswer = step.Result.Reason;

@@ -16,6 +16,22 @@ public sealed class RoutingClientTests
         Assert.Equal(Outcome.NotFound, answer.Outcome);
     }
 
+    [Fact]
+    public async Task A_silent_primary_is_left_before_any_request_times_out()
+    {
+        await using var client = new PausedClient();
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        List<Task<KvResult>> reads = [];
+
+        while (!reads.Exists(read => read.IsCompleted))
+        {
+            reads.Add(client.GetAsync("k"u8.ToArray(), TimeSpan.FromSeconds(60)));
+            await pace.WaitForNextTickAsync(TestContext.Current.CancellationToken);
+        }
+
+        Assert.Equal(Outcome.NotFound, (await await Task.WhenAny(reads)).Outcome);
+    }
+
     [Theory]
     [InlineData("standby standby", "no primary")]
     [InlineData("full full", "error full: its words")]
@@ -56,6 +72,36 @@ public sealed class RoutingClientTests
 
         protected override Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
             int node, StoreCall call, CancellationToken cancel) => throw new InvalidOperationException();
+    }
+
+    /// <summary>Its first primary, n0, is paused at its first request, and n1 then takes over.</summary>
+    private sealed class PausedClient : RoutingClient
+    {
+        private volatile int _primary;
+
+        public PausedClient()
+            : base(new ExternalClientOptions { Nodes = ["n0", "n1"], Seed = 1 }) => Search();
+
+        protected override string NoServer => "no primary";
+
+        protected override bool NodesForward => false;
+
+        protected override StoreFault FaultOf(Exception exception) => new(exception.Message);
+
+        protected override Task<bool> ServesAsync(int node, CancellationToken cancel) =>
+            Task.FromResult(node == _primary);
+
+        protected override async Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
+            int node, StoreCall call, CancellationToken cancel)
+        {
+            _primary = 1;
+            if (node == 0)
+            {
+                await new TaskCompletionSource().Task.WaitAsync(cancel);
+            }
+
+            return (new ClientAnswer(Outcome.NotFound), null);
+        }
     }
 
     /// <summary>Its store loses the leader after the first probe, and the second probe never ends.</summary>
