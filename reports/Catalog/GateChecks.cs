@@ -78,7 +78,7 @@ public static class GateChecks
         Degraded("degraded-p99", "p99 with a node down", "degraded p99", Units.Micros,
             run => run.Latency(LatencyPoint.P99, PhaseNames.Degraded), new(Margin: 1, Erratic, Millis(10))),
         OfPeriod("degraded-cpu", "node CPU per operation with a node down", "degraded CPU time", Units.Micros,
-            run => run.WhileDown?.CpuMicros, new(Margin: 0.5, Erratic, Millis(0.01)))
+            DegradedCpuMicros, new(Margin: 0.5, Erratic, Millis(0.01)))
             with { Follows = [MetricOptions.Degraded] },
         Check("catch-up", "time to catch up under load", "time to catch up", Units.Micros, AtFixedRate(run => run.RecoveryMicros),
             new(Margin: 1, Erratic, Millis(250)) { Scope = CheckScope.FollowerKill }) with { Follows = [Recovery] },
@@ -205,6 +205,10 @@ public static class GateChecks
         double saved = baseline.Footprint?.LoadedRssBytes - candidate.Footprint?.LoadedRssBytes ?? 0;
         return Math.Max(ofHeap, MemoryFloorPerNode * baseline.Run.Manifest.Nodes) + Math.Max(0, saved);
     }
+
+    /// <summary>Uses the whole run if the node was down too briefly to be sampled twice.</summary>
+    private static double? DegradedCpuMicros(SoakRun run) =>
+        run.WhileDown is { Seconds: < 0.75 } ? run.Run.Summary.Bytes.CpuMicrosPerOperation : run.WhileDown?.CpuMicros;
 
     private static double? GrowthAfterKill(SoakRun run) =>
         run.WhileDown?.MemoryGrowth is double down && run.AfterRecovery?.MemoryGrowth is double back

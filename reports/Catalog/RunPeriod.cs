@@ -20,8 +20,20 @@ internal sealed class RunPeriod(Findings findings, double start, double end)
 
     private const double WindowSeconds = WindowSeries.WindowNs / 1e9;
 
-    /// <summary>The mean of the median read and the median write latency, so that neither hides the other.</summary>
-    public double? MedianMicros => new[] { findings.Reads, findings.Writes }.Average(MedianMicrosOf);
+    public double Seconds => end - start;
+
+    /// <summary>
+    /// The geometric mean of the median read and write latencies, so that slow writes do not hide a change in reads.
+    /// </summary>
+    public double? MedianMicros
+    {
+        get
+        {
+            double? reads = MedianMicrosOf(findings.Reads);
+            double? writes = MedianMicrosOf(findings.Writes);
+            return reads * writes is double product ? Math.Sqrt(product) : reads ?? writes;
+        }
+    }
 
     /// <summary>The CPU time per operation of the nodes that ran throughout.</summary>
     public double? CpuMicros

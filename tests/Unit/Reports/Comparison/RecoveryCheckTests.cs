@@ -26,7 +26,21 @@ public sealed class RecoveryCheckTests
 
         WindowRow Slower(WindowRow row) =>
             row.Operation == operation && row.TNs >= 27 * Second && row.TNs < untilSeconds * Second
-                ? row with { LatencyP50Us = row.LatencyP50Us + 500 } : row;
+                ? row with { LatencyP50Us = 2 * row.LatencyP50Us } : row;
+    }
+
+    [Fact]
+    public void Slow_writes_do_not_hide_reads_that_stay_slower_after_a_return()
+    {
+        GateSeries series = Series(WithMedians(readMicros: 150), WithMedians(readMicros: 550));
+
+        Assert.Equal(FailState.Failed, series.Checks.Single(check => check.Metric.Name == "recovered-p50").State);
+
+        static RunData WithMedians(double readMicros) => Killed with
+        {
+            Windows =
+                [.. Killed.Windows.Select(row => row with { LatencyP50Us = row.Operation == "read" ? readMicros : 3000 })],
+        };
     }
 
     [Theory]
