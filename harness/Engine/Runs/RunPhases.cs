@@ -256,6 +256,11 @@ internal sealed class RunPhases(
     /// <summary>Runs the warm-up and the measurement with their faults. Returns false if the run must stop.</summary>
     private async Task<bool> MeasureAsync(long agreedNanos, CancellationToken cancel)
     {
+        if (options.WarmupNanos == 0)
+        {
+            BeginCounting();
+        }
+
         // The phases count from the actual start of the load. Otherwise its delay would be measured as idle time.
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation, EndOfLoad);
         var loadNanos = options.WarmupNanos + options.DurationNanos + watch.MaxHeldNanos;
@@ -394,11 +399,20 @@ internal sealed class RunPhases(
         await ReachAsync(_measuredFrom - FirstSampleLeadNanos, cancel).ConfigureAwait(false);
         await Task.WhenAll(BeginPhaseAsync(cancel), watch.Sampler.SampleAsync(cancel)).ConfigureAwait(false);
         watch.Sampler.Measuring = true;
+        if (options.WarmupNanos > 0)
+        {
+            BeginCounting();
+        }
+
+        await (watch.Upgrade?.RunAsync(_measuredFrom, MeasuredUntil, cancel) ?? executor.RunAsync(cancel))
+            .ConfigureAwait(false);
+    }
+
+    private void BeginCounting()
+    {
         cluster.Syncs?.BeginMeasuring();
         watch.Cpu.Begin();
         _sentBefore = load.SentBytes ?? 0;
-        await (watch.Upgrade?.RunAsync(_measuredFrom, MeasuredUntil, cancel) ?? executor.RunAsync(cancel))
-            .ConfigureAwait(false);
     }
 
     private async Task BeginPhaseAsync(CancellationToken cancel)
