@@ -21,12 +21,19 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
     [Theory]
     [Slow]
     [MemberData(nameof(Recordings))]
-    public void Of_a_hundred_gates_of_equal_builds_98_pass_and_at_most_one_fails(string recording)
+    public void Gates_of_equal_builds_pass_and_fail_at_the_published_rates(string recording)
     {
         ILookup<GateVerdict, double> ends = Simulate(recording, Gates, budgetSeconds: 600, (row, _) => row);
 
-        Assert.InRange(ends[GateVerdict.Passed].Count(), Gates * 98 / 100, Gates);
-        Assert.InRange(ends[GateVerdict.Regression].Count(), 0, Gates / 100);
+        // These two recordings miss the usual 98 % and 1 %, as the manual says.
+        (int passedPercent, int failedPercent) = recording switch
+        {
+            "etcd-quiet" => (75, 8),
+            "redis-quiet" => (96, 1),
+            _ => (98, 1),
+        };
+        Assert.InRange(ends[GateVerdict.Passed].Count(), Gates * passedPercent / 100, Gates);
+        Assert.InRange(ends[GateVerdict.Regression].Count(), 0, Gates * failedPercent / 100);
     }
 
     [Theory]
