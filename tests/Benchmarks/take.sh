@@ -22,13 +22,9 @@ declare -A without=(
   [store]='^Bytes/key'
   [log]=' (66,088|65,536) '
   [cluster]=' (get|put) +(16|256) '
-  [gateway]=' put '
   [adapters]=' put '
   [checker]='^growing|,000 +5 '
-  [unary]=' 256  '
-  [load]='^[ace] |open 20,000'
   [tls]='^(workload|goodput|stored|ECC tls=true takes)'
-  [paused]='^(etcd |workload|(node )?CPU|goodput|memory|reads|updates)'
 )
 
 fail() {
@@ -127,15 +123,10 @@ git diff --quiet HEAD -- . ':!docs' ':!*.md' || commit="$commit with changes"
 machine=$(benchmark machine) || fail "the benchmarks do not start"
 taken="Taken on $(date +%F) at commit $commit${anyway:+, beside other work}: $machine."
 
-take stream benchmark stream
 take cluster benchmark cluster
-take gateway benchmark gateway
 take tail benchmark tail
-take load benchmark load
 take checker benchmark checker
-take promises benchmark promises
 take soak benchmark soak a 100000000
-take transactions benchmark transactions
 take adapters benchmark adapters
 take clients benchmark clients
 take containers benchmark containers
@@ -146,9 +137,6 @@ take outages benchmark calibration outages
 take failover benchmark calibration failover
 take first-kill benchmark calibration first-kill
 take tls harness compare --systems ecc --side 'ecc tls=true' --workload a --budget 2m
-take unary benchmark unary
-take paused harness compare --systems raft,etcd --nodes 3 --durability fsync --workload a --rate 400 \
-  --fault 'pause:leader@5s for 5s' --duration 15s --repeat 4
 take codec benchmark codec
 take isal benchmark isal
 take store benchmark store
