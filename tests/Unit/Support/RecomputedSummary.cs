@@ -220,6 +220,7 @@ internal sealed partial class RecomputedSummary
         Values["outages.0.failed"] = _all.Count(o => !o.IsOk);
         Values["outages.0.stale_reads"] = Values["check.stale_reads"];
         Values["outages.0.lost_writes"] = Values["check.lost_writes"];
+        Values["outages.0.lost_here_or_later"] = 0;
         Values["outages.0.fault_ids.0"] = (double)_summary["faults"]![0]!["id"]!;
         foreach (var (i, row) in _summary["outside_outages"]!.AsArray().Index())
         {
