@@ -27,3 +27,23 @@ internal sealed class ConcurrentAttribute : Attribute, ITraitAttribute
 {
     public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("tier", "concurrent")];
 }
+
+/// <summary>
+/// Lets CI run an end-to-end test that uses Docker beside one <see cref="ProcessLaneAttribute"/> test. The test has the
+/// engine to itself, but must tolerate that another run shares the CPUs.
+/// </summary>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
+internal sealed class DockerLaneAttribute : Attribute, ITraitAttribute
+{
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("tier", "docker-lane")];
+}
+
+/// <summary>
+/// Lets CI run an end-to-end test beside one <see cref="DockerLaneAttribute"/> test. The test must offer little load,
+/// tolerate that another run shares the CPUs, and not use Docker.
+/// </summary>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
+internal sealed class ProcessLaneAttribute : Attribute, ITraitAttribute
+{
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("tier", "process-lane")];
+}

@@ -135,7 +135,7 @@ public sealed class DockerRunTests
         Assert.Equal(Files(processes.Run.ReportDirectory), Files(containers.Run.ReportDirectory));
     }
 
-    [Theory]
+    [Theory, DockerLane]
     [InlineData("phase: start")]
     [InlineData("phase: fault")]
     public async Task Ctrl_C_leaves_nothing_in_the_engine(string phase)
@@ -171,7 +171,7 @@ public sealed class DockerRunTests
         Assert.Empty(await DockerEngine.LeftOfAsync(results.Run.RunId));
     }
 
-    [Fact]
+    [Fact, DockerLane]
     public async Task What_a_killed_harness_left_is_found_by_label_and_removed()
     {
         DockerEngine.Require();

@@ -9,7 +9,7 @@ namespace Testbed.Tests.EndToEnd.Docker;
 /// <summary>Engines that are not at the usual place: elsewhere, absent, silent, or too old.</summary>
 public sealed class RemoteEngineTests
 {
-    [Fact]
+    [Fact, DockerLane]
     public async Task An_engine_reached_over_TCP_serves_through_published_ports_and_its_own_statistics()
     {
         DockerEngine.Require();

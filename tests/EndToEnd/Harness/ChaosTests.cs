@@ -53,7 +53,7 @@ public sealed class ChaosTests
         Assert.True(faults[4].AppliedNs >= phases.First(phase => phase.Name == PhaseNames.Drain).StartNs);
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task A_run_that_needs_no_fault_to_be_wrong_is_found_to_need_none()
     {
         using var results = new ResultsDirectory();

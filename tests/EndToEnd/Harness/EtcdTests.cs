@@ -15,7 +15,7 @@ public sealed class EtcdTests
 
     private static readonly string[] Defaults = [.. Load, "--durability", "os"];
 
-    [Fact]
+    [Fact, DockerLane]
     public async Task In_containers_it_runs_from_an_image_that_is_made_of_the_installed_program()
     {
         RequireEtcd();

@@ -18,7 +18,7 @@ public sealed class FindingTests : IDisposable
         Assert.Contains(Runs("1-showed"), run => run is { Verdict: VerdictKind.Invalid, Check.CorruptReads: > 0 });
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task Nats_loses_acknowledged_writes_when_all_replicas_lose_power()
     {
         await ShowAsync("nats-power-off", "nats-server");
@@ -26,7 +26,7 @@ public sealed class FindingTests : IDisposable
         Assert.Contains(Runs("1-showed"), run => run is { Verdict: VerdictKind.Found, LostWrites: > 0 });
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task Redis_loses_acknowledged_writes_at_a_power_failure_unless_it_always_syncs()
     {
         await ShowAsync("redis-everysec", "redis-server");
@@ -57,12 +57,13 @@ public sealed class FindingTests : IDisposable
         Assert.SkipUnless(OperatingSystem.IsLinux(), "the findings need the faults of Linux");
         Installed.Program(program);
         Installed.Program("jq");
-        return Tool.RunAsync(Repository.Of("examples", "findings", "run.sh"), [finding], new Dictionary<string, string>
+        var environment = new Dictionary<string, string>(HarnessProcess.FastStart)
         {
             ["HARNESS"] = harness,
             ["FINDINGS_RESULTS"] = _results.Root,
             ["TESTBED_NO_REPORT"] = "true",
-        });
+        };
+        return Tool.RunAsync(Repository.Of("examples", "findings", "run.sh"), [finding], environment);
     }
 
     private IEnumerable<Summary?> Runs(string step) =>

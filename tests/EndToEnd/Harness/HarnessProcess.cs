@@ -44,6 +44,16 @@ internal sealed class HarnessProcess : IAsyncDisposable
         Environment.GetEnvironmentVariable("TESTBED_NODE_PROGRAM") is { Length: > 0 } built
             ? built : Path.Combine(DirectoryPath, "node", "testbed-node");
 
+    /// <summary>
+    /// The environment in which the harness starts sooner. No test judges a tail, and optimising all code at once would
+    /// cost each of hundreds of commands two seconds.
+    /// </summary>
+    public static IReadOnlyDictionary<string, string> FastStart { get; } = new Dictionary<string, string>
+    {
+        ["DOTNET_TieredCompilation"] = "1",
+        ["DOTNET_TieredPGO"] = "0",
+    };
+
     /// <summary>Process id.</summary>
     public int Pid => _process.Id;
 
@@ -90,9 +100,11 @@ internal sealed class HarnessProcess : IAsyncDisposable
             WorkingDirectory = directory ?? Path.GetTempPath(),
         };
 
-        // No test judges a tail, and optimising all code at once would cost each of hundreds of commands two seconds.
-        info.Environment["DOTNET_TieredCompilation"] = "1";
-        info.Environment["DOTNET_TieredPGO"] = "0";
+        foreach (var (name, value) in FastStart)
+        {
+            info.Environment[name] = value;
+        }
+
         foreach (var (name, value) in environment)
         {
             info.Environment[name] = value;

@@ -19,7 +19,7 @@ public sealed class PowerBlameTests : IDisposable
         Assert.True(summary.Verdict == VerdictKind.Valid, summary.VerdictReason);
     }
 
-    [Theory]
+    [Theory, ProcessLane]
     [InlineData("interrupted", "EINTR")]
     [InlineData("needs-ring", "blocked io_uring")]
     public async Task An_exit_after_an_error_of_the_filter_is_no_crash(string habit, string error)

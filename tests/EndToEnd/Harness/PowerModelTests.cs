@@ -11,7 +11,7 @@ public sealed class PowerModelTests
     public Task Stores_that_lose_writes_on_real_file_systems_are_invalid() => CheckAsync(
         ["bugs", .. OneShortRun, "--only", "log:wrong-file", "snapshots:unsynced-snapshot", "lmdb:nosync"]);
 
-    [Fact]
+    [Fact, ProcessLane]
     public Task Correct_stores_are_valid_whether_writes_tear_or_not() =>
         CheckAsync(["correct", .. OneShortRun, "--only", "sqlite", "lmdb", "rocksdb"]);
 
@@ -27,7 +27,8 @@ public sealed class PowerModelTests
         var harness = Path.Combine(HarnessProcess.DirectoryPath, "harness");
         var (exitCode, output, error) = await Tool.RunAsync(
             Installed.Program("python3"),
-            [Repository.Of("tests", "power", "check.py"), .. arguments, "--harness", harness]);
+            [Repository.Of("tests", "power", "check.py"), .. arguments, "--harness", harness],
+            HarnessProcess.FastStart);
 
         Assert.True(exitCode == 0, output + error);
     }

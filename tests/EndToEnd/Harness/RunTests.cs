@@ -17,7 +17,7 @@ public sealed class RunTests
     /// Each strategy at each level, with updates, inserts and scans; ECC at level os where puts have a fixed
     /// width. The other workloads and runs without a fault are those of <see cref="AttachTests"/>.
     /// </summary>
-    [Theory]
+    [Theory, ProcessLane]
     [InlineData("raft", "a", "memory", 1)]
     [InlineData("raft", "e", "os", 1)]
     [InlineData("ecc", "d", "fsync", 2)]
