@@ -21,9 +21,6 @@ internal static class Program
     private const int StoreKeys = 100_000;
     private const int MaxSoakOperations = 1_000_000_000;
     private const int MaxStoreKeys = 50_000_000;
-
-    // Ten thousand of them are loaded.
-    private const int MaxStreamedBytes = 64 * 1024;
     private static readonly TimeSpan CodecSample = TimeSpan.FromMilliseconds(20);
 
     private const int LogBytes = 512 * 1024 * 1024;
@@ -68,7 +65,7 @@ internal static class Program
             return CheckerCommand.CheckFile(args[1]);
         }
 
-        if (command is not ("store" or "codec" or "load" or "checker" or "stream" or "links" or "cluster"
+        if (command is not ("store" or "codec" or "load" or "checker" or "links" or "cluster"
             or "containers" or "tail" or "idle" or "syncs" or "promises" or "transactions" or "soak" or "study"
             or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "clients" or "machine"
             or "coverage" or "calibration")
@@ -77,8 +74,7 @@ internal static class Program
             || (command == "promises" && !TryNumber(args, 1, MaxStoreKeys, out _))
             || (command == "soak" && (args.Length < 3 || !TryNumber(args[1..3], 1, MaxSoakOperations, out _)))
             || (command is "study" or "coverage" && !Directory.Exists(args.ElementAtOrDefault(1)))
-            || (command == "isal" && IsalOptions.Parse(args.AsSpan(1)) is null)
-            || (command == "stream" && !TryNumber(args, StreamCommand.DefaultValueBytes, MaxStreamedBytes, out _)))
+            || (command == "isal" && IsalOptions.Parse(args.AsSpan(1)) is null))
         {
             return Usage();
         }
@@ -121,7 +117,7 @@ internal static class Program
         {
             "soak" => 4,
             "store" or "isal" or "calibration" => 3,
-            "containers" or "recovery" or "unary" or "stream" or "promises" or "study" or "coverage" => 2,
+            "containers" or "recovery" or "unary" or "promises" or "study" or "coverage" => 2,
             _ => 1,
         };
 
@@ -173,10 +169,6 @@ internal static class Program
                 break;
             case "containers":
                 await ContainersCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
-                break;
-            case "stream":
-                TryNumber(args, StreamCommand.DefaultValueBytes, MaxStreamedBytes, out var bytes);
-                await StreamCommand.RunAsync(Console.Out, bytes, cancel).ConfigureAwait(false);
                 break;
             case "adapters":
                 await AdaptersCommand.RunAsync(Console.Out, [64], LoadWarmup, LoadMeasured, cancel)
@@ -249,7 +241,7 @@ internal static class Program
         Console.Error.WriteLine(
             """
             usage: dotnet run -c Release --project tests/Benchmarks -- <command>
-            TESTBED_NODE_PROGRAM names the nodes of all, such as a native build. take.sh puts what most commands print
+            TESTBED_NODE_PROGRAM names the nodes of all, such as a native build. take.sh puts what some commands print
             into docs/design/benchmarks.md.
               micro [filter]  microbenchmarks (BenchmarkDotNet): codec, store, messages, log; filter '*Store*'
               codec           GB/s of the erasure code; with TESTBED_SIMD=NAME by that kernel
@@ -269,7 +261,6 @@ internal static class Program
               soak WORKLOAD N [HARNESS]
                               time and memory of harness check on N operations of a workload, beside another HARNESS
               idle            CPU time of nodes that nobody asks
-              stream [BYTES]  gets/s between one client and one node process, of values of 1,024 bytes or so many
               calibration [faults|outages|failover|first-kill] [NAMES]
                               the reported cost of faults against known answers; NAMES selects clusters or stores
               links           what the link proxy costs a get: the same node with and without it
@@ -280,7 +271,7 @@ internal static class Program
               containers      gets/s and start of containers against processes
               unary           unary calls to the leader of our Raft cluster and to etcd's (Debian's etcd-server), fsync
                               on both, five minutes
-              cluster         gets/s, puts/s and latencies of both strategies at 1, 16, 64, 256 clients
+              cluster         gets/s, puts/s and latencies of both strategies at 1 and 64 clients
               study DIR       tables and charts of docs/STUDY.md, from the runs of study.sh or the data in docs/study
               machine         what all of these say of the machine, in one line
             """);

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Takes the measurements of the two pages of benchmarks anew, on a Linux machine that does nothing else:
-#   tests/Benchmarks/take.sh                     all sections, in about an hour
-#   tests/Benchmarks/take.sh codec isal          these alone
-#   tests/Benchmarks/take.sh --anyway codec      on a busy machine, too, to see that it works; the page says so
+#   tests/Benchmarks/take.sh                     all sections, in about eight minutes
+#   tests/Benchmarks/take.sh links isal          these alone
+#   tests/Benchmarks/take.sh --anyway isal       on a busy machine, too, to see that it works; the page says so
 #
 # What a section's command prints stands between two markers of the page, which do not show. Below it stands when, at
 # which commit and on what it was taken, until that is the same for all sections: then the top of the page says it.
-# Where a command fails, such as for want of Docker, etcd or libisal2, the section keeps its numbers.
+# Where a command fails, such as for want of Redis, etcd or libisal2, the section keeps its numbers.
 set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 1
 pages=(docs/design/benchmarks.md tests/Benchmarks/README.md)
@@ -17,14 +17,8 @@ trap 'exit 130' INT
 
 # Rows that the page has no room for. One that begins with blanks goes with the one above it.
 declare -A without=(
-  [codec]=' (342|4,096|65,536)  |^.6,4'
   [isal]='rebuild one|^4[+]2|^The loop|^wrote'
-  [store]='^Bytes/key'
-  [log]=' (66,088|65,536) '
-  [cluster]=' (get|put) +(16|256) '
   [adapters]=' put '
-  [checker]='^growing|,000 +5 '
-  [tls]='^(workload|goodput|stored|ECC tls=true takes)'
 )
 
 fail() {
@@ -32,8 +26,7 @@ fail() {
   exit 1
 }
 
-# The commands of the page. What a benchmark says of the machine, up to the first empty line, is not repeated there.
-harness() { ./harness.sh "$@"; }
+# What a benchmark says of the machine, up to the first empty line, is not repeated on the page.
 benchmark() { dotnet tests/Benchmarks/bin/Release/net10.0/Testbed.Benchmarks.dll "$@" | sed '1,/^$/d'; }
 
 # Percent of CPU time that is taken now.
@@ -64,28 +57,25 @@ put() {
     cat -s "$kept/page" >"$page"
 }
 
-# take SECTION COMMAND...: puts the command and what it prints into the page.
+# take SECTION ARGUMENT...: runs a benchmark, and puts its command and what it prints into the page.
 take() {
-  local section=$1 begun=$SECONDS shown text
+  local section=$1 begun=$SECONDS text
   shift
   [[ -z $chosen || " $chosen " == *" $section "* ]] || return 1
   page=$(grep -lxF -- "<!-- take $section -->" "${pages[@]}")
   rest_before "$section"
   printf '%s  %-13s' "$(date +%T)" "$section"
-  if ! "$@" >"$kept/$section.txt" 2>"$kept/$section.log" ||
+  if ! benchmark "$@" >"$kept/$section.txt" 2>"$kept/$section.log" ||
     grep ': skipped: ' "$kept/$section.txt" >>"$kept/$section.log"; then
     echo "failed, the page keeps its old numbers: $(tail -n 1 "$kept/$section.log")"
     failed="$failed $section"
     return 1
   fi
 
-  shown=$(for word; do [[ $word == *' '* ]] && printf '"%s" ' "$word" || printf '%s ' "$word"; done)
-  shown=${shown% }
   text=$(
-    echo "    ${shown/#benchmark/dotnet run -c Release --project tests/Benchmarks --}"
+    echo "    dotnet run -c Release --project tests/Benchmarks -- $*"
     echo
     awk -v without="${without[$section]-}" '
-      /^ratio = / { exit } # what follows explains the table
       /^---[- ]*$/ { next }
       /^[^ ]/ { skipped = without != "" && $0 ~ without }
       !skipped || !NF { print (NF ? "    " $0 : "") }' "$kept/$section.txt"
@@ -123,26 +113,14 @@ git diff --quiet HEAD -- . ':!docs' ':!*.md' || commit="$commit with changes"
 machine=$(benchmark machine) || fail "the benchmarks do not start"
 taken="Taken on $(date +%F) at commit $commit${anyway:+, beside other work}: $machine."
 
-take cluster benchmark cluster
-take tail benchmark tail
-take checker benchmark checker
-take soak benchmark soak a 100000000
-take adapters benchmark adapters
-take clients benchmark clients
-take containers benchmark containers
-take links benchmark links
-take syncs benchmark syncs
-take faults benchmark calibration faults
-take outages benchmark calibration outages
-take failover benchmark calibration failover
-take first-kill benchmark calibration first-kill
-take tls harness compare --systems ecc --side 'ecc tls=true' --workload a --budget 2m
-take codec benchmark codec
-take isal benchmark isal
-take store benchmark store
-take log benchmark log
-take recovery benchmark recovery
-take idle benchmark idle
+take cluster cluster
+take tail tail
+take soak soak a 10000000
+take adapters adapters
+take links links
+take syncs syncs
+take faults calibration faults process
+take isal isal
 
 # What all sections of a page say of their taking is said once.
 for page in "${pages[@]}"; do

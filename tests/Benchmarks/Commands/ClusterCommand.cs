@@ -11,12 +11,13 @@ internal static class ClusterCommand
     private const int Nodes = 5;
     private const int Records = 10_000;
     private const int ValueBytes = 1024;
+    private const int FloorClients = 256;
     private const int DataElements = 3;
     private const int ElementBytes = (ValueBytes + DataElements - 1) / DataElements;
     private static readonly string[] Strategies = ["raft", "ecc"];
-    private static readonly int[] Clients = [1, 16, 64, 256];
+    private static readonly int[] Clients = [1, 64];
     private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Measured = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Measured = TimeSpan.FromSeconds(2);
 
     public static async Task RunAsync(TextWriter output, CancellationToken cancel)
     {
@@ -36,7 +37,7 @@ internal static class ClusterCommand
 
         var both = await FloorAndEccAsync(cancel).ConfigureAwait(false);
         output.WriteLine(
-            $"Floor (a third of one node's of {ElementBytes} B) and ECC, {Clients[^1]} clients: {both}.");
+            $"Floor (a third of one node's of {ElementBytes} B) and ECC, {FloorClients} clients: {both}.");
     }
 
     // The floor is what the transport allows ECC's gets; docs/design/ecc.md says why.
@@ -53,7 +54,7 @@ internal static class ClusterCommand
             .ConfigureAwait(false);
 
         async Task<double> GetsAsync(BenchmarkCluster cluster, int countAsOne) =>
-            (await ClosedLoop.RunAsync(cluster.Client, Clients[^1], Warmup, Measured, keys.PrepareGet)
+            (await ClosedLoop.RunAsync(cluster.Client, FloorClients, Warmup, Measured, keys.PrepareGet)
                 .WaitAsync(cancel).ConfigureAwait(false)).PerSecond / countAsOne;
     }
 

@@ -12,7 +12,7 @@ internal static class LinksCommand
     private const int ValueBytes = 1024;
     private const int Rounds = 5;
     private const int EchoRoundTrips = 10_000;
-    private static readonly int[] InFlight = [1, 16, 64];
+    private static readonly int[] InFlight = [1, 64];
     private static readonly int[] DelayMicros = [200, 500, 1_000, 5_000, 20_000];
     private static readonly TimeSpan Warmup = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Measured = TimeSpan.FromSeconds(0.5);

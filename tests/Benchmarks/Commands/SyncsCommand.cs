@@ -11,7 +11,7 @@ namespace Testbed.Benchmarks.Commands;
 internal static class SyncsCommand
 {
     private const int Records = 1_000;
-    private const int Rounds = 11;
+    private const int Rounds = 5;
     private static readonly TimeSpan Warmup = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Measured = TimeSpan.FromSeconds(0.6);
     private static readonly ClosedLoopKeys Keys = ClosedLoopKeys.Make(Records, BenchmarkData.Bytes(1024));

@@ -16,10 +16,10 @@ namespace Testbed.Benchmarks.Commands;
 /// </summary>
 internal static class TailCommand
 {
-    private const int Turns = 20;
+    private const int Turns = 5;
     private const int KnownTailTurns = 3;
     private const int Rate = 2_000;
-    private const int Seconds = 6;
+    private const int Seconds = 3;
     private const int ValueBytes = 1024;
 
     private static readonly (LatencyPoint Point, double Share)[] Points =

@@ -22,13 +22,6 @@ internal static class RedisServer
     public static IReadOnlyList<string> Command(string address) =>
         [Server, "--port", PortOf(address), "--bind", "127.0.0.1", "--save", ""];
 
-    /// <summary>Our rate of gets beside that of Redis's own benchmark, pipelined on one connection.</summary>
-    public static Task<InTurns> BesideAsync(
-        Func<Task<double>> ours, int records, int valueBytes, int inFlight, CancellationToken cancel) =>
-        WithRecordsAsync(records, valueBytes, address => InTurns.MeasureAsync(ours, async () =>
-            (await BenchmarkAsync(address, $"-t get -n 1000000 -r {records} -P {inFlight}", cancel)
-                .ConfigureAwait(false)).PerSecond), cancel);
-
     /// <summary>Has a server, which holds the records of its own benchmark, for as long as it is used.</summary>
     public static async Task<T> WithRecordsAsync<T>(
         int records, int valueBytes, Func<string, Task<T>> use, CancellationToken cancel)

@@ -4,7 +4,7 @@ using Testbed.Tests.Unit.Architecture;
 namespace Testbed.Tests.Unit.Benchmarks;
 
 /// <summary>
-/// <c>take.sh</c> puts what benchmarks print into docs/design/benchmarks.md. They take an hour, so scripts that
+/// <c>take.sh</c> puts what benchmarks print into docs/design/benchmarks.md. They take minutes, so scripts that
 /// print at once stand in their place.
 /// </summary>
 [Slow]
@@ -13,25 +13,22 @@ public sealed class TakeTests : IDisposable
     private const string Before = "Taken long ago.";
     private const string OldFigures = "    old figures";
 
-    private const string Harness = """
-        printf 'ECC takes more\nworkload a, which the page leaves out\n\nratio = what explains a table\n'
-        """;
-
     private const string Dotnet = """
         case "$*" in
           *machine) printf 'load  0\n\na machine\n' ;;
-          *codec) [ -z "${FAILS-}" ] || exit 1; printf 'load  0\n\ncode  GB/s\na        1\n' ;;
+          *adapters) printf 'load  0\n\nresp get 2\nresp put 1\n' ;;
+          *links) [ -z "${FAILS-}" ] || exit 1; printf 'load  0\n\ncode  GB/s\na        1\n' ;;
         esac
         """;
 
-    private const string Tls = """
-            harness compare --systems ecc --side "ecc tls=true" --workload a --budget 2m
+    private const string Adapters = """
+            dotnet run -c Release --project tests/Benchmarks -- adapters
 
-            ECC takes more
+            resp get 2
         """;
 
-    private const string Codec = """
-            dotnet run -c Release --project tests/Benchmarks -- codec
+    private const string Links = """
+            dotnet run -c Release --project tests/Benchmarks -- links
 
             code  GB/s
             a        1
@@ -47,7 +44,6 @@ public sealed class TakeTests : IDisposable
         Write("tests/Benchmarks/take.sh", File.ReadAllText(Script));
         Write("docs/design/benchmarks.md", Page(Before, OldFigures, OldFigures));
         Write("tests/Benchmarks/README.md", "<!-- take isal -->\n\n<!-- end -->\n");
-        WriteProgram("harness.sh", Harness);
         WriteProgram("bin/dotnet", Dotnet);
         WriteProgram("bin/git", "[ \"$1\" != rev-parse ] || echo abc1234");
     }
@@ -58,24 +54,24 @@ public sealed class TakeTests : IDisposable
     public async Task Metrics_stand_in_their_section_and_what_all_share_at_the_top()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "take.sh needs Linux");
-        var (code, said) = await TakeAsync("codec");
+        var (code, said) = await TakeAsync("links");
         Assert.True(code == 0, said);
         var taken = Taken();
         Assert.EndsWith(" at commit abc1234, beside other work: a machine.", taken, StringComparison.Ordinal);
-        Assert.Equal(Page(Before, OldFigures, $"{Codec}\n\n{taken}"), Read("docs/design/benchmarks.md"));
+        Assert.Equal(Page(Before, OldFigures, $"{Links}\n\n{taken}"), Read("docs/design/benchmarks.md"));
 
-        (code, said) = await TakeAsync("tls codec");
+        (code, said) = await TakeAsync("adapters links");
         Assert.True(code == 0, said);
-        Assert.Equal(Page(Taken(), Tls, Codec), Read("docs/design/benchmarks.md"));
+        Assert.Equal(Page(Taken(), Adapters, Links), Read("docs/design/benchmarks.md"));
     }
 
     [Fact]
     public async Task A_command_that_fails_leaves_the_old_metrics()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "take.sh needs Linux");
-        var (code, said) = await TakeAsync("codec", fails: true);
+        var (code, said) = await TakeAsync("links", fails: true);
         Assert.Equal(1, code);
-        Assert.Contains("failed: codec", said, StringComparison.Ordinal);
+        Assert.Contains("failed: links", said, StringComparison.Ordinal);
         Assert.Equal(Page(Before, OldFigures, OldFigures), Read("docs/design/benchmarks.md"));
     }
 
@@ -83,9 +79,9 @@ public sealed class TakeTests : IDisposable
     public async Task A_section_that_is_none_is_refused_with_the_names_of_all()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "take.sh needs Linux");
-        var (code, said) = await TakeAsync("codex");
+        var (code, said) = await TakeAsync("lynx");
         Assert.Equal(1, code);
-        Assert.Equal("take: there is no section 'codex'; choose from tls codec isal\n", said);
+        Assert.Equal("take: there is no section 'lynx'; choose from adapters links isal\n", said);
     }
 
     [Fact]
@@ -100,7 +96,7 @@ public sealed class TakeTests : IDisposable
                 .Select(line => line.Split(' ')[word]);
     }
 
-    private static string Page(string top, string tls, string codec) => $"""
+    private static string Page(string top, string adapters, string links) => $"""
         # Benchmarks
 
         <!-- taken -->
@@ -109,17 +105,17 @@ public sealed class TakeTests : IDisposable
 
         <!-- end -->
 
-        <!-- take tls -->
+        <!-- take adapters -->
 
-        {tls}
+        {adapters}
 
         <!-- end -->
 
         Words between.
 
-        <!-- take codec -->
+        <!-- take links -->
 
-        {codec}
+        {links}
 
         <!-- end -->
 
