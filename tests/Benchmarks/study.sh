@@ -1,13 +1,15 @@
 #!/usr/bin/env bash
-# Regenerates the data, charts and tables of docs/STUDY.md and the README, in about an hour. It needs Linux, gcc or
-# clang, and an otherwise idle machine.
+# Regenerates the data, chart and tables of docs/STUDY.md and the README, in about half an hour. It needs Linux, gcc or
+# clang, a Docker engine, 8 GB of memory and an otherwise idle machine.
 #
-# The runs are kept in artifacts/study, so the same command resumes after an interruption. Remove that directory to
-# measure another build.
+#   [HARNESS=PROGRAM TESTBED_NODE_PROGRAM=PROGRAM] study.sh [MINUTES]
+#
+# No comparison starts after MINUTES. The two variables name a finished build; without them the work tree is built.
+# The build and the runs are kept in artifacts/study, so the same command resumes after an interruption. Remove that
+# directory to measure another build.
 set -u -o pipefail
-cd "$(dirname "$0")/../.." || exit 1
+shopt -s nullglob
 trap 'exit 130' INT TERM
-runs=artifacts/study
 void=4 # the harness's exit code
 
 fail() {
@@ -15,107 +17,145 @@ fail() {
   exit 1
 }
 
+[[ $# -le 1 && ${1:-1} =~ ^[1-9][0-9]*$ ]] || fail "the only argument is a time limit in minutes, such as 30"
+limit=$((${1:-1440} * 60))
+root=$(realpath "$(dirname "$0")/../..")
+study=$root/artifacts/study
+build=$study/build
+attempt=$study/attempt
+failed=()
+
 declare -A side=(
   [raft]='raft'
   [raft-lease]='raft reads=lease'
-  [raft-3]='raft nodes=3'
-  [raft-grpc]='raft transport=grpc'
   [ecc]='ecc'
-  [ecc-3]='ecc code=3,2'
   [ecc-copies]='ecc code=5,1'
-  [ecc-grpc]='ecc transport=grpc'
 )
 
-# cell QUESTION-WORKLOAD[-SETTING] SIDE,SIDE[,...] OPTION...: makes one comparison. A side may have options of its own.
-# Only a VOID cell is measured once more, so no result decides which runs are kept.
+# Copies the programs, so that an edit in the work tree cannot change the build in the middle of the study.
+keep_build() {
+  local harness=${HARNESS:-} node=${TESTBED_NODE_PROGRAM:-}
+  local trial=(run --cluster docker --records 100 --rate max --warmup 0s --duration 1s --no-report --quiet)
+  rm -rf "$attempt"
+  if [ -z "$harness" ]; then
+    command -v gcc clang >/dev/null || fail "the nodes are compiled with Native AOT; install gcc or clang"
+    harness=$root/harness/bin/Release/net10.0/harness
+    node=$root/artifacts/native/testbed-node
+    env -u TESTBED_NODE_PROGRAM "$root/harness.sh" "${trial[@]}" --results "$attempt" || fail "a trial in Docker failed"
+  fi
+
+  [[ -x $harness && -x $node ]] || fail "'$harness' and '$node' must be the harness and a node built with Native AOT"
+  rm -rf "$attempt"
+  mkdir -p "$study"
+  { cp -a "$(dirname "$(realpath "$harness")")" "$attempt" && cp "$node" "$attempt/native-node"; } || exit 1
+  mv "$attempt" "$build"
+}
+
+# usable_pairs CELL SIDES: counts the pairs whose runs are all VALID and undisturbed. StudyCell uses the same rule.
+usable_pairs() {
+  local count=0 batch runs first run
+  for batch in "$1"/*/; do
+    runs=("$batch"2*/summary.json)
+    for ((first = 0; first + $2 <= ${#runs[@]}; first += $2)); do
+      for run in "${runs[@]:first:$2}"; do
+        if ! grep -qi '^  "verdict": "valid"' "$run" || grep -q '"spans": \[$' "$run"; then
+          continue 2
+        fi
+      done
+      count=$((count + 1))
+    done
+  done
+  echo "$count"
+}
+
+# cell QUESTION-WORKLOAD[-SETTING] PAIRS SIDE,SIDE[,...] OPTION...: compares the sides, each with its options.
+# It then makes up for disturbed and VOID pairs, at most three times, until the cell has twice PAIRS in all. No measured
+# value decides which runs are made or used.
 cell() {
-  local name=$1 attempt=$runs-attempt begun sides each label options code
-  [ ! -d "$runs/$name" ] || return 0
-  IFS=, read -ra sides <<<"$2"
-  shift 2
+  local name=$1 wanted=$2 directory=$study/cells/$1 sides each label options batch made missing allowed begun code
+  IFS=, read -ra sides <<<"$3"
+  shift 3
   for each in "${sides[@]}"; do
     read -r label options <<<"$each"
     set -- "$@" --side "${side[$label]} $options label=$label as=$label"
   done
 
-  for _ in first second; do
+  for batch in 1 2 3 4; do
+    [ ! -d "$directory/$batch" ] || continue
+    made=("$directory"/*/2*/)
+    missing=$((wanted - $(usable_pairs "$directory" ${#sides[@]})))
+    allowed=$((2 * wanted - ${#made[@]} / ${#sides[@]}))
+    ((missing <= allowed)) || missing=$allowed
+    ((missing > 0 && SECONDS < limit)) || return 0
+
     begun=$SECONDS
     rm -rf "$attempt"
-    mkdir -p "$attempt" "$runs"
-    ./harness.sh compare --workload "$(cut -d- -f2 <<<"$name")" --seed 1 --no-report \
-      --results "$attempt" "$@" >"$attempt/log" 2>&1
+    mkdir -p "$attempt"
+    TESTBED_NODE_PROGRAM=$build/native-node "$build/harness" compare --workload "$(cut -d- -f2 <<<"$name")" \
+      --repeat "$missing" --seed $((100 * batch)) --no-report --results "$attempt" "$@" >"$attempt/log" 2>&1
     code=$?
-    echo "$(date +%T)  $name: $((SECONDS - begun)) s, exit code $code"
-
-    # A sweep of rates is meant to end in VOID runs: the rates that a store does not sustain.
-    if [[ $code = 0 || ($code = "$void" && $name = rates-*) ]]; then
-      mv "$attempt" "$runs/$name"
+    if [[ $code != 0 && $code != "$void" ]]; then
+      mv -T "$attempt" "$(mktemp -d "$study/failed-$name-XXX")"
+      echo "$(date +%T)  $name: failed with exit code $code"
+      failed+=("$name")
       return
     fi
 
-    [ "$code" = "$void" ] || break
+    mkdir -p "$directory"
+    mv "$attempt" "$directory/$batch"
+    echo "$(date +%T)  $name: $((SECONDS - begun)) s, $(usable_pairs "$directory" ${#sides[@]}) of $wanted pairs usable"
   done
-
-  fail "the cell $name failed; see $attempt/log"
 }
 
-[ $# = 0 ] || fail "this script takes no arguments"
-command -v gcc clang >/dev/null || fail "the nodes are compiled with Native AOT; install gcc or clang"
+[ -d "$build" ] || keep_build
 
-# The CSV files do not hold these settings: docs/STUDY.md, the README and the labels of tables and charts repeat them.
-brief=(--warmup 2s --duration 5s --repeat 4)
-delayed=("${brief[@]}" --records 10000 --rate 1000)
-cell slow-a 'raft fault=slow-link:follower@0s delay 4ms,ecc fault=slow-link:any@0s delay 4ms' "${delayed[@]}"
+# The CSV files do not hold these settings: docs/STUDY.md, the README and the labels of the tables repeat them.
+killed='raft kill-role=leader,ecc'
+kills=(--records 100000 --warmup 1s --duration 8s --kill 2 --kill-at 1s --restart-at 3s)
+large=(--records 61000 --value-size 16KiB --rate 1000 --warmup 1s --duration 14s)
+large+=(--kill 2 --kill-at 500ms --restart-at 2s)
+peak=(--rate max --clients 256 --warmup 1s --duration 2s)
+
+# Five nodes get half a CPU in all, which leaves the client more than it needs. A throttled node waits up to 90 ms, far
+# less than an election timeout. The quota also slows loading and the final read, so there are few records.
+quota=("${peak[@]}" --records 1000 --cluster docker --node-cpus 0.1)
+
+# Cold ECC nodes answer late, so some records are loaded narrow. The warm-up outlasts their widening.
+short=(--records 250 --warmup 1s --duration 1500ms)
+limited=("${short[@]}" --rate max --fault 'slow-link:all@0s node-rate 12500KB')
+
+# The README's rows come first, so that an interruption loses the least.
+cell healthy-a 5 raft,ecc --records 100000 --warmup 1s --duration 3s
+cell kills-a 6 "$killed" "${kills[@]}"
+cell peak-a 6 raft,ecc "${peak[@]}" --records 10000
+cell quota-a 4 raft,ecc,ecc-copies "${quota[@]}"
+cell bandwidth-a-1KiB 4 raft,ecc,ecc-copies "${limited[@]}"
+
+cell quota-b 3 raft,ecc,ecc-copies "${quota[@]}"
+
+# Uniform keys, so that each is rewritten about ten times after the slow nodes are detected.
+rewritten=(--records 250 --warmup 1s --duration 3500ms --property requestdistribution=uniform)
+cell slow-a-one 3 'raft fault=slow-link:follower@0s delay 4ms,ecc fault=slow-link:any@0s delay 4ms' "${rewritten[@]}"
+cell slow-a-two 3 raft,ecc "${rewritten[@]}" --fault 'slow-link:n0@0s delay 4ms' --fault 'slow-link:n1@0s delay 4ms'
+
+cell kills-b 3 "$killed" "${kills[@]}"
+cell large-a 3 "$killed" "${large[@]}"
+cell large-b 3 "$killed" "${large[@]}"
+cell peak-b 3 raft,ecc "${peak[@]}" --records 10000
+
+cell bandwidth-a-16KiB 3 raft,ecc,ecc-copies "${limited[@]}" --value-size 16KiB
+cell bandwidth-a-128B 3 raft,ecc "${limited[@]}" --value-size 128
+cell bandwidth-b-16KiB 3 raft,ecc "${limited[@]}" --value-size 16KiB
 
 # Delays add up between two slowed nodes. Raft uses only its leader's links, and ECC only its client's, so these faults
 # put the same delay on every link in use.
-cell delay-a 'raft fault=slow-link:leader@0s delay 1ms,ecc fault=slow-link:all@0s delay 1ms' "${delayed[@]}"
+delayed='raft fault=slow-link:leader@0s delay 1ms,ecc fault=slow-link:all@0s delay 1ms'
+cell delay-a 3 "$delayed" --records 250 --warmup 1s --duration 2500ms --rate 1000
+cell saturated-a-64KiB 3 raft,ecc "${short[@]}" --value-size 64KiB --rate max
+cell lease-a 3 raft-lease,ecc "${short[@]}"
+cell pause-a 3 'raft fault=pause:leader@200ms,ecc fault=pause:any@200ms' "${short[@]}" --timeout 3s
 
-# The nodes of Raft need 6 GB for the first of these cells.
-cell large-a raft,ecc "${brief[@]}" --value-size 16KiB --records 61000 --rate 1000
-cell saturated-a-64KiB raft,ecc "${brief[@]}" --value-size 64KiB --records 1000 --rate max
-
-main=(--records 100000 --warmup 2s --repeat 4)
-kills=("${main[@]}" --duration 15s --kill 2)
-rebuilding='ecc rebuild-rate=400MiB' # the limit of Raft's snapshots
-for w in a b; do
-  cell "healthy-$w" raft,ecc "${main[@]}" --duration 10s
-  cell "kills-$w" "raft kill-role=leader,$rebuilding" "${kills[@]}"
-  cell "peak-$w" raft,ecc "${main[@]}" --duration 5s --rate max --clients 256
-done
-
-cell follower-a "raft kill-role=follower,$rebuilding" "${kills[@]}"
-
-# Cold ECC nodes answer late, so some records are loaded narrow. The warm-up outlasts their widening.
-small=(--records 500)
-rates=("${small[@]}" --clients 256 --warmup 800ms --duration 2s --repeat 3)
-
-# The last rate must overload both stores, so a faster machine needs higher ones.
-cell rates-a raft,ecc "${rates[@]}" --vary rate=2000,16000,32000,64000,128000
-cell rates-b raft,ecc "${rates[@]}" --vary rate=2000,16000,32000,64000,128000,256000
-
-# A sliced cell has two sides: more idle clusters would disturb the one whose turn it is. A soak round would take a
-# third of its time. The records and rates of large values leave two CPUs about half idle.
-sliced=(--warmup 800ms --soak 0s --budget 40s)
-slower=(--warmup 800ms --soak 0s --budget 55s) # an interval needs three pairs
-cell short-a raft,ecc "${small[@]}" "${sliced[@]}"
-cell size-a-16KiB raft,ecc "${sliced[@]}" --value-size 16KiB --records 250 --rate 1000
-cell size-a-64KiB raft,ecc "${sliced[@]}" --value-size 64KiB --records 100 --rate 400
-cell size-a-256KiB raft,ecc "${slower[@]}" --value-size 256KiB --records 64 --rate 150
-cell lease-a raft-lease,ecc "${small[@]}" "${sliced[@]}"
-cell fsync-a raft,ecc "${small[@]}" "${slower[@]}" --durability fsync --rate 500
-cell grpc-a raft-grpc,ecc-grpc "${small[@]}" "${slower[@]}" --rate 1000
-cell transport-a raft,raft-grpc "${small[@]}" "${slower[@]}" --rate 1000
-
-cell three-a raft-3,ecc,ecc-3 --records 100000 --warmup 2s --duration 2s --repeat 3
-
-whole=(--warmup 1500ms --duration 1500ms --repeat 4)
-cell pause-a 'raft fault=pause:leader@200ms,ecc fault=pause:any@200ms' "${small[@]}" "${whole[@]}" --timeout 3s
-
-limited=(--rate max --fault 'slow-link:all@0s node-rate 12500KB' --records 250 "${whole[@]}")
-cell bandwidth-a-128B raft,ecc "${limited[@]}" --value-size 128
-cell bandwidth-a-1KiB raft,ecc "${limited[@]}"
-cell bandwidth-a-16KiB raft,ecc,ecc-copies "${limited[@]}" --value-size 16KiB
-cell bandwidth-b-16KiB raft,ecc "${limited[@]}" --value-size 16KiB
-
-dotnet run -c Release -p:RunAnalyzers=false --project tests/Benchmarks -- study "$runs"
+((SECONDS < limit)) || echo "study: the time limit has passed; the same command measures what is missing" >&2
+cd "$root" || exit 1
+dotnet run -c Release -p:RunAnalyzers=false --project tests/Benchmarks -- study "$study/cells" || exit 1
+[ ${#failed[@]} = 0 ] || fail "these cells failed: ${failed[*]}; see the logs in $study/failed-*"

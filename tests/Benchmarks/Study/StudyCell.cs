@@ -1,66 +1,79 @@
 using System.Globalization;
+using Testbed.Faults;
 using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Benchmarks.Study;
 
-/// <summary>The runs of one comparison that <c>study.sh</c> made, by the label of their side, oldest first.</summary>
-internal sealed record StudyCell(string Name, ILookup<string, RunData> Sides)
+/// <summary>The runs that <c>study.sh</c> made for one question.</summary>
+/// <param name="Pairs">Consecutive runs, one for each side, oldest first. A VOID run can cut a pair short.</param>
+internal sealed record StudyCell(string Name, IReadOnlyList<RunData[]> Pairs)
 {
     private static readonly (string Candidate, string Baseline)[] Compared =
-    [
-        ("ecc", "raft"), ("ecc", "raft-lease"), ("ecc", "raft-3"), ("ecc-3", "raft-3"), ("ecc-copies", "raft"),
-        ("ecc", "ecc-copies"), ("raft-grpc", "raft"), ("ecc-grpc", "raft-grpc"),
-    ];
+        [("ecc", "raft"), ("ecc", "raft-lease"), ("ecc-copies", "raft"), ("ecc", "ecc-copies")];
 
-    private string Workload => Name.Split('-')[1];
+    public IEnumerable<RunData> AllRuns => Pairs.SelectMany(pair => pair);
 
-    /// <summary>It gives curves, where the other cells give ratios.</summary>
-    private bool VariesRate => Sides.First().DistinctBy(run => run.Manifest.OfferedRate).Count() > 1;
+    private int SideCount => AllRuns.DistinctBy(SideOf).Count();
 
+    /// <summary>Loads a cell's directory, which has a subdirectory for each comparison.</summary>
     public static StudyCell Load(string directory)
     {
-        // A run's name begins with its date. Trial rounds and replaced runs lie in the comparison's own directory.
-        var runs = Directory.GetDirectories(directory, "2*").Order(StringComparer.Ordinal).Select(RunData.Load);
-        return new StudyCell(Path.GetFileName(directory), runs.ToLookup(run => run.Manifest.Labels[0]));
+        // A run's name begins with its date. Runs that the harness replaced are in other directories.
+        var batches = Directory.GetDirectories(directory).Order(StringComparer.Ordinal)
+            .Select(batch => Directory.GetDirectories(batch, "2*").Order(StringComparer.Ordinal))
+            .Select(runs => runs.Select(RunData.Load).ToList())
+            .ToList();
+        var sides = batches.SelectMany(runs => runs).DistinctBy(SideOf).Count();
+        return new StudyCell(Path.GetFileName(directory), [.. batches.SelectMany(runs => runs.Chunk(sides))]);
     }
 
     public IEnumerable<RatioRow> Ratios() => Compared
-        .Where(pair => !VariesRate && Sides.Contains(pair.Candidate) && Sides.Contains(pair.Baseline))
-        .SelectMany(pair => Compare(pair.Candidate, pair.Baseline));
+        .Where(sides => UsedRunsOf(sides.Candidate).Count > 0 && UsedRunsOf(sides.Baseline).Count > 0)
+        .SelectMany(sides => Compare(sides.Candidate, sides.Baseline));
 
     public IEnumerable<StudyRunRow> Runs() =>
-        from side in Sides
-        from run in side
+        from pair in Pairs.Index()
+        from run in pair.Item
         let findings = new Findings(run)
         select new StudyRunRow(
-            Name, side.Key, run.Manifest.StartedUtc, (long)run.Manifest.Seed, run.Summary.Slices is not null,
-            findings.Disturbed.Count > 0, run.Summary.Disturbance?.StolenCpus, findings.Attempted,
-            findings.Attempted - findings.Good, run.Summary.Verdict.ToString().ToUpperInvariant());
+            Name, pair.Index + 1, SideOf(run), run.Manifest.StartedUtc, (long)run.Manifest.Seed, IsUsable(pair.Item),
+            run.Summary.IsDisturbed, run.Summary.Disturbance?.StolenCpus, findings.Attempted,
+            findings.Attempted - findings.Good, LoadAfterCatchUp(findings),
+            run.Summary.Verdict.ToString().ToUpperInvariant());
 
-    public IEnumerable<CurveRow> Rates() =>
-        from side in Sides
-        where VariesRate
-        from rate in side.GroupBy(run => run.Manifest.OfferedRate!.Value).OrderBy(runs => runs.Key)
-        select RowOf(side.Key, rate);
-
-    public Findings FirstRunOf(string side) => new(Sides[side].First());
-
-    private CurveRow RowOf(string side, IGrouping<double, RunData> rate)
+    /// <summary>Draws the timeline of <c>compare</c> from the usable pairs. Returns null if there are none.</summary>
+    public Chart? Timeline()
     {
-        var valid = rate.Where(run => run.Summary.Verdict == VerdictKind.Valid).ToList();
-        var isSustained = 2 * valid.Count > rate.Count();
-        double? Median(string operation, LatencyPoint point)
+        if (!Pairs.Any(IsUsable))
         {
-            var values = valid.Select(run => point.Of(new Findings(run).Of(PhaseNames.Measured, operation)!));
-            return isSustained ? Rounded(Quantiles.Median([.. values.OfType<double>()])) : null;
+            return null;
         }
 
-        return new CurveRow(
-            Workload, side, rate.Key, isSustained, Median("read", LatencyPoint.P50), Median("read", LatencyPoint.P99),
-            Median("update", LatencyPoint.P50), Median("update", LatencyPoint.P99));
+        return ComparisonTimeline.Of(
+            new ComparisonModel(UsedRunsOf("raft"), UsedRunsOf("ecc"), new ComparisonRules(), ("Raft", "ECC")));
     }
+
+    private static string SideOf(RunData run) => run.Manifest.Labels[0];
+
+    private static double? LoadAfterCatchUp(Findings run)
+    {
+        var end = run.Clock.Nanos(0) + run.Run.Summary.MeasuredNs;
+        var kills = run.Run.Summary.Faults.Where(fault => fault.Kind == FaultKinds.Kill.Name);
+        var caughtUp = kills.Max(kill => kill.CaughtUpNs);
+        return caughtUp is { } nanos ? Rounded((end - nanos) / 1e9) : null;
+    }
+
+    private static double Rounded(double value) =>
+        double.Parse(value.ToString("G4", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
+
+    /// <summary>Applies the rule by which <c>study.sh</c> counts pairs. It ignores every measured value.</summary>
+    private bool IsUsable(RunData[] pair) => pair.Length == SideCount
+        && Array.TrueForAll(pair, run => run.Summary is { Verdict: VerdictKind.Valid, IsDisturbed: false });
+
+    private List<RunData> UsedRunsOf(string side) =>
+        [.. Pairs.Where(IsUsable).SelectMany(pair => pair).Where(run => SideOf(run) == side)];
 
     private IEnumerable<RatioRow> Compare(string candidate, string baseline)
     {
@@ -70,10 +83,10 @@ internal sealed record StudyCell(string Name, ILookup<string, RunData> Sides)
         }
 
         var comparison = new ComparisonModel(
-            [.. Sides[baseline]], [.. Sides[candidate]], new ComparisonRules(), (baseline, candidate));
+            UsedRunsOf(baseline), UsedRunsOf(candidate), new ComparisonRules(), (baseline, candidate));
         foreach (var outcome in comparison.Compare(StudyMetrics.For(comparison)))
         {
-            if (outcome is not { Ratio: not null, CandidateMedian: { } ofCandidate, BaselineMedian: { } ofBaseline })
+            if (outcome is not { Ratio: not null, CandidateValue: { } ofCandidate, BaselineValue: { } ofBaseline })
             {
                 continue;
             }
@@ -96,8 +109,5 @@ internal sealed record StudyCell(string Name, ILookup<string, RunData> Sides)
         }
     }
 
-    private IEnumerable<ulong> SeedsOf(string side) => Sides[side].Select(run => run.Manifest.Seed);
-
-    private static double Rounded(double value) =>
-        double.Parse(value.ToString("G4", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
+    private IEnumerable<ulong> SeedsOf(string side) => UsedRunsOf(side).Select(run => run.Manifest.Seed);
 }

@@ -4,7 +4,7 @@ using Testbed.Results;
 
 namespace Testbed.Benchmarks.Study;
 
-/// <summary>Turns the runs of <c>study.sh</c> into the data, pictures and tables of docs/STUDY.md.</summary>
+/// <summary>Turns the runs of <c>study.sh</c> into the data, chart and tables of docs/STUDY.md.</summary>
 internal static partial class StudyCommand
 {
     public const string DataDirectory = "docs/study";
@@ -18,8 +18,7 @@ internal static partial class StudyCommand
             Import(directory);
         }
 
-        var ratios = Read<RatioRow>("ratios.csv");
-        Paint(SizesChart.Draw(ratios), RatesChart.Draw(Read<CurveRow>("rates.csv")));
+        var ratios = CsvRows.Read<RatioRow>(Path.Combine(DataDirectory, "ratios.csv"));
         EditPages(new StudyTables(ratios).Update);
         output.WriteLine("See: git diff docs. StudyTests names the sentences that the data do not support.");
     }
@@ -32,16 +31,18 @@ internal static partial class StudyCommand
         var ratios = cells.SelectMany(cell => cell.Ratios()).ToList();
         Directory.CreateDirectory(DataDirectory);
         Replace("ratios.csv", ratios);
-        Replace("rates.csv", cells.SelectMany(cell => cell.Rates()));
         Replace("runs.csv", cells.SelectMany(cell => cell.Runs()));
 
         // Only the runs know their course over time, their commit and their machine.
-        var kills = cells.Single(cell => cell.Name == "kills-a");
-        Paint(KillsChart.Draw(kills.FirstRunOf("raft"), kills.FirstRunOf("ecc")));
+        if (cells.Find(cell => cell.Name == "kills-a")?.Timeline() is { } timeline)
+        {
+            // The chart's own title would judge the stall by other intervals than the tables do.
+            var chart = timeline with { Name = "kills", Title = "Two kills; in Raft, both hit the leader" };
+            ChartPainter.Write(new PngRenderer(), [chart], DataDirectory);
+        }
+
         EditPages(page => TakenLine().Replace(page, _ => taken));
     }
-
-    private static void Paint(params Chart[] charts) => ChartPainter.Write(new PngRenderer(), charts, DataDirectory);
 
     private static void EditPages(Func<string, string> edit)
     {
@@ -52,8 +53,6 @@ internal static partial class StudyCommand
         }
     }
 
-    private static IReadOnlyList<T> Read<T>(string name) => CsvRows.Read<T>(Path.Combine(DataDirectory, name));
-
     private static void Replace<T>(string name, IEnumerable<T> rows)
     {
         var path = Path.Combine(DataDirectory, name);
@@ -63,7 +62,7 @@ internal static partial class StudyCommand
 
     private static string Taken(List<StudyCell> cells)
     {
-        var runs = cells.SelectMany(cell => cell.Sides).SelectMany(side => side).ToList();
+        var runs = cells.SelectMany(cell => cell.AllRuns).ToList();
         if (runs.DistinctBy(run => (run.Manifest.Commit, run.Manifest.NodeSource)).Count() != 1)
         {
             throw new InvalidOperationException("the runs are not of one build; remove them and measure again");

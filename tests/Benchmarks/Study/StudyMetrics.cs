@@ -1,3 +1,4 @@
+using System.Globalization;
 using Testbed.Faults;
 using Testbed.Judging;
 using Testbed.Reports;
@@ -17,15 +18,20 @@ internal static class StudyMetrics
     public const string Sent = "sent_bytes_per_op";
     public const string StallAtKill = "stall_at_kill_us";
     public const string CatchUp = "catch_up_us";
+    public const string PeakStored = "peak_stored_per_logical";
+    public const string QuotaShare = "busiest_node_quota_share";
+    public const string MachineShare = "machine_busy_share";
+    public const string ClientCpus = "client_cpus";
 
     private static readonly string[] OfComparisons =
     [
-        Metrics.TotalCpu, Metrics.NodeCpu, Metrics.GeneratorCpu, Metrics.Goodput, ReadP50, ReadP99, UpdateP50,
-        UpdateP99, "read_stall_us", WriteStall, Sent, Metrics.StoredTotal, Metrics.Memory,
+        Metrics.TotalCpu, Metrics.NodeCpu, Metrics.BusiestNodeCpu, Metrics.GeneratorCpu, Metrics.Goodput, ReadP50,
+        ReadP99, UpdateP50, UpdateP99, "read_stall_us", WriteStall, Sent, Metrics.StoredTotal, Metrics.Memory,
     ];
 
     public static IEnumerable<Metric> For(ComparisonModel comparison)
     {
+        var peakStored = Own(PeakStored, run => run.Run.Summary.Bytes.PeakStoredPerLogical);
         if (comparison.Baseline[0].Faults.Any(fault => fault.Kind == FaultKinds.SlowLink.Name))
         {
             if (comparison.Baseline[0].Run.Manifest.OfferedRate is null)
@@ -38,6 +44,7 @@ internal static class StudyMetrics
                 DelayedLatency(ReadP50, "read", LatencyPoint.P50),
                 DelayedLatency(ReadP90, "read", LatencyPoint.P90),
                 DelayedLatency(UpdateP50, "update", LatencyPoint.P50),
+                peakStored,
             ];
         }
 
@@ -46,7 +53,38 @@ internal static class StudyMetrics
             .. comparison.Metrics.Where(metric => OfComparisons.Contains(metric.Key)),
             Own(StallAtKill, run => LongestMicros(run, kill => kill.ReadStallNs, kill => kill.WriteStallNs)),
             Own(CatchUp, run => LongestMicros(run, kill => kill.CaughtUpNs - kill.HealedNs)),
+            peakStored,
+            Own(QuotaShare, ShareOfQuota),
+            Own(MachineShare, ShareOfMachine),
+            Own(ClientCpus, run => run.Run.Summary.Instrument?.CpuMicrosPerOperation * run.Goodput / 1e6),
         ];
+    }
+
+    /// <summary>Returns the share of its CPU quota that the busiest node used, or null without a quota.</summary>
+    private static double? ShareOfQuota(Findings run)
+    {
+        var option = run.Run.Manifest.Options.GetValueOrDefault("node_cpus");
+        if (!double.TryParse(option, CultureInfo.InvariantCulture, out var quota))
+        {
+            return null;
+        }
+
+        var seconds = run.Run.Summary.MeasuredNs / 1e9;
+        return run.Run.Summary.Nodes.Max(node => node.CpuSeconds) / (quota * seconds);
+    }
+
+    /// <summary>Returns the share of the machine's CPU time that was not idle during the measurement.</summary>
+    private static double? ShareOfMachine(Findings run)
+    {
+        var start = run.Clock.Nanos(0);
+        var end = start + run.Run.Summary.MeasuredNs;
+        var rows = run.Run.Cpu.Where(row => row.TNs - row.WindowNs >= start && row.TNs <= end).ToList();
+        if (rows.Count == 0)
+        {
+            return null;
+        }
+
+        return 1 - (rows.Sum(row => row.IdleCpus * row.WindowNs) / rows.Sum(row => row.Cpus * row.WindowNs));
     }
 
     /// <summary>Measures a latency once the links are delayed and the store has had time to adapt.</summary>

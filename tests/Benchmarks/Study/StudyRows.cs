@@ -15,6 +15,7 @@ internal enum Relation
 
 /// <summary>A row of <c>ratios.csv</c>: one metric of two sides in one cell.</summary>
 /// <param name="Sides">The candidate over the baseline, such as <c>ecc/raft</c>.</param>
+/// <param name="Candidate">The geometric mean, like the next two values, so that they agree.</param>
 /// <param name="Low">Null, like <paramref name="High"/>, where the pairs are too few for an interval.</param>
 [CsvRecord]
 internal sealed partial record RatioRow(
@@ -22,8 +23,8 @@ internal sealed partial record RatioRow(
     [CsvColumn("metric")] string Metric,
     [CsvColumn("sides")] string Sides,
     [CsvColumn("pairs")] int Pairs,
-    [CsvColumn("candidate_median")] double Candidate,
-    [CsvColumn("baseline_median")] double Baseline,
+    [CsvColumn("candidate")] double Candidate,
+    [CsvColumn("baseline")] double Baseline,
     [CsvColumn("ratio")] double Ratio,
     [CsvColumn("ratio_low")] double? Low,
     [CsvColumn("ratio_high")] double? High)
@@ -43,28 +44,19 @@ internal sealed partial record RatioRow(
 }
 
 /// <summary>A row of <c>runs.csv</c>: how one run was made, and the verdict on its history.</summary>
+/// <param name="IsUsed">True if the ratios include the run's pair.</param>
+/// <param name="LoadAfterCatchUp">Seconds from the last catch-up to the end of the load; null without kills.</param>
 [CsvRecord]
 internal sealed partial record StudyRunRow(
     [CsvColumn("cell")] string Cell,
+    [CsvColumn("pair")] int Pair,
     [CsvColumn("side")] string Side,
     [CsvColumn("started_utc")] string StartedUtc,
     [CsvColumn("seed")] long Seed,
-    [CsvColumn("sliced")] bool IsSliced,
+    [CsvColumn("used")] bool IsUsed,
     [CsvColumn("disturbed")] bool IsDisturbed,
     [CsvColumn("stolen_cpus")] double? StolenCpus,
     [CsvColumn("operations")] long Operations,
     [CsvColumn("not_ok")] long NotOk,
+    [CsvColumn("load_after_catch_up_s")] double? LoadAfterCatchUp,
     [CsvColumn("verdict")] string Verdict);
-
-/// <summary>A row of <c>rates.csv</c>: one side's median latencies at one offered rate.</summary>
-/// <param name="IsSustained">Most of its runs were VALID. Otherwise there are no latencies.</param>
-[CsvRecord]
-internal sealed partial record CurveRow(
-    [CsvColumn("workload")] string Workload,
-    [CsvColumn("side")] string Side,
-    [CsvColumn("offered_per_s")] double Offered,
-    [CsvColumn("sustained")] bool IsSustained,
-    [CsvColumn("read_p50_us")] double? ReadP50,
-    [CsvColumn("read_p99_us")] double? ReadP99,
-    [CsvColumn("update_p50_us")] double? UpdateP50,
-    [CsvColumn("update_p99_us")] double? UpdateP99);
