@@ -30,6 +30,9 @@ internal static class Metrics
     /// <summary>Client CPU. It is not a primary metric, but is always shown next to node CPU.</summary>
     public const string GeneratorCpu = "generator_cpu_us_per_op";
 
+    /// <summary>The busiest node limits the throughput if each node has its own CPUs.</summary>
+    public const string BusiestNodeCpu = "busiest_node_cpu_us_per_op";
+
     /// <summary>Node CPU is the least noisy metric, so this weight gives it about half of alpha.</summary>
     private const double NodeCpuAlphaWeight = 5;
 
@@ -56,6 +59,8 @@ internal static class Metrics
             "node_cpu_us_per_op", "CPU time of all nodes per operation", ThresholdUnit.Micros, MetricSource.Host,
             run => run.Bytes.CpuMicrosPerOperation) with { Also = [NodeCpu, "node-cpu"] })
             with { Name = "node-cpu", Topic = "CPU time", IsOfProcesses = true, AlphaWeight = NodeCpuAlphaWeight },
+        Lower(BusiestNodeCpu, "busiest node's CPU per op", BusiestNodeCpuMicros, Units.Micros)
+            with { IsOfProcesses = true },
         Lower(GeneratorCpu, "client CPU per operation", f =>
             f.Run.Summary.Instrument?.CpuMicrosPerOperation, Units.Micros) with { IsOfProcesses = true },
         Compared("sent_bytes_per_op", "bytes sent per operation", Units.Bytes, Whole(
@@ -147,7 +152,7 @@ internal static class Metrics
 
         int PlaceOf(Metric metric)
         {
-            int place = Array.IndexOf(keys, metric.Key == GeneratorCpu ? NodeCpu : metric.Key);
+            int place = Array.IndexOf(keys, metric.Key is BusiestNodeCpu or GeneratorCpu ? NodeCpu : metric.Key);
             return place >= 0 ? place : keys.Length + (metric.IsCounted ? 0 : 1);
         }
 
@@ -163,6 +168,21 @@ internal static class Metrics
     /// <summary>Returns node plus client CPU per operation, or null if either is unknown.</summary>
     private static double? TotalCpuMicros(Findings run) =>
         run.Run.Summary.Bytes.CpuMicrosPerOperation + run.Run.Summary.Instrument?.CpuMicrosPerOperation;
+
+    /// <summary>
+    /// Returns the busiest node's part of the node CPU per operation, or null if any node's CPU time is unknown. A
+    /// restarted node counts with all its processes.
+    /// </summary>
+    private static double? BusiestNodeCpuMicros(Findings run)
+    {
+        double?[] seconds = [.. run.Run.Summary.Nodes.Select(node => node.CpuSeconds)];
+        if (seconds.Contains(null) || seconds.Sum() == 0)
+        {
+            return null;
+        }
+
+        return run.Run.Summary.Bytes.CpuMicrosPerOperation * seconds.Max() / seconds.Sum();
+    }
 
     /// <summary>Returns the sum of each node's peak RSS, or null if any is unknown.</summary>
     private static double? NodesRssBytes(Findings run)

@@ -59,6 +59,11 @@ internal static class ShortComparison
             return metric.Round == RoundKind.Main || model.Stalls.Contains(outcome);
         }
 
+        if (metric.Key == Metrics.BusiestNodeCpu)
+        {
+            return model.Runs.Any(run => run.Run.Summary.Nodes.Count > 1);
+        }
+
         if (metric.Key is Metrics.GeneratorCpu or Metrics.Memory or Metrics.StoredTotal or RoundMetrics.CatchUp)
         {
             return true;

@@ -93,7 +93,8 @@ public sealed class CompareRunsTests : IDisposable
         Assert.Equal(["cpu_us_per_op", "goodput_per_s", "read_latency_p50_us", "read_latency_p99_us",
             "update_latency_p50_us", "update_latency_p99_us"],
             model.Outcomes.Where(o => o.Metric.IsPrimary).Select(o => o.Metric.Key));
-        Assert.Equal(model.FirstSight, model.Outcomes.Take(model.FirstSight.Count));
+        Assert.Equal(Metrics.BusiestNodeCpu, model.Outcomes[1].Metric.Key);
+        Assert.Equal(model.FirstSight, model.Outcomes.Where((_, i) => i != 1).Take(model.FirstSight.Count));
         Wording.Hold(CompareText.Headline(model));
         Wording.Hold(CompareText.Headline(Model(before, before)));
     }
@@ -227,6 +228,26 @@ public sealed class CompareRunsTests : IDisposable
     [InlineData("goodput<-100%", null)]
     public void A_rule_is_a_metric_and_a_change(string text, string? meant) =>
         Assert.Equal(meant, FailRule.Parse(text)?.ToString());
+
+    [Theory]
+    [InlineData(1.0, 30.0)]
+    [InlineData(7.0, 35.0)]
+    [InlineData(null, null)]
+    public void The_busiest_node_has_its_share_of_the_node_CPU_time_unless_a_node_was_not_measured(
+        double? secondsOfFirst, double? busiest)
+    {
+        RunData run = Run(0, 60);
+        double?[] seconds = [secondsOfFirst, 3, 1, 0.5, 0.5];
+        NodeTotals[] nodes = [.. run.Summary.Nodes.Select((node, i) => node with { CpuSeconds = seconds[i] })];
+        ComparisonModel model = Model([Run(1, 60)], [run with { Summary = run.Summary with { Nodes = nodes } }]);
+
+        Assert.Equal(busiest, model.Find(Metrics.BusiestNodeCpu)?.CandidateValue);
+        ComparisonRow written = ComparisonDocument.Rows(model).Single(row => row.Metric == Metrics.BusiestNodeCpu);
+        Assert.Equal(busiest, written.Candidate);
+
+        // A gate judges only primary metrics and checks.
+        Assert.True(model.Metrics.Single(m => m.Key == Metrics.BusiestNodeCpu) is { IsPrimary: false, Check: null });
+    }
 
     private static RunData Run(int seed, double cpu)
     {
