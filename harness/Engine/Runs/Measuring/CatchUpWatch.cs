@@ -7,6 +7,7 @@ namespace Testbed.Harness.Runs;
 internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan FirstPoll = TimeSpan.FromMilliseconds(10);
     private const long TimeoutNanos = 5_000_000_000;
 
     // The value is null until the node has caught up.
@@ -100,8 +101,16 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
         }
     }
 
+    /// <summary>
+    /// Returns the pause before the next poll: 4 % of the time so far, within limits. A fixed pause would either blur
+    /// a short catch-up or disturb a long one. External stores are polled slowly, since a probe may start a program.
+    /// </summary>
+    private TimeSpan PauseAfter(TimeSpan waited) => cluster.HasStorageMetrics
+        ? TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 25, FirstPoll.Ticks, Poll.Ticks)) : Poll;
+
     private async Task WatchAsync(int faultId, int node, long backNanos, CancellationToken cancel)
     {
+        var begun = clock.Time.GetTimestamp();
         try
         {
             // If a later fault takes the node down again, it counts as never having caught up from this fault.
@@ -127,7 +136,8 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
                     return;
                 }
 
-                await Task.Delay(Poll, clock.Time, cancel).ConfigureAwait(false);
+                var pause = PauseAfter(clock.Time.GetElapsedTime(begun));
+                await Task.Delay(pause, clock.Time, cancel).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
