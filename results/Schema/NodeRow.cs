@@ -31,7 +31,8 @@ public sealed partial record NodeRow(
     [CsvColumn("slots_ready")] long? SlotsReady = null,
     [CsvColumn("rebuilt_bytes")] long? RebuiltBytes = null,
     [CsvColumn("rebuild_read_bytes")] long? RebuildReadBytes = null,
-    [CsvColumn("full_redundancy_seconds")] double? FullRedundancySeconds = null)
+    [CsvColumn("full_redundancy_seconds")] double? FullRedundancySeconds = null,
+    [CsvColumn("narrow_keys")] long? NarrowKeys = null)
 {
     public const string Down = "down";
 

@@ -294,6 +294,13 @@ public sealed record ByteMetrics(
     double? TheoryStoredPerLogical, long? ClientSentBytes, long? NodeSentBytes, long? NodeReceivedBytes,
     double? SentPerOperation, double? CpuMicrosPerOperation)
 {
+    /// <summary>
+    /// The highest <c>StoredPerLogical</c> since the measurement began, among samples in which all nodes held their
+    /// data. Null if the nodes held data before the run, and in runs from earlier releases.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? PeakStoredPerLogical { get; init; }
+
     /// <summary>Stored bytes of values or coded elements per logical byte.</summary>
     [JsonIgnore]
     public double? PayloadPerLogical => LogicalBytes > 0 ? (double?)StoredPayloadBytes / LogicalBytes : null;

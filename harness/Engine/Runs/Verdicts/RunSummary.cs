@@ -26,6 +26,13 @@ internal static class RunSummary
         disk.Try(() => CsvRows.Write(directory.CpuPath, found.CpuRows));
         var syncs = Syncs(found, metrics);
         var notes = Notes(options, found with { Syncs = syncs }, metrics);
+        var stored = Stored(options, directory, disk, found, metrics);
+        var bytes = RunBytes.Of(options, found, metrics) with { PeakStoredPerLogical = stored?.PeakPerLogical };
+        if (stored?.NarrowNote(bytes.TheoryStoredPerLogical) is { } narrow)
+        {
+            notes.Add(narrow);
+        }
+
         var loss = Loss(options, found, check);
         var judged = RunVerdict.Of(options, found with { DiskProblem = disk.Problem }, metrics, check, loss);
         var promises = found.Judge(options, check);
@@ -61,7 +68,7 @@ internal static class RunSummary
             Isolation = check.Isolation,
             ReadBack = found.ReadBack,
             Replicas = found.Replicas,
-            Bytes = RunBytes.Of(options, found, metrics),
+            Bytes = bytes,
             Instrument = cpus?.Of(options, metrics),
             Disturbance = cpus?.Disturbance,
             IncompleteResources = OsSupport.WhyIncomplete(options),
@@ -103,6 +110,21 @@ internal static class RunSummary
         metrics is { Outages.Count: > 0, Problem: null } && found.MeasuredFromNanos is { } from
             ? disk.Try(() => CalmLatencies.Of(File.ReadLines(directory.HistogramsPath), metrics, from))
             : null;
+
+    private static StoredSamples? Stored(
+        RunOptions options, RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
+    {
+        if (!options.System.HasStorageMetrics || found.MeasuredFromNanos is not { } from)
+        {
+            return null;
+        }
+
+        // The final read does not show the size of values that were there before the run.
+        var isAllOwn = !found.SampleBefore.Any(row => row.StoreKeys > 0);
+        double? valueBytes = isAllOwn && found.FinalRead is { ReadBytes: > 0, Ok: > 0 } read
+            ? (double)read.ReadBytes / read.Ok : null;
+        return new StoredSamples(disk.Try(directory.ReadNodes) ?? [], from, from + metrics.MeasuredNs, valueBytes);
+    }
 
     private static CacheMetrics Cache(RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
     {
