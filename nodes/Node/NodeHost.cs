@@ -170,6 +170,7 @@ internal sealed class NodeHost : IAsyncDisposable
         await using (links.ConfigureAwait(false))
         {
             loop.TellPeersTo(links.Open);
+            loop.PeerConnected = links.Redial;
             _health.SetServing(true);
             _log.Serves(_options.Id.ToString(), _options.Core.Name, _options.Listen.ToString(), recovered);
             var (code, reason) = await _end.Task.ConfigureAwait(false);

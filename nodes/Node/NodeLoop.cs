@@ -93,6 +93,9 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
     /// <summary>Called on the loop for each new term or leader. The leader is null if it is not known yet.</summary>
     public Action<ulong, NodeId?>? NewReign { get; init; }
 
+    /// <summary>Called on the loop when a peer opens a stream to this node.</summary>
+    public Action<NodeId>? PeerConnected { get; set; }
+
     /// <summary>Test only: an optional artificial CPU load.</summary>
     public Slowdown? Slowdown { get; init; }
 
@@ -360,6 +363,9 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
                 _clients.Add(input.From.Id, outbox);
                 _core.LinkUp(input.From, this);
                 break;
+            case InputKind.Opened when input.From.Kind == EndpointKind.Peer:
+                PeerConnected?.Invoke(input.From.Node);
+                break;
             case InputKind.Closed when input.Stream!.Outbox is not null:
                 _clients.Remove(input.From.Id);
                 _core.LinkDown(input.From, this);
@@ -382,7 +388,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
                     this);
                 break;
             default:
-                // Opening or closing a peer's incoming stream is ignored. Link state follows the outgoing stream.
+                // Closing a peer's incoming stream is ignored. Link state follows the outgoing stream.
                 break;
         }
     }

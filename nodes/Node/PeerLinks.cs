@@ -21,8 +21,8 @@ internal sealed class PeerLinks : ILinkOwner, IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
 
     // Guarded by _lock. A new link is created only for a new node or a changed address.
-    private readonly (string Address, CancellationTokenSource Stop)?[] _current =
-        new (string, CancellationTokenSource)?[Limits.Nodes];
+    private readonly (string Address, StreamLink Link, CancellationTokenSource Stop)?[] _current =
+        new (string, StreamLink, CancellationTokenSource)?[Limits.Nodes];
     private readonly List<Task> _links = [];
 
     public PeerLinks(NodeRuntime node, NodeLoop loop, ILogger log)
@@ -62,9 +62,21 @@ internal sealed class PeerLinks : ILinkOwner, IAsyncDisposable
 
             _current[peer.Index]?.Stop.Cancel();
             var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-            _current[peer.Index] = (address, stop);
             var link = new StreamLink(this, _settings, address, _node.Hello with { Target = peer });
+            _current[peer.Index] = (address, link, stop);
             _links.Add(Task.Run(() => link.RunAsync(stop.Token)));
+        }
+    }
+
+    /// <summary>
+    /// Dials a peer that has just connected to this node, since replies to it travel on this node's own stream.
+    /// Thread-safe.
+    /// </summary>
+    public void Redial(NodeId peer)
+    {
+        lock (_lock)
+        {
+            _current[peer.Index]?.Link.Redial();
         }
     }
 

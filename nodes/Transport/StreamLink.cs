@@ -42,6 +42,9 @@ internal sealed record LinkSettings
 
     /// <summary>True to always use gRPC. Otherwise gRPC is used only for nodes that lack the raw transport.</summary>
     public bool UsesGrpc { get; init; }
+
+    /// <summary>The clock of the reconnect backoff.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 }
 
 /// <summary>Maintains the stream to one node, reconnecting with exponential backoff whenever it breaks.</summary>
@@ -61,6 +64,7 @@ internal sealed class StreamLink
     private readonly DnsEndPoint _address;
     private readonly object _sessionLock = new();
     private CancellationTokenSource? _session;
+    private volatile TaskCompletionSource _redial = new();
 
     public StreamLink(ILinkOwner owner, LinkSettings settings, string address, FrameHello hello)
     {
@@ -89,22 +93,23 @@ internal sealed class StreamLink
         var pauseMillis = FirstPauseMillis;
         while (!stop.IsCancellationRequested)
         {
+            _redial = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var (reason, wasUp) = await RunSessionAsync(stop).ConfigureAwait(false);
             _owner.LinkDown(this, reason);
             pauseMillis = wasUp ? FirstPauseMillis : Math.Min(pauseMillis * 2, LongestPauseMillis);
-            try
-            {
-                // Wait a random 50 to 100 % of the backoff, so that nodes that lost the same peer do not all reconnect
-                // at once.
-                await Task.Delay(pauseMillis / 2 + (int)_jitter.Below(pauseMillis / 2 + 1), stop)
-                    .ConfigureAwait(false);
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
+
+            // Wait a random 50 to 100 % of the backoff, so that nodes that lost the same peer do not all reconnect at
+            // once. Always wait a little, or two nodes whose streams keep breaking would redial each other in a loop.
+            var backoff = Pause(pauseMillis / 2 + (int)_jitter.Below(pauseMillis / 2 + 1));
+            await Pause(FirstPauseMillis / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAny(backoff, _redial.Task).ConfigureAwait(false);
         }
+
+        Task Pause(int millis) => Task.Delay(TimeSpan.FromMilliseconds(millis), _settings.Time, stop);
     }
+
+    /// <summary>Ends the current or next backoff early, because the node is known to be running. Thread-safe.</summary>
+    public void Redial() => _redial.TrySetResult();
 
     /// <summary>Aborts the current stream. The link then reconnects.</summary>
     public void Drop()
