@@ -91,7 +91,6 @@ internal sealed class SnapshotReceiver(
         if (number == 0)
         {
             (_staging, _firstRecord) = (new SnapshotStaging(index, term), sequence);
-            _staging.Store.BeginLoad();
         }
 
         // Ignore a snapshot whose first chunk is missing. It was abandoned, or partly released after a later snapshot.
@@ -134,6 +133,7 @@ internal sealed class SnapshotReceiver(
     {
         var staged = _staging!;
         _staging = null;
+        staged.Store.EndLoad();
         if (TryTakeState(staged, options.IsPlanted(RaftMutants.SnapshotSkip) ? 1UL : 0))
         {
             Installed++;

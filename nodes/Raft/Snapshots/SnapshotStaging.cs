@@ -55,6 +55,8 @@ internal sealed class SnapshotStaging(ulong index, ulong term)
 
     private bool TryTakeHead(ref WireReader content)
     {
+        // Keys arrive in hash order. Sorting them once is cheaper than inserting each in order.
+        Store.BeginLoad();
         var sane = Roster.TryRestore(SnapshotFormat.ReadRoster(ref content), out var roster);
         (Roster, Book) = (roster, MemberBook.Read(ref content));
         sane &= SessionTable.TryRead(content.Raw(content.Remaining), out var sessions);
