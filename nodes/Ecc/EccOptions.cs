@@ -84,7 +84,7 @@ public sealed record EccOptions : EccSettings
     public long DigestIntervalMicros { get; init; } = 1_000_000;
 
     /// <summary>The maximum rate at which a rebuilding node reads from its peers.</summary>
-    public long RebuildBytesPerSecond { get; init; } = 128L * 1024 * 1024;
+    public long RebuildBytesPerSecond { get; init; } = Limits.CatchUpBytesPerSecond;
 
     /// <summary>The approximate number of keys that a rebuilding node lists per request.</summary>
     public int RebuildKeysPerPage { get; init; } = 256;

@@ -120,7 +120,7 @@ public sealed record RaftOptions
     /// Maximum snapshot bytes that a leader sends per second, to leave most of the bandwidth to clients. Limits of 64
     /// and 100 MB did not reduce put latency, and made snapshots take up to 1.6 times as long.
     /// </summary>
-    public long SnapshotBytesPerSecond { get; init; } = 400L * 1024 * 1024;
+    public long SnapshotBytesPerSecond { get; init; } = Limits.CatchUpBytesPerSecond;
 
     /// <summary>
     /// The time without progress after which a snapshot transfer is aborted. It restarts when the member responds.

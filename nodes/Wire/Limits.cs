@@ -34,6 +34,12 @@ public static class Limits
     /// </summary>
     public const int SessionWindow = 16_384;
 
+    /// <summary>
+    /// The default limit on the data that a node without state receives, equal for both stores so that their times to
+    /// catch up can be compared.
+    /// </summary>
+    public const long CatchUpBytesPerSecond = 400L * 1024 * 1024;
+
     public const int Nodes = 32;
 }
 

@@ -17,7 +17,7 @@ internal sealed class EccDescription : CoreDescription
           --hedge-after MILLIS  minimum delay before a unary call is retried on more nodes or with fewer data
                                 elements (default: based on response times); ecc only
           --rebuild-rate BYTES  maximum bytes per second read from peers while rebuilding lost data
-                                (default 134217728); ecc only
+                                (default 419430400); ecc only
           --orphan-age SECONDS  age at which an unfinished write counts as abandoned and is dropped once all nodes
                                 agree (default 60); must exceed the duration of any write; ecc only
         """;
@@ -42,7 +42,7 @@ internal sealed class EccDescription : CoreDescription
         Volatile = options.IsVolatile,
         Nonce = options.Nonce,
         Amnesia = options.Amnesia,
-        RebuildBytesPerSecond = options.Given.Number("--rebuild-rate", 128L << 20, 1, long.MaxValue),
+        RebuildBytesPerSecond = options.Given.Number("--rebuild-rate", Limits.CatchUpBytesPerSecond, 1, long.MaxValue),
         CheckpointBytes = options.LogBytes,
         OrphanAgeMicros = 1_000_000L * options.Given.Number("--orphan-age", 60, 1, 365 * 24 * 3600),
         FixedWidth = IsFixedWidth(options.Given),

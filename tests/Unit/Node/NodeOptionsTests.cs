@@ -59,7 +59,7 @@ public sealed class NodeOptionsTests
         string[] args = ["--id=0", $"--nodes={Three}", "--data-elements=2", "--data=d"];
         long Rate(params string[] more) =>
             EccDescription.OptionsOf(new NodeOptions([.. args, "--strategy=ecc", .. more])).RebuildBytesPerSecond;
-        Assert.Equal((128 << 20, 5000), (Rate(), Rate("--rebuild-rate=5000")));
+        Assert.Equal((400 << 20, 5000), (Rate(), Rate("--rebuild-rate=5000")));
         Wording.Hold(Assert.Throws<NodeOptionsException>(() =>
             new NodeOptions([.. args, "--strategy=raft", "--rebuild-rate=5000"])).Message);
     }

@@ -30,7 +30,7 @@ internal sealed class EccSystem : OwnNodeSystem
     {
         Name = "--rebuild-rate",
         Key = "rebuild_bytes_per_second",
-        Help = "Maximum bytes per second that an ecc node reads from its peers to rebuild lost data. [default: 128MiB]",
+        Help = "Maximum bytes per second that an ecc node reads from its peers to rebuild lost data. [default: 400MiB]",
         Refusal = "--rebuild-rate is for --strategy ecc; raft sends snapshots",
     };
 
