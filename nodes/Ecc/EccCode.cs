@@ -109,11 +109,18 @@ internal sealed class EccCode
         ulong valueChecksum, bool trusts = false)
     {
         var value = valueBytes == 0 ? [] : GC.AllocateUninitializedArray<byte>(valueBytes);
-        if (valueBytes > 0)
+        return TryDecode(indices, elements, value, valueChecksum) || trusts ? value : null;
+    }
+
+    /// <summary>Decodes into the caller's buffer. Returns false if the value's checksum does not match.</summary>
+    internal bool TryDecode(ReadOnlySpan<byte> indices, ReadOnlySpan<ReadOnlyMemory<byte>> elements,
+        Span<byte> value, ulong valueChecksum)
+    {
+        if (!value.IsEmpty)
         {
             _codes[indices.Length].Decode(indices, elements, value);
         }
 
-        return trusts || Checksum.Of(value) == valueChecksum ? value : null;
+        return Checksum.Of(value) == valueChecksum;
     }
 }

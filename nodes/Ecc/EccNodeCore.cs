@@ -10,7 +10,7 @@ namespace Testbed.Ecc;
 /// For each key, a node stores its fin (the highest version it knows to be finalised) and its elements of that version
 /// and newer ones. A put pre-writes elements to at least f + width nodes and then finalises the version on a quorum of
 /// q = n - f nodes. A get takes the highest fin from q nodes, ensures that q nodes have finalised it, and decodes the
-/// value. See docs/design/ecc.md, and docs/design/invariants.md for the invariants E1 to E11.
+/// value. See docs/design/ecc.md, and docs/design/invariants.md for the invariants E1 to E12.
 /// </summary>
 /// <remarks>At durability levels os and fsync, a restarted node replays its log, keeps its incarnation and is READY
 /// immediately. It catches up through anti-entropy. At level memory, it registers a new incarnation and then rebuilds
@@ -128,7 +128,9 @@ public sealed class EccNodeCore : INodeCore
     /// </summary>
     public bool IsLost => _service.IsLost;
 
-    /// <summary>True if the initial digest comparison is complete and no element is missing.</summary>
+    /// <summary>
+    /// True if the node votes on every key, has compared all keys with a quorum since it started, and lacks no element.
+    /// </summary>
     internal bool IsCaughtUp =>
         _readiness.IsReady && _digests.StartPassDone && _replica.MissingElements == 0;
 
@@ -171,7 +173,15 @@ public sealed class EccNodeCore : INodeCore
         Enter(now, output);
         _registration.Tick(now.MonotonicMicros);
         _rebuild.Tick(now.MonotonicMicros);
-        if (_readiness.IsReady)
+        if (_rebuild.HasListedAllKeys && !_digests.StartPassDone)
+        {
+            // Sort the keys now, so that a node that has caught up is ready for scans.
+            _replica.Store.EndLoad();
+            _digests.SkipStartPass();
+        }
+
+        // A peer's rebuild restores fault tolerance, so comparisons in the background wait for it.
+        if (_readiness.IsReady && !(_digests.StartPassDone && _engine.Health.IsAnyRebuilding))
         {
             _digests.Tick(now.MonotonicMicros);
         }

@@ -71,6 +71,8 @@ internal sealed class PeerHealth
     /// <summary>The live nodes that were not recently seen rebuilding.</summary>
     internal uint LiveVoters => Live & ~_recovering;
 
+    internal bool IsAnyRebuilding => _recovering != 0;
+
     /// <summary>The live nodes that also acknowledge writes in time.</summary>
     internal uint LiveWriters => Live & ~_lateWriters.Suspected;
 

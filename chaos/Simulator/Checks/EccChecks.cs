@@ -33,6 +33,9 @@ internal sealed class EccChecks : IClusterChecks
     private readonly EccVersion[] _completed;
     private readonly EccVersion[] _fins;
 
+    /// <summary>For each node that has not caught up yet, the versions that were complete when it started.</summary>
+    private readonly EccVersion[]?[] _owed;
+
     public EccChecks(SimCluster cluster, Func<int, EccOptions> optionsOf)
     {
         (_cluster, _optionsOf) = (cluster, optionsOf);
@@ -47,6 +50,7 @@ internal sealed class EccChecks : IClusterChecks
         _registered = new (long, uint)[shape.Nodes];
         _completed = new EccVersion[shape.Keys];
         _fins = new EccVersion[shape.Nodes];
+        _owed = new EccVersion[]?[shape.Nodes];
     }
 
     public void Forget(int node, ulong firstSequence) => _shown[node] = (int)firstSequence - 1;
@@ -84,6 +88,7 @@ internal sealed class EccChecks : IClusterChecks
     {
         _readySlots[node.Index] = 0;
         CheckAll();
+        _owed[node.Index] = [.. _completed];
     }
 
     private void CheckAll()
@@ -107,6 +112,32 @@ internal sealed class EccChecks : IClusterChecks
         }
 
         _readySlots[node.Index] = slots;
+        CheckCaughtUp(node);
+    }
+
+    // Invariant E12: a node that reports having caught up knows every operation that completed before it started.
+    private void CheckCaughtUp(SimNode node)
+    {
+        if (_cluster.CountsSince == long.MaxValue)
+        {
+            // A reset discards all data.
+            Array.Clear(_owed);
+        }
+
+        if (_owed[node.Index] is not { } owed || !node.Ecc!.IsCaughtUp)
+        {
+            return;
+        }
+
+        _owed[node.Index] = null;
+        for (var key = 0; key < owed.Length; key++)
+        {
+            if (node.Ecc.Replica.FinOf(_cluster.Key(key).Span) < owed[key])
+            {
+                throw new SimulationViolation(
+                    $"E12: n{node.Index} reports that it has caught up, but lacks version {owed[key]} of key {key}");
+            }
+        }
     }
 
     // Invariant E7: at durability level "memory", every process that acknowledges a request has a unique incarnation

@@ -152,6 +152,12 @@ internal sealed class Registration(
             known.Known, known.Processes, _founders, fences.Wire);
         var span = port.Begin(from, reply.MaxBytes, !options.Volatile);
         port.End(reply.Write(span));
+
+        // A peer asks as soon as it has connected to this node. Until then, it could not send its replies.
+        if (readiness.IsStarting && register.HasMemory && !_answers[from.Id].Heard)
+        {
+            Ask(from.Id);
+        }
     }
 
     internal StandingChange OnReply(int node, in EccRegisterReply reply, long now)

@@ -29,7 +29,7 @@ internal sealed class Rebuild
     private long _emptyAt = -1;
     private long _beganAt;
     private long _endedAt;
-    private int _slotsAtBegin;
+    private int? _slotsAtBegin;
     private long _progressAt;
 
     internal Rebuild(EccCode code, EccOptions options, Replica replica, NodePort port, CrashVector known,
@@ -55,6 +55,12 @@ internal sealed class Rebuild
     internal bool IsLost => IsRunning && _now - _progressAt >= StuckAfterMicros
         && _lanes.Any(l => l.IsHopeless);
 
+    /// <summary>
+    /// True if this process has listed every hash slot on q peers. A rebuild that resumed from a log has not, and the
+    /// slots in its log may have missed writes while the node was down.
+    /// </summary>
+    internal bool HasListedAllKeys => _slotsAtBegin == 0 && _readiness.IsReady;
+
     /// <summary>True if slots are still missing and the rate limit allows another read.</summary>
     internal bool MayGoOn => IsRunning && _now + BurstMicros >= _mayGoOnAt;
 
@@ -63,7 +69,7 @@ internal sealed class Rebuild
     /// <summary>
     /// Records the time at which the node started without its data. Also called when an interrupted rebuild resumes.
     /// </summary>
-    internal void CameBackEmpty(long now) => (_emptyAt, _now) = (now, now);
+    internal void CameBackEmpty(long now) => (_emptyAt, _now, _slotsAtBegin) = (now, now, null);
 
     /// <summary>Records that the cluster is new, so no data was lost.</summary>
     internal void NothingToRebuild() => _emptyAt = -1;
@@ -233,7 +239,7 @@ internal sealed class Rebuild
     private long LeftMillis()
     {
         var parts = _lanes.Sum(l => l.PartOfSlot);
-        var done = _readiness.ReadySlots - _slotsAtBegin + parts;
+        var done = _readiness.ReadySlots - (_slotsAtBegin ?? 0) + parts;
         return IsRunning && done > 0
             ? (long)((_now - _beganAt) / done * (Readiness.Slots - _readiness.ReadySlots - parts) / 1_000)
             : 0;

@@ -12,6 +12,7 @@ namespace Testbed.Ecc;
 internal sealed class RebuildPage(EccCode code, EccOptions options, Replica replica, CrashVector known)
 {
     private const double MaxGrowth = 64;
+    private const int MaxKeptScratchBytes = 64 * 1024;
     private readonly EccSlotScanReply?[] _answers = new EccSlotScanReply?[code.Nodes];
     private readonly List<Seen> _seen = [];
 
@@ -26,15 +27,26 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     private readonly ReadOnlyMemory<byte>[] _elements = new ReadOnlyMemory<byte>[code.Nodes];
     private readonly byte[] _indices = new byte[code.Nodes];
     private readonly ReadOnlyMemory<byte>[] _decode = new ReadOnlyMemory<byte>[code.Nodes];
+
+    // Holds a decoded value and this node's element of it.
+    private byte[] _scratch = [];
     private uint _prompt;
     private double _keys;
     private double _groups;
     private int _chunkFirst;
     private int _chunkEnd;
 
-    private readonly record struct Seen(
-        ReadOnlyMemory<byte> Key, ulong Hash, EccVersion Version, int ValueBytes, bool IsFin,
-        bool Holds, int Node);
+    /// <summary>An entry of the listings, and the nodes that listed it.</summary>
+    private record struct Seen(EccSlotEntry Entry, ulong Hash, uint Nodes)
+    {
+        internal readonly ReadOnlyMemory<byte> Key => Entry.Key;
+
+        internal readonly EccVersion Version => Entry.Version;
+
+        internal readonly bool Is(in EccSlotEntry other) =>
+            Version == other.Version && Entry.IsFin == other.IsFin && Entry.Holds == other.Holds
+            && Entry.ValueBytes == other.ValueBytes && Key.Span.SequenceEqual(other.Key.Span);
+    }
 
     private readonly record struct Want(
         ReadOnlyMemory<byte> Key, ulong Hash, EccVersion Version, int ValueBytes, uint Sources, bool IsFin);
@@ -90,19 +102,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
 
         for (var node = 0; node < _answers.Length; node++)
         {
-            var rest = _answers[node]?.Entries ?? default;
-            while (EccSlotEntry.TryRead(ref rest, out var entry))
-            {
-                var hash = EccCode.HashOf(entry.Key.Span);
-                if (EccSlotScan.GroupOf(hash) is var group && group >= first && group < Covered
-                    && entry.Version.Width <= code.DataElements)
-                {
-                    _hashes.Add(hash);
-                    _order.Add(_seen.Count);
-                    _seen.Add(new Seen(
-                        entry.Key, hash, entry.Version, entry.ValueBytes, entry.IsFin, entry.Holds, node));
-                }
-            }
+            AddListing(node, _answers[node]?.Entries ?? default, first);
         }
 
         _groups += Covered - first;
@@ -112,6 +112,36 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         // can be misleading, so cap the estimate at a multiple of the current size.
         var expected = _keys / _groups * EccSlotScan.Slots * EccSlotScan.GroupsPerSlot;
         replica.Store.Reserve((int)Math.Min(expected, MaxGrowth * (replica.Store.Count + _fins.Count)));
+    }
+
+    // Nodes mostly list the same entries in the same order, so an entry that equals the next one of the earlier
+    // listings only adds its node there. Any other entry is added on its own, and MergeByHash brings it to its key.
+    private void AddListing(int node, ReadOnlyMemory<byte> rest, uint first)
+    {
+        var (next, earlier) = (0, _seen.Count);
+        while (EccSlotEntry.TryRead(ref rest, out var entry))
+        {
+            var seen = CollectionsMarshal.AsSpan(_seen)[..earlier];
+            if (next < earlier && seen[next].Is(entry))
+            {
+                seen[next++].Nodes |= 1u << node;
+                continue;
+            }
+
+            var hash = EccCode.HashOf(entry.Key.Span);
+            while (next < earlier && seen[next].Hash <= hash)
+            {
+                next++;
+            }
+
+            if (EccSlotScan.GroupOf(hash) is var group && group >= first && group < Covered
+                && entry.Version.Width <= code.DataElements)
+            {
+                _hashes.Add(hash);
+                _order.Add(_seen.Count);
+                _seen.Add(new Seen(entry, hash, 1u << node));
+            }
+        }
     }
 
     // Sorts only the hashes, because sorting whole entries by key would take a tenth of a rebuild's CPU time.
@@ -163,11 +193,11 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         var hash = entries[0].Hash;
         var own = replica.FinOf(key.Span);
         var fin = own;
-        foreach (ref readonly var entry in entries)
+        foreach (ref readonly var seen in entries)
         {
-            if (entry.IsFin && entry.Version > fin)
+            if (seen.Entry.IsFin && seen.Version > fin)
             {
-                fin = entry.Version;
+                fin = seen.Version;
             }
         }
 
@@ -178,10 +208,10 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
             var valueBytes = 0;
             for (; i < entries.Length && entries[i].Version == version; i++)
             {
-                if (entries[i].Holds)
+                if (entries[i].Entry.Holds)
                 {
-                    holders |= 1u << entries[i].Node;
-                    valueBytes = entries[i].ValueBytes;
+                    holders |= entries[i].Nodes;
+                    valueBytes = entries[i].Entry.ValueBytes;
                 }
             }
 
@@ -309,9 +339,9 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
                 continue;
             }
 
+            // The element's checksum is not verified, because a corrupt element fails the value's checksum.
             var element = entry.Element;
-            if (element.Version == want.Version && Checksum.Of(element.Blob.Span) == element.Checksum
-                && (found == 0 || element.ValueBytes == last.ValueBytes))
+            if (element.Version == want.Version && (found == 0 || element.ValueBytes == last.ValueBytes))
             {
                 last = element;
                 _indices[found] = (byte)index;
@@ -334,16 +364,21 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     private bool Store(in Want want, in EccElement any)
     {
         var width = want.Version.Width;
-        if (code.Decode(
-            _indices.AsSpan(0, width), _decode.AsSpan(0, width), any.ValueBytes, any.ValueChecksum)
-            is not { } value)
+        var blobBytes = EccCode.BlobBytes(width, any.ValueBytes);
+        if (_scratch.Length < any.ValueBytes + blobBytes)
+        {
+            _scratch = new byte[any.ValueBytes + blobBytes];
+        }
+
+        var value = _scratch.AsSpan(0, any.ValueBytes);
+        if (!code.TryDecode(_indices.AsSpan(0, width), _decode.AsSpan(0, width), value, any.ValueChecksum))
         {
             return false;
         }
 
-        var blob = new byte[EccCode.BlobBytes(width, value.Length)];
-        code.Encode(value, any.ValueChecksum, width, code.ElementIndex(options.Self.Index, want.Hash), blob);
-        var element = new EccElement(want.Version, value.Length, Checksum.Of(blob), blob);
+        var blob = _scratch.AsMemory(value.Length, blobBytes);
+        code.Encode(value, any.ValueChecksum, width, code.ElementIndex(options.Self.Index, want.Hash), blob.Span);
+        var element = new EccElement(want.Version, value.Length, Checksum.Of(blob.Span), blob);
         var status = replica.PreWrite(want.Key.Span, want.Hash, EccVersion.None, element, isOwed: true);
         if (want.IsFin)
         {
@@ -369,5 +404,9 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         }
 
         _fins.Clear();
+        if (_scratch.Length > MaxKeptScratchBytes)
+        {
+            _scratch = [];
+        }
     }
 }

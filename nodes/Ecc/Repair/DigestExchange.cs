@@ -91,6 +91,19 @@ internal sealed class DigestExchange
         _walks[node].ExchangeId = 0;
     }
 
+    /// <summary>
+    /// Counts a rebuild of all keys as the first comparison. Writes that the node missed during the rebuild still reach
+    /// it, because each peer compares all keys with it after connecting.
+    /// </summary>
+    internal void SkipStartPass()
+    {
+        _passedPeers = _code.AllNodes;
+        foreach (var walk in _walks)
+        {
+            walk.Fast = false;
+        }
+    }
+
     internal void CompareAll()
     {
         foreach (var (node, _) in _walks.Index().Where(walk => walk.Item.Up))

@@ -178,8 +178,8 @@ public abstract class EmptyNode
         Receive(peer, buffer[..reply.Write(buffer)]);
     }
 
-    /// <summary>Answers every pull under way with true elements of one value.</summary>
-    private protected void GiveElements(EccVersion fin = default)
+    /// <summary>Answers every pull under way with elements of one value, which one peer may corrupt.</summary>
+    private protected void GiveElements(EccVersion fin = default, int? corrupts = null)
     {
         var value = FailureTableTests.MakeValue(30);
         var pulls = Output.Sent!.Where(s => s.Message[0] == EccTypes.Pull).ToList();
@@ -195,6 +195,11 @@ public abstract class EmptyNode
                 var blob = new byte[EccCode.BlobBytes(version.Width, 30)];
                 Code.Encode(value, Checksum.Of(value), version.Width, Code.ElementIndex(to.Id, Hash), blob);
                 var element = fin > version ? default : new EccElement(version, 30, Checksum.Of(blob), blob);
+                if (to.Id == corrupts)
+                {
+                    blob[EccElement.PrefixBytes] ^= 1;
+                }
+
                 bytes += EccPullEntry.Write(entries.AsSpan(bytes), fin, element, element.Blob.Span);
             }
 

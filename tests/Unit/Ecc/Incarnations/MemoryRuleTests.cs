@@ -23,6 +23,19 @@ public sealed class MemoryRuleTests : EmptyNode
         Assert.Equal("starting", StatusProbe.Of(Core.Report).TextOf("standing"));
     }
 
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public void A_starting_node_asks_again_as_soon_as_a_registered_peer_has_connected(bool isRegistered, int requests)
+    {
+        Boot(Options());
+        Output.Sent!.Clear();
+        var request = new byte[EccRegister.Bytes];
+        new EccRegister(new EccProcess(0, 5, 0), HasMemory: isRegistered).Write(request);
+        Receive(2, request);
+        Assert.Equal(requests, Output.Sent.Count(sent => sent.To.Id == 2 && sent.Message[0] == EccTypes.Register));
+    }
+
     [Fact]
     public void A_node_takes_an_incarnation_above_every_one_that_is_remembered_under_another_nonce()
     {

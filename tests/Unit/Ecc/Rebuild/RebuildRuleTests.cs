@@ -44,6 +44,52 @@ public sealed class RebuildRuleTests : EmptyNode
             (256, 1_000, 0), (status["slots_ready"], status["rebuild_ms"], status["rebuild_left_ms"]));
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void A_rebuild_counts_as_the_comparison_of_all_keys_unless_it_resumed_from_a_log(bool resumes, int caughtUp)
+    {
+        Boot(Options(amnesia: true, isVolatile: false));
+        Register();
+        ShowAll(next: 192 * EccSlotScan.GroupsPerSlot);
+        if (resumes)
+        {
+            Boot(Options(amnesia: true, isVolatile: false), Output.Records.ToList());
+        }
+
+        ShowAll(next: null);
+        Tick(1_000);
+        var status = StatusProbe.Of(Core.Report);
+        Assert.Equal((1, caughtUp), (status["ready"], status["caught_up"]));
+
+        void ShowAll(uint? next)
+        {
+            Tick(100_000);
+            var (scan, peers) = Scanned();
+            peers.ForEach(peer => Show(peer, scan, next: next));
+        }
+    }
+
+    [Fact]
+    public void Comparisons_in_the_background_wait_while_a_peer_rebuilds()
+    {
+        Boot(Options(amnesia: true));
+        Register();
+        var (scan, peers) = Scanned();
+        peers.ForEach(peer => Show(peer, scan));
+        Tick(1_000);
+        var request = new byte[EccSlotScan.Bytes];
+        (scan with { Incarnation = Known[4] }).Write(request);
+        Receive(4, request);
+        Core.Repair();
+        Output.Sent!.Clear();
+
+        Tick(10_000);
+        Assert.DoesNotContain(Output.Sent, sent => sent.Message[0] == EccTypes.Digest);
+        Tick(100_000);
+        Assert.Contains(Output.Sent, sent => sent.Message[0] == EccTypes.Digest);
+    }
+
     [Fact]
     public void A_recovering_node_stores_and_finalises_but_does_not_vote()
     {
@@ -155,6 +201,34 @@ public sealed class RebuildRuleTests : EmptyNode
         var status = StatusProbe.Of(Core.Report);
         Assert.Equal((2, 2 * blob.Length), (status["rebuild_keys"], status["rebuilt_bytes"]));
         Assert.True(status["rebuild_read_bytes"] > status["rebuilt_bytes"]);
+    }
+
+    [Fact]
+    public void Listings_in_different_orders_count_their_holders_together()
+    {
+        Boot(Options(amnesia: true));
+        Register();
+        var (scan, peers) = Scanned();
+        Show(peers[0], scan, entries: [(V(10), true, true), (V(20), false, true), (V(30), false, true)]);
+        Show(peers[1], scan, entries: [(V(10), true, true), (V(30), false, true), (V(20), false, true)]);
+        Show(peers[2], scan, entries: [(V(20), false, true), (V(10), false, true), (V(30), false, false)]);
+        GiveElements();
+        Assert.Equal(
+            (true, true, false),
+            (Core.Replica.HasElement(Key, Hash, V(10)), Core.Replica.HasElement(Key, Hash, V(20)),
+                Core.Replica.HasElement(Key, Hash, V(30))));
+    }
+
+    [Fact]
+    public void A_corrupt_element_is_not_rebuilt_from_and_its_slot_does_not_vote()
+    {
+        Boot(Options(amnesia: true));
+        Register();
+        var (scan, peers) = Scanned();
+        peers.ForEach(peer => Show(peer, scan, entries: (V(10), true, true)));
+        GiveElements(corrupts: peers[1]);
+        Assert.False(Core.Replica.HasElement(Key, Hash, V(10)));
+        Assert.False(Core.Readiness.Votes(Hash));
     }
 
     [Fact]
