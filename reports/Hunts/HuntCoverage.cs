@@ -38,8 +38,10 @@ internal static class HuntCoverage
         IEnumerable<string> missed = waits.Select(wait => wait.Event).Except(hit.Select(each => each.Key));
 
         HuntChoices choices = hunt.Choices;
+        List<HuntPair> pairs = [.. runs.SelectMany(run => run.Pairs)];
         return
         [
+            new Labelled("pairs", [.. Tried(pairs)]),
             new Labelled("learned", Line("", Facts(hunt.Learned))),
             new Labelled("reached", Line("", reached)),
             new Labelled("at events", Line("", Few(hit.Select(each => $"{each.Key} ({Units.Count(each.Value)})")))),
@@ -47,6 +49,7 @@ internal static class HuntCoverage
             new Labelled("untested",
             [
                 .. Line("faults: ", choices.Faults.Except(runs.SelectMany(run => run.Faults))),
+                .. Untried(choices.Pairs, pairs),
                 .. Line("actions: ", choices.Actions.Except(runs.SelectMany(run => run.Actions))),
                 .. Line("settings: ", choices.Settings.Except(runs.SelectMany(run => run.Settings))),
                 .. Line("workloads: ", choices.Workloads.Except(runs.Select(run => run.Workload))),
@@ -67,6 +70,31 @@ internal static class HuntCoverage
                 never.Add($"a {noun}{qualifier}");
             }
         }
+    }
+
+    /// <summary>Lists the pairs in one line per first fault, with the number of repetitions of each timing.</summary>
+    private static IEnumerable<string> Tried(List<HuntPair> pairs) =>
+        from first in pairs.GroupBy(pair => pair.First)
+        let seconds = first.GroupBy(pair => pair.Second, (second, all) =>
+            $"{second} ({string.Join(", ", all.CountBy(Timing).Select(each => $"{Units.Count(each.Value)} {each.Key}"))})")
+        select $"{first.Key} then {string.Join(", ", seconds)}";
+
+    private static string Timing(HuntPair pair) => pair.Overlaps ? "overlapping" : "in sequence";
+
+    /// <summary>Lists the pairs that were not tried. A fault that began no tried pair is named only once.</summary>
+    private static IEnumerable<string> Untried(IReadOnlyList<HuntPair> possible, List<HuntPair> tried)
+    {
+        HashSet<string> begun = [.. tried.Select(pair => pair.First)];
+        IEnumerable<string> named =
+            from first in possible.Except(tried).GroupBy(pair => pair.First)
+            where begun.Contains(first.Key)
+            select $"pairs: {first.Key} then {string.Join(", ", first.GroupBy(pair => pair.Second).Select(Name))}";
+        return named.Concat(Line("pairs that begin with: ", possible.Select(pair => pair.First).Except(begun)));
+
+        // If one timing was tried, name the other.
+        string Name(IGrouping<string, HuntPair> left) =>
+            left.Any(pair => tried.Contains(pair with { Overlaps = !pair.Overlaps }))
+                ? $"{left.Key} ({Timing(left.First())})" : left.Key;
     }
 
     private static IEnumerable<string> Facts(Learned learned)

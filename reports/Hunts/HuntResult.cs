@@ -114,7 +114,13 @@ public sealed record HuntChoices(
 
     /// <summary>The available setting values, such as <c>snapshot-count=100</c>.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
+
+    public IReadOnlyList<HuntPair> Pairs { get; init; } = [];
 }
+
+/// <summary>An ordered pair of faults, each named like <c>kill:leader</c>.</summary>
+/// <param name="Overlaps">True if the second fault begins during the first, and false if it follows it.</param>
+public sealed record HuntPair(string First, string Second, bool Overlaps);
 
 /// <summary>
 /// The measurements of the store that a hunt uses to schedule faults. A value is null if it could not be measured.

@@ -23,6 +23,9 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
     /// <summary>The event of each event-triggered fault, and whether the fault was applied.</summary>
     public IReadOnlyList<(string Event, bool Came)> Waits { get; private init; } = [];
 
+    /// <summary>Each repetition of the run's pair of faults in which both faults took effect.</summary>
+    public IReadOnlyList<HuntPair> Pairs { get; init; } = [];
+
     /// <summary>The number of faults that started while a fault of another kind was active.</summary>
     public int OverlappingFaults { get; private init; }
 

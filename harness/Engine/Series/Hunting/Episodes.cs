@@ -23,6 +23,7 @@ internal enum LastToFail
 internal sealed class Episodes(Schedule schedule, Pace pace)
 {
     private const long Milli = 1_000_000;
+    private const long DownNanos = 300 * Milli;
 
     /// <summary>Fills the schedule with the given episodes in turn. Skips those that add no fault.</summary>
     public void Repeat(params Episode[] episodes)
@@ -46,39 +47,32 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
     }
 
     /// <summary>
-    /// Isolates successive leaders, so that each accepts writes that it cannot commit. A majority then exists only when
-    /// a deposed leader returns, and that node may restart and lead again. Some successors get enough time to repair
-    /// the logs.
+    /// Repeats a pair of faults, in turn in sequence and overlapping, and each time at another moment. Slows the links
+    /// for the last third of the repetitions. Returns the pair with its start times, and the time at which it ends.
     /// </summary>
-    public long DivergingLogs(long atNanos)
+    public (OrderedPair Pair, long EndNanos) RepeatPair(OrderedPair pair, long minNanos)
     {
-        const int Successors = 3;
-        var cut = schedule.AnyKind(Partition) ?? schedule.AnyKind(Pause, Kill);
-        TakeAway(cut, "leader", atNanos, Failovers(1.2, 2.2));
-        var lasts = pace.FailoverNanos;
-        for (var nth = 1; nth <= Successors; nth++)
+        // An overlapping fault must not wait for a successor, because the second fault may have removed it.
+        var unheld = new Episodes(schedule, pace with { FailoverWaitNanos = 0 });
+        List<(long FirstNanos, long SecondNanos)> starts = [];
+        var at = CalmNanos;
+        while (at < minNanos || starts.Count % 2 == 1)
         {
-            var term = schedule.OneIn(3) ? Failovers(1, 2) : schedule.Any(0, Failovers(0, 0.6));
-            lasts += term + pace.FailoverNanos;
-            var within = Time(lasts + pace.FailoverNanos);
-            var wait = Invariant($"on new-leader nth {nth} after {Time(term)} within {within}");
-            TakeAway(cut, "same", atNanos, Failovers(1.2, 2.2), wait);
-            if (schedule.OneIn(3))
-            {
-                var back = Invariant($"on end-of {cut} nth {nth} after {Time(Failovers(0, 1))} within {within}");
-                schedule.Add(schedule.AnyKind(Kill, PowerOff), "same", atNanos, 50 * Milli, back);
-                lasts += pace.RestartNanos;
-            }
+            // For each timing, the moments come from the middle, the first and the last third of the range in turn.
+            var third = (4 - (starts.Count / 2 % 3)) % 3;
+            var moment = schedule.Between(third, third + 1, 100) / 300.0;
+            var overlaps = pair.CanOverlap && starts.Count % 2 == 1;
+            var (second, end) = overlaps ? unheld.Overlapping(pair, at, moment) : InSequence(pair, at, moment);
+            starts.Add((at, second / Milli * Milli));
+            at = (end + Failovers(0.5, 1)) / Milli * Milli;
         }
 
-        // Sometimes crash all nodes afterwards, to reveal which log entries were persisted.
-        return schedule.OneIn(3) ? Blackout(atNanos + lasts) : atNanos + lasts;
+        SlowAllLinks(starts[^Math.Max(1, starts.Count / 3)].FirstNanos, at);
+        return (pair with { Starts = starts }, at);
     }
 
-    /// <summary>
-    /// Slows every link slightly, so that a fault can hit between two steps of a new leader's takeover.
-    /// </summary>
-    public void SlowAllLinks()
+    /// <summary>Slows every link slightly, so that a fault can hit between two steps of a takeover.</summary>
+    public void SlowAllLinks(long fromNanos, long untilNanos)
     {
         // Keep the delay small: it is applied at both ends of each link, and writes must still complete within their
         // timeout.
@@ -86,7 +80,7 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         for (var node = 0; node < schedule.Limits.Nodes; node++)
         {
             var links = FaultTarget.Apart(node, schedule.Limits.Nodes).ToString();
-            schedule.Add(schedule.AnyKind(SlowLink), links, 0, schedule.Limits.DurationNanos, delay);
+            schedule.Add(schedule.AnyKind(SlowLink), links, fromNanos, untilNanos - fromNanos, delay);
         }
     }
 
@@ -135,7 +129,6 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
     /// </summary>
     public long Outage(FaultKind? kind, LastToFail last, long atNanos, string arguments = "")
     {
-        const long DownNanos = 300 * Milli;
         var nodes = schedule.Limits.Nodes;
         if (last == LastToFail.None || schedule.Limits.Tolerance == 0)
         {
@@ -213,6 +206,53 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         var wait = trigger with { Nth = schedule.Any(1, 1, 2, 3), AfterNanos = after };
         var first = fromNanos + schedule.Between(0, 0.5, every);
         TakeAway(kind, "same", first, lasts, $"{wait} every {Time(every)}{losing}");
+    }
+
+    /// <summary>
+    /// Starts the second fault up to two failovers after the first has ended, while the cluster repairs the damage or
+    /// just afterwards. Returns the start of the second fault, and the time at which its nodes are back.
+    /// </summary>
+    /// <param name="moment">The position of the second fault within its range of times, from 0 to 1.</param>
+    private (long SecondNanos, long EndNanos) InSequence(OrderedPair pair, long atNanos, double moment)
+    {
+        var back = AddHalf(pair.First, atNanos, Failovers(1.3, 1.8));
+        var second = back + (long)(2 * moment * pace.FailoverNanos);
+        return (second, AddHalf(pair.Second, second, Failovers(1.3, 1.8)));
+    }
+
+    /// <summary>
+    /// Starts the second fault soon after the failover that the first one causes. It outlasts the first, so that the
+    /// node which returns meets a cluster without the other. Returns the same times as <see cref="InSequence"/>.
+    /// </summary>
+    private (long SecondNanos, long EndNanos) Overlapping(OrderedPair pair, long atNanos, double moment)
+    {
+        var lasts = Failovers(1.8, 2.2);
+        var back = AddHalf(pair.First, atNanos, lasts);
+        var elected = atNanos + pace.FailoverNanos;
+
+        // A new leader's first steps follow each other closely, so early moments are tried more densely.
+        var after = (long)(moment * moment * pace.FailoverNanos / 2);
+        var secondLasts = back - elected + Failovers(1.2, 1.6);
+        if (pair.First.Target != "leader")
+        {
+            return (elected + after, AddHalf(pair.Second, elected + after, secondLasts));
+        }
+
+        // Elections vary too much to hit their end by the clock. The wait begins once the first fault is in place.
+        var from = atNanos + (pace.FailoverNanos / 10);
+        var second = pair.Second.Target == "leader" ? pair.Second with { Target = "same" } : pair.Second;
+        var wait = $"on new-leader after {Time(after)} within {Time(lasts)}";
+        var end = AddHalf(second, from, secondLasts, wait) + (elected - from) + after;
+        return (from, Math.Max(back, end));
+    }
+
+    /// <summary>Adds one fault of a pair. Returns the time at which its nodes are expected back.</summary>
+    private long AddHalf(PairedFault fault, long atNanos, long lastsNanos, string words = "")
+    {
+        // The schedule replaces a role by an arbitrary node if the store has no leader.
+        var lasts = fault.HitsAll ? DownNanos : lastsNanos;
+        TakeAway(fault.Kind, fault.Target == "any" ? "follower" : fault.Target, atNanos, lasts, words);
+        return atNanos + lasts + (fault.Kind.EndsNode ? pace.RestartNanos : 0);
     }
 
     /// <summary>

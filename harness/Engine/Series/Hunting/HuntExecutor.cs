@@ -239,7 +239,8 @@ internal sealed class HuntExecutor : IDisposable
     }
 
     private static HuntRow RowOf(Trial trial, FinishedRun run) =>
-        HuntRow.Of(trial.Cluster.Name, trial.Load.Workload, trial.Clients, run.Run);
+        HuntRow.Of(trial.Cluster.Name, trial.Load.Workload, trial.Clients, run.Run)
+            with { Pairs = [.. trial.Pair?.TriedIn(run.Run) ?? []] };
 
     private void KeepIfAlarming(FinishedRun run)
     {

@@ -16,6 +16,7 @@ internal sealed class HuntOrder
 
     private const long Second = 1_000_000_000;
     private const int RunsPerOtherLoad = 11;
+    private const double MinRate = 50;
 
     private readonly HuntScope _scope;
     private readonly FaultRandom _random;
@@ -25,6 +26,7 @@ internal sealed class HuntOrder
     private readonly Deck<double> _rateShares;
     private readonly Deck<string> _damages;
     private readonly DenseSchedules _dense;
+    private readonly PairSearch _pairs;
     private readonly Dictionary<string, Deck<string?>> _settings;
     private readonly HashSet<string> _leftOut = [];
     private bool _hasMeasured;
@@ -46,6 +48,7 @@ internal sealed class HuntOrder
         _rateShares = new([0.4, 0.3, 0.2, 0.15, 0.04], _random);
         _damages = new(["bits 20", "truncate 50%", ""], _random);
         _dense = new DenseSchedules(scope, _random);
+        _pairs = new PairSearch(scope.Clusters[0]);
         _settings = scope.Settings.ToDictionary(
             each => each.Key, each => new Deck<string?>([.. each.Value, null], _random));
     }
@@ -73,13 +76,15 @@ internal sealed class HuntOrder
         var alone = _scope.Clusters.FirstOrDefault(each => each.Limits.Nodes == 1 && each.Level == first.Level);
         Func<Trial?>[] cycle =
         [
+            () => WithPair(first, known),
+            () => WithPair(first, known),
             () => Dense(Usable(alone), known),
             () => WithLaggingFollower(first, known, HuntLoad.Deletes),
-            () => WithDivergingLogs(first, known),
             () => Dense(first, known),
+            () => WithPair(first, known),
             () => WithLaggingFollower(first, known, HuntLoad.Inserts),
             () => Dense(NextCluster(), known),
-            () => WithDivergingLogs(first, known),
+            () => WithPair(first, known),
             () => WithLateAnswers(first, known),
             () => WithDamage(first, known),
             () => WithLostData(NextCluster(), known),
@@ -113,43 +118,49 @@ internal sealed class HuntOrder
     /// <param name="load">A load with many keys, so that the follower's errors are not overwritten at once.</param>
     private Trial? WithLaggingFollower(HuntCluster cluster, StoreKnowledge known, HuntLoad load)
     {
-        if (cluster.Limits.Tolerance == 0)
-        {
-            return null;
-        }
-
-        return WithPattern(cluster, known, "lagging follower", load, all => all.LaggingFollower);
-    }
-
-    private Trial? WithDivergingLogs(HuntCluster cluster, StoreKnowledge known)
-    {
-        if (cluster is not { SurvivesOutage: true, HasElections: true })
-        {
-            return null;
-        }
-
-        return WithPattern(cluster, known, "diverging leader logs", null, all => all.DivergingLogs);
-    }
-
-    /// <summary>Creates a run that repeats one pattern. Returns null if its faults are unavailable.</summary>
-    private Trial? WithPattern(
-        HuntCluster cluster, StoreKnowledge known, string theme, HuntLoad? load, Func<Episodes, Episode> pattern)
-    {
         var pace = Pace.Of(known, cluster);
         var schedule = NewSchedule(cluster, known, pace.RunNanos, cluster.SurvivesOutage);
         var episodes = new Episodes(schedule, pace);
-        episodes.Repeat(pattern(episodes));
-        if (schedule.Faults.Count == 0)
+        episodes.Repeat(episodes.LaggingFollower);
+        if (cluster.Limits.Tolerance == 0 || schedule.Faults.Count == 0)
         {
             return null;
         }
 
         if (schedule.OneIn(2))
         {
-            episodes.SlowAllLinks();
+            episodes.SlowAllLinks(0, pace.RunNanos);
         }
 
-        return Loaded(cluster, known, schedule, theme, load);
+        return Loaded(cluster, known, schedule, "lagging follower", load);
+    }
+
+    /// <summary>
+    /// Creates a run that repeats the next pair of faults. Returns null if there is none. A snapshot between the two
+    /// faults would erase what the first left in the logs, so the run has a low rate and the store's default settings.
+    /// </summary>
+    private Trial? WithPair(HuntCluster cluster, StoreKnowledge known)
+    {
+        const double OperationsPerFailover = 100;
+        var schedule = NewSchedule(cluster, known, 3_600 * Second, cluster.SurvivesOutage);
+        if (_pairs.Next(schedule) is not { } next)
+        {
+            return null;
+        }
+
+        var pace = Pace.Of(known, cluster);
+        var (pair, end) = new Episodes(schedule, pace).RepeatPair(next, 3 * pace.RunNanos / 2);
+        var rate = OperationsPerFailover * Second / pace.FailoverNanos;
+        rate = Math.Min(rate, known.Goodput * 0.3 / _scope.Jobs ?? rate);
+        return TrialOf(cluster, _scope.LoadLike(HuntLoad.Inserts)) with
+        {
+            Faults = schedule.Faults,
+            DurationNanos = end,
+            AllowsOutage = schedule.Limits.AllowOutage,
+            RatePerSecond = Math.Max(MinRate, Math.Round(rate / 10) * 10),
+            Theme = $"{pair.First} then {pair.Second}",
+            Pair = pair,
+        };
     }
 
     /// <summary>
@@ -250,7 +261,7 @@ internal sealed class HuntOrder
         HuntCluster cluster, StoreKnowledge known, Schedule schedule, string? theme = null, HuntLoad? load = null)
     {
         // Below these bounds, a run has too few operations to find bugs. Above them, checking takes too long.
-        const double MinRate = 50, MinGoodput = 1_000, MaxGoodput = 10_000;
+        const double MinGoodput = 1_000, MaxGoodput = 10_000;
         var rate = _rateShares.Deal() * Math.Clamp(known.Goodput ?? MinGoodput, MinGoodput, MaxGoodput);
         rate = Math.Min(rate, known.Goodput * 0.7 ?? rate);
 

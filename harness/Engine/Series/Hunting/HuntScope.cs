@@ -53,6 +53,7 @@ internal sealed record HuntScope(IReadOnlyList<HuntCluster> Clusters, IReadOnlyL
         [.. Clusters.SelectMany(cluster => cluster.Kinds).Distinct().Select(kind => kind.Name)])
     {
         Actions = [.. Actions.Select(action => action.Name)],
+        Pairs = [.. new PairSearch(Clusters[0]).Names],
         Settings = [.. Settings.SelectMany(each => each.Value, (each, value) => NameOf(new(each.Key, value)))],
     };
 
@@ -151,6 +152,9 @@ internal sealed record Trial(HuntCluster Cluster, HuntLoad Load, ClientMode Mode
 
     /// <summary>The fault kind of the battery's test that this run performs, or null for any other run.</summary>
     public FaultKind? BatteryFault { get; init; }
+
+    /// <summary>The pair of faults that this run repeats, or null for any other run.</summary>
+    public OrderedPair? Pair { get; init; }
 
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 

@@ -107,7 +107,7 @@ public sealed class HuntOrderTests
         var failover = Pace.Of(known, options.Scope.Clusters[0]).FailoverNanos;
         List<PlannedFault> LongKills(StoreKnowledge? knowledge) =>
         [
-            .. Trials(options.Scope, 12, known: knowledge)
+            .. Trials(options.Scope, 16, known: knowledge).Where(trial => trial.Pair is null)
                 .SelectMany(trial => options.RunOf(trial).CompilePlan().Faults)
                 .Where(fault => fault.Kind == FaultKinds.Kill && fault.Target == FaultTarget.Leader)
                 .Where(fault => fault.HealAtNanos - fault.AtNanos >= 1.5 * failover),
@@ -135,23 +135,9 @@ public sealed class HuntOrderTests
     }
 
     [Fact]
-    public void One_leader_after_another_is_cut_off_while_clients_stay_with_it()
-    {
-        var options = Options(KnownSystems.Of("etcd"));
-
-        var trial = Trials(options.Scope, 8)[^1];
-
-        var successors = options.RunOf(trial).CompilePlan().Faults
-            .Where(fault => fault.Trigger?.Kind == EventKind.NewLeader).ToList();
-        Assert.Equal([1, 2, 3], successors.Select(fault => fault.Trigger!.Nth).Distinct().Order());
-        Assert.All(successors, fault => Assert.True(fault.Target.IsAgainstOthers, $"seed {Seed}"));
-        Assert.Equal(ClientMode.Pinned, trial.Mode);
-    }
-
-    [Fact]
     public void A_lagging_follower_misses_an_action_of_the_leader_and_restarts_after_its_return()
     {
-        var faults = Trials(Options(KnownSystems.Of("etcd")).Scope, 10)
+        var faults = Trials(Options(KnownSystems.Of("etcd")).Scope, 12)
             .Where(trial => trial.Theme == "lagging follower").SelectMany(trial => trial.Faults);
 
         Assert.Matches(@"(compact|defragment):leader.*\n(kill|power-off):same\S+ on end-of", string.Join('\n', faults));

@@ -1,0 +1,105 @@
+using Testbed.Faults;
+using Testbed.Reports;
+using Testbed.Results;
+using static Testbed.Faults.FaultKinds;
+
+namespace Testbed.Harness.Series.Hunting;
+
+/// <summary>A fault that can be half of a pair: a kind and a role, such as <c>kill:leader</c>.</summary>
+internal sealed record PairedFault(FaultKind Kind, string Target)
+{
+    public bool HitsAll => Target == "all";
+
+    public override string ToString() => $"{Kind}:{Target}";
+}
+
+/// <param name="CanOverlap">True if the second fault can begin while the first is active.</param>
+internal sealed record OrderedPair(PairedFault First, PairedFault Second, bool CanOverlap)
+{
+    /// <summary>The planned start times of the two faults, for each repetition in a run.</summary>
+    public IReadOnlyList<(long FirstNanos, long SecondNanos)> Starts { get; init; } = [];
+
+    public HuntPair Named(bool overlaps) => new(First.ToString(), Second.ToString(), overlaps);
+
+    /// <summary>
+    /// Returns the repetitions in which both faults took effect in the right order. Their recorded times decide whether
+    /// they overlapped, because an election or a restart may have taken longer than planned.
+    /// </summary>
+    public IEnumerable<HuntPair> TriedIn(RunData run)
+    {
+        var whole = HuntRow.WholeFaults(run.Summary).Select(fault => fault.Id).ToHashSet();
+        var rows = run.Faults.Where(row => whole.Contains(row.Id)).ToDictionary(row => row.Id);
+        var planned = run.PlannedFaults.ToLookup(fault => (fault.Kind, fault.AtNanos), fault => fault.Id);
+        foreach (var (firstNanos, secondNanos) in Starts)
+        {
+            if (Applied(First, firstNanos) is { } first && Applied(Second, secondNanos) is { } second
+                && second.AppliedNs > first.AppliedNs)
+            {
+                yield return Named(second.AppliedNs < (first.HealRequestedNs ?? long.MaxValue));
+            }
+        }
+
+        // A fault of all nodes has one row per node. It counts from the last row, and only if all were down at once.
+        FaultRow? Applied(PairedFault fault, long atNanos)
+        {
+            var parts = planned[(fault.Kind, atNanos)].Select(id => rows.GetValueOrDefault(id)).ToList();
+            var last = parts.MaxBy(part => part?.AppliedNs);
+            return parts.Exists(part => part is null || part.HealedNs < last!.AppliedNs) ? null : last;
+        }
+    }
+}
+
+/// <summary>Chooses pairs of faults, so that every pair gets a run before any gets another. Performs no I/O.</summary>
+internal sealed class PairSearch(HuntCluster cluster)
+{
+    private static readonly PairedFault[] Faults =
+    [
+        new(Kill, "all"), new(Kill, "leader"), new(Partition, "leader"), new(Pause, "leader"),
+        new(PowerOff, "all"), new(Kill, "follower"), new(Partition, "follower"),
+    ];
+
+    private readonly OrderedDictionary<OrderedPair, int> _runs =
+        new(PairsOf(cluster).Select(pair => KeyValuePair.Create(pair, 0)));
+
+    public IEnumerable<HuntPair> Names => _runs.Keys.SelectMany(
+        pair => pair.CanOverlap ? new[] { pair.Named(true), pair.Named(false) } : [pair.Named(false)]);
+
+    /// <summary>Returns the next pair whose kinds the schedule supports, or null if there is none.</summary>
+    public OrderedPair? Next(Schedule schedule)
+    {
+        var due = _runs.Keys.Where(pair => schedule.Kinds.Contains(pair.First.Kind))
+            .Where(pair => schedule.Kinds.Contains(pair.Second.Kind))
+            .GroupBy(pair => _runs[pair]).MinBy(alike => alike.Key)?.ToList();
+        if (due is null)
+        {
+            return null;
+        }
+
+        var next = due.Find(IsClassic) ?? schedule.Any(due);
+        _runs[next]++;
+        return next;
+    }
+
+    /// <summary>
+    /// Returns true for the pairs with which each round begins, because a short hunt reaches only a few. A leader that
+    /// is cut off accepts writes that no other node has. A restart of all nodes then tests what they stored, and the
+    /// loss of its successor tests whom they elect.
+    /// </summary>
+    private static bool IsClassic(OrderedPair pair) =>
+        pair is { First.Target: "leader", Second.Target: "leader" or "all" } && pair.First.Kind == Partition
+        && (pair.Second.Kind == Kill || pair.Second.Kind == Partition);
+
+    private static List<OrderedPair> PairsOf(HuntCluster cluster)
+    {
+        var faults = Faults.Where(fault => cluster.Limits.Tolerance > 0 && cluster.Kinds.Contains(fault.Kind))
+            .Where(fault => cluster.SurvivesOutage || !fault.HitsAll)
+            .Select(fault => cluster.Limits.HasLeader || fault.HitsAll ? fault : fault with { Target = "any" })
+            .Distinct().ToList();
+        return [.. faults.SelectMany(_ => faults, (one, next) => new OrderedPair(one, next, CanOverlap(one, next)))];
+
+        // A node that is killed or paused cannot get a second fault, but one that is cut off can.
+        bool CanOverlap(PairedFault first, PairedFault second) =>
+            (cluster.SurvivesOutage || cluster.Limits.Tolerance > 1)
+            && !first.HitsAll && (!second.HitsAll || first.Kind == Partition);
+    }
+}
