@@ -112,8 +112,10 @@ cell() {
 # The CSV files do not hold these settings: docs/STUDY.md, the README and the labels of the tables repeat them.
 killed='raft kill-role=leader,ecc'
 kills=(--records 100000 --warmup 1s --duration 8s --kill 2 --kill-at 1s --restart-at 3s)
-large=(--records 61000 --value-size 16KiB --rate 1000 --warmup 1s --duration 14s)
-large+=(--kill 2 --kill-at 500ms --restart-at 2s)
+large=(--records 61000 --value-size 16KiB --rate 1000 --warmup 1s --duration 11s)
+
+# One kill, because Raft sends one snapshot at a time: two of its nodes would share a limit that each ECC node has alone.
+large+=(--kill 1 --kill-at 500ms --restart-at 2s)
 peak=(--rate max --clients 256 --warmup 1s --duration 2s)
 
 # Five nodes get half a CPU in all, which leaves the client more than it needs. A throttled node waits up to 90 ms, far
