@@ -226,7 +226,7 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
     /// </summary>
     private (long SecondNanos, long EndNanos) Overlapping(OrderedPair pair, long atNanos, double moment)
     {
-        var lasts = Failovers(1.8, 2.2);
+        var lasts = Failovers(2, 2.6);
         var back = AddHalf(pair.First, atNanos, lasts);
         var elected = atNanos + pace.FailoverNanos;
 

@@ -44,7 +44,7 @@ public sealed class PairSearchTests
             var schedule = new Schedule(limits, cluster.Kinds, new FaultRandom(Seed));
             var pace = new Pace(1000 * Milli, 500 * Milli, 0);
 
-            var (pair, end) = new Episodes(schedule, pace).RepeatPair(next, 14_000 * Milli);
+            var (pair, end) = new Episodes(schedule, pace).RepeatPair(next, 15_000 * Milli);
 
             var request = new FaultRequest { Faults = [.. schedule.Faults] };
             var plan = FaultPlanCompiler.Compile(request, limits with { DurationNanos = end }, Seed);
