@@ -208,11 +208,9 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         TakeAway(kind, "same", first, lasts, $"{wait} every {Time(every)}{losing}");
     }
 
-    /// <summary>
-    /// Starts the second fault up to two failovers after the first has ended, while the cluster repairs the damage or
-    /// just afterwards. Returns the start of the second fault, and the time at which its nodes are back.
-    /// </summary>
+    /// <summary>Starts the second fault during or just after the cluster's recovery from the first.</summary>
     /// <param name="moment">The position of the second fault within its range of times, from 0 to 1.</param>
+    /// <returns>The start of the second fault, and the time at which its nodes are back.</returns>
     private (long SecondNanos, long EndNanos) InSequence(OrderedPair pair, long atNanos, double moment)
     {
         var back = AddHalf(pair.First, atNanos, Failovers(1.3, 1.8));
@@ -241,9 +239,13 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         // Elections vary too much to hit their end by the clock. The wait begins once the first fault is in place.
         var from = atNanos + (pace.FailoverNanos / 10);
         var second = pair.Second.Target == "leader" ? pair.Second with { Target = "same" } : pair.Second;
-        var wait = $"on new-leader after {Time(after)} within {Time(lasts)}";
-        var end = AddHalf(second, from, secondLasts, wait) + (elected - from) + after;
-        return (from, Math.Max(back, end));
+        var end = AddHalf(second, from, secondLasts, $"on new-leader after {Time(after)} within {Time(lasts)}");
+
+        // The link proxy would deliver a dead successor's messages after the partition, and so repair the old leader.
+        var isHeld = pair.First.Kind == Partition && second == new PairedFault(Kill, "same");
+        var reset = isHeld ? schedule.AnyKind(Reset) : null;
+        schedule.Add(reset, "same|others", from, 0, $"on start-of {Kill} within {Time(lasts + after)}");
+        return (from, Math.Max(back, end + (elected - from) + after));
     }
 
     /// <summary>Adds one fault of a pair. Returns the time at which its nodes are expected back.</summary>

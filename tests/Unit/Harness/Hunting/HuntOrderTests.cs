@@ -55,7 +55,7 @@ public sealed class HuntOrderTests
     public void After_a_closed_loop_without_faults_come_all_kinds_sizes_settings_and_actions()
     {
         var options = Options(KnownSystems.Of("etcd"));
-        var trials = Trials(options.Scope, 60);
+        var trials = Trials(options.Scope, 100);
         var runs = trials.ConvertAll(trial => options.RunOf(trial));
 
         Assert.True(runs[0] is { Faults.IsEmpty: true, RatePerSecond: null, Nodes: 3, Level: Durability.Fsync });

@@ -68,6 +68,7 @@ public sealed class PairSearchTests
         Assert.Equal((FaultKinds.Kill, FaultTarget.Same), (second.Kind, second.Target));
         Assert.Equal(EventKind.NewLeader, second.Trigger!.Kind);
         Assert.True(second.HealAtNanos > first.HealAtNanos, $"seed {Seed}");
+        Assert.Contains(faults, fault => fault.Kind == FaultKinds.Reset && fault.Trigger?.Event == "start-of kill");
         Assert.Equal(ClientMode.Pinned, trial.Mode);
     }
 
