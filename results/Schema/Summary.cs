@@ -295,8 +295,8 @@ public sealed record ByteMetrics(
     double? SentPerOperation, double? CpuMicrosPerOperation)
 {
     /// <summary>
-    /// The highest <c>StoredPerLogical</c> since the measurement began, among samples in which all nodes held their
-    /// data. Null if the nodes held data before the run, and in runs from earlier releases.
+    /// The highest <c>StoredPerLogical</c> since the measurement began. Null if the nodes held data before the run, and
+    /// in runs from earlier releases.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public double? PeakStoredPerLogical { get; init; }

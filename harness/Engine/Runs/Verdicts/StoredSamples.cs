@@ -12,7 +12,7 @@ internal sealed class StoredSamples
     /// <summary>A few values become narrow whenever a node replies late, and cost next to nothing.</summary>
     private const double NotableShareOfValues = 0.1;
 
-    /// <summary>Values that are widened soon after a node's return are an ordinary part of its recovery.</summary>
+    /// <summary>Values that are narrow only briefly are an ordinary part of a node's restart.</summary>
     private const double NotableShareOfTime = 0.25;
 
     private readonly Sample[] _samples;
@@ -45,8 +45,9 @@ internal sealed class StoredSamples
         }
 
         var worst = _samples.Where(sample => sample.HasManyNarrow).MaxBy(sample => sample.PayloadBytes)!;
-        var note = $"narrow puts cost memory: at worst, {Units.WholePercent(worst.NarrowShare)} of the values were "
-            + $"narrow and the nodes stored {Units.Bytes(worst.PayloadBytes)}";
+        var note = "narrow puts, which store larger elements while a node is slow or down, cost memory: at worst, "
+            + $"{Units.WholePercent(worst.NarrowShare)} of the values were narrow and the nodes stored "
+            + Units.Bytes(worst.PayloadBytes);
         if (PerLogical(worst) is { } ratio && theory is not null)
         {
             note += $", {Units.Times(ratio)} the logical bytes (theory {Units.Times(theory)})";
@@ -55,15 +56,15 @@ internal sealed class StoredSamples
         return remain ? $"{note}; {Units.WholePercent(_samples[^1].NarrowShare)} were still narrow at the end" : note;
     }
 
-    /// <summary>Sums one sample over the nodes. The sums are 0 if a node is silent or lacks its data.</summary>
+    /// <summary>Sums one sample over the nodes that responded.</summary>
     private static Sample Sum(IGrouping<long, NodeRow> rows)
     {
-        if (!rows.All(row => row is { StorePayloadBytes: not null, StoreKeys: > 0, IsEmpty: false }))
+        var keys = rows.Max(row => row.StoreKeys ?? 0);
+        if (keys == 0)
         {
             return new Sample(rows.Key, 0, 0, 0);
         }
 
-        var keys = rows.Max(row => row.StoreKeys ?? 0);
         var narrow = rows.Max(row => row.NarrowKeys ?? 0);
         return new Sample(rows.Key, rows.Sum(row => row.StorePayloadBytes ?? 0), keys, (double)narrow / keys);
     }

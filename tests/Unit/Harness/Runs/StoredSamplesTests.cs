@@ -58,19 +58,17 @@ public sealed class StoredSamplesTests
     public void Few_narrow_values_or_a_short_part_of_the_measurement_are_not_reported(int from, int to, int narrow) =>
         Assert.Null(Of(Run(second => second >= from && second <= to ? narrow : 0)).NarrowNote(Theory));
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Samples_in_which_a_node_is_down_or_rebuilds_do_not_count(bool isDown)
+    [Fact]
+    public void Values_that_became_narrow_while_a_node_was_down_are_reported_with_their_cost_after_its_return()
     {
-        var stored = Of(Run(second => second is >= 3 and <= 9 ? 1000 : 0).Select(row =>
-            row is { Node: "n0", NarrowKeys: > 0 } ? Away(row) : row));
-        Assert.Null(stored.NarrowNote(Theory));
-        Assert.Equal(Theory, stored.PeakPerLogical!.Value, 9);
+        var stored = Of(Run(second => second is >= 3 and <= 10 ? 1000 : 0).Select(row =>
+            row is { Node: "n0", NarrowKeys: > 0, TNs: < 10 * Second } ? Down(row) : row));
+        Assert.Contains("2.50x the logical bytes", stored.NarrowNote(Theory), StringComparison.Ordinal);
 
-        NodeRow Away(NodeRow row) => isDown
-            ? row with { State = NodeRow.Down, StorePayloadBytes = null, StoreKeys = null, Standing = "" }
-            : row with { Standing = "recovering" };
+        static NodeRow Down(NodeRow row) => row with
+        {
+            State = NodeRow.Down, StorePayloadBytes = null, StoreKeys = null, NarrowKeys = null, Standing = "",
+        };
     }
 
     [Fact]
