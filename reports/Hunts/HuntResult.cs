@@ -118,8 +118,7 @@ public sealed record HuntChoices(
     public IReadOnlyList<HuntPair> Pairs { get; init; } = [];
 }
 
-/// <summary>An ordered pair of faults, each named like <c>kill:leader</c>.</summary>
-/// <param name="Overlaps">True if the second fault begins during the first, and false if it follows it.</param>
+/// <summary>Two faults, each named like <c>kill:leader</c>. The second overlaps the first or follows it.</summary>
 public sealed record HuntPair(string First, string Second, bool Overlaps);
 
 /// <summary>

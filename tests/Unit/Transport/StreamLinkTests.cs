@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Testbed.Transport;
-using Testbed.Wire;
 
 namespace Testbed.Tests.Unit.Transport;
 

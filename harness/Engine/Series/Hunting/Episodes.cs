@@ -46,10 +46,8 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         return atNanos + (kind is { EndsAtOnce: true } ? 0 : lasts);
     }
 
-    /// <summary>
-    /// Repeats a pair of faults, in turn in sequence and overlapping, and each time at another moment. Slows the links
-    /// for the last third of the repetitions. Returns the pair with its start times, and the time at which it ends.
-    /// </summary>
+    /// <summary>Repeats a pair of faults at varying moments, in turn in sequence and overlapping.</summary>
+    /// <returns>The pair with its start times, and the time at which it ends.</returns>
     public (OrderedPair Pair, long EndNanos) RepeatPair(OrderedPair pair, long minNanos)
     {
         // An overlapping fault must not wait for a successor, because the second fault may have removed it.
@@ -210,7 +208,6 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
 
     /// <summary>Starts the second fault during or just after the cluster's recovery from the first.</summary>
     /// <param name="moment">The position of the second fault within its range of times, from 0 to 1.</param>
-    /// <returns>The start of the second fault, and the time at which its nodes are back.</returns>
     private (long SecondNanos, long EndNanos) InSequence(OrderedPair pair, long atNanos, double moment)
     {
         var back = AddHalf(pair.First, atNanos, Failovers(1.3, 1.8));
@@ -218,10 +215,7 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         return (second, AddHalf(pair.Second, second, Failovers(1.3, 1.8)));
     }
 
-    /// <summary>
-    /// Starts the second fault soon after the failover that the first one causes. It outlasts the first, so that the
-    /// node which returns meets a cluster without the other. Returns the same times as <see cref="InSequence"/>.
-    /// </summary>
+    /// <summary>Starts the second fault soon after the first one's failover, and lets it outlast the first.</summary>
     private (long SecondNanos, long EndNanos) Overlapping(OrderedPair pair, long atNanos, double moment)
     {
         var lasts = Failovers(2, 2.6);

@@ -19,12 +19,15 @@ internal sealed record HuntLoad(string Workload, long? Records = null, string Mi
 
     public static HuntLoad Inserts { get; } = new("set");
 
+    /// <summary>Reads many earlier inserts, so that a node that lacks some shows it whenever it leads.</summary>
+    public static HuntLoad RereadInserts { get; } = new("set", Mix: "insertproportion=0.35 readproportion=0.65");
+
     /// <summary>
     /// The workload configurations designed to find bugs. Those with few keys cause contention. Those with many keys
     /// make it more likely that damaged data is read before it is overwritten.
     /// </summary>
     public static IReadOnlyList<HuntLoad> ForBugs { get; } =
-        [Contended, ReadMostly, new("cas", 300), Deletes, Inserts, Inserts, new("append")];
+        [Contended, ReadMostly, new("cas", 300), Deletes, Inserts, RereadInserts, new("append")];
 
     /// <summary>Returns the workload properties, with unsupported operation types replaced by updates.</summary>
     public Dictionary<string, string> PropertiesWithout(IEnumerable<OperationType> lacked)

@@ -92,6 +92,7 @@ internal sealed class HuntOptions
             Actions = [.. actions.Where(kind => FaultSupport.WhyNot(kind, Run) is null)],
             Events = [.. Enum.GetValues<EventKind>().Where(kind => FaultSupport.WhyNot(kind, Run) is null)],
             Jobs = _spec.Get(Jobs),
+            OvertimeNanos = _spec.Get(ShrinkTime),
         };
         foreach (var kind in FaultKinds.All.Where(kind => clusters.TrueForAll(each => each.WhyNot(kind) is not null)))
         {

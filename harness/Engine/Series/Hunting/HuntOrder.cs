@@ -17,6 +17,7 @@ internal sealed class HuntOrder
     private const long Second = 1_000_000_000;
     private const int RunsPerOtherLoad = 11;
     private const double MinRate = 50;
+    private const double PairOperationsPerFailover = 240;
 
     private readonly HuntScope _scope;
     private readonly FaultRandom _random;
@@ -141,7 +142,6 @@ internal sealed class HuntOrder
     /// </summary>
     private Trial? WithPair(HuntCluster cluster, StoreKnowledge known)
     {
-        const double OperationsPerFailover = 100;
         var schedule = NewSchedule(cluster, known, 3_600 * Second, cluster.SurvivesOutage);
         if (_pairs.Next(schedule) is not { } next)
         {
@@ -150,9 +150,15 @@ internal sealed class HuntOrder
 
         var pace = Pace.Of(known, cluster);
         var (pair, end) = new Episodes(schedule, pace).RepeatPair(next, 3 * pace.RunNanos / 2);
-        var rate = OperationsPerFailover * Second / pace.FailoverNanos;
-        rate = Math.Min(rate, known.Goodput * 0.3 / _scope.Jobs ?? rate);
-        return TrialOf(cluster, _scope.LoadLike(HuntLoad.Inserts)) with
+        if (end > Math.Max(60 * Second, _scope.OvertimeNanos - (30 * Second)))
+        {
+            // Such a run could be cut off at the deadline, which would make the hunt VOID.
+            return null;
+        }
+
+        var limit = known.Goodput * 0.3 / _scope.Jobs ?? double.MaxValue;
+        var rate = Math.Min(PairOperationsPerFailover * Second / pace.FailoverNanos, limit);
+        return TrialOf(cluster, _scope.LoadLike(HuntLoad.RereadInserts)) with
         {
             Faults = schedule.Faults,
             DurationNanos = end,

@@ -35,6 +35,9 @@ internal sealed record HuntScope(IReadOnlyList<HuntCluster> Clusters, IReadOnlyL
     /// <summary>The number of concurrent runs on this machine.</summary>
     public int Jobs { get; init; } = 1;
 
+    /// <summary>The time after the budget in which the last run must end.</summary>
+    public long OvertimeNanos { get; init; } = long.MaxValue;
+
     /// <summary>
     /// The entries of <c>HuntLoad.ForBugs</c> that the user's options allow or, if there are none, the first allowed
     /// workload.

@@ -13,7 +13,6 @@ internal sealed record PairedFault(FaultKind Kind, string Target)
     public override string ToString() => $"{Kind}:{Target}";
 }
 
-/// <param name="CanOverlap">True if the second fault can begin while the first is active.</param>
 internal sealed record OrderedPair(PairedFault First, PairedFault Second, bool CanOverlap)
 {
     /// <summary>The planned start times of the two faults, for each repetition in a run.</summary>
@@ -21,23 +20,19 @@ internal sealed record OrderedPair(PairedFault First, PairedFault Second, bool C
 
     public HuntPair Named(bool overlaps) => new(First.ToString(), Second.ToString(), overlaps);
 
-    /// <summary>
-    /// Returns the repetitions in which both faults took effect in the right order. Their recorded times decide whether
-    /// they overlapped, because an election or a restart may have taken longer than planned.
-    /// </summary>
+    /// <summary>Returns the repetitions in which both faults took effect in order, as their records show.</summary>
     public IEnumerable<HuntPair> TriedIn(RunData run)
     {
         var whole = HuntRow.WholeFaults(run.Summary).Select(fault => fault.Id).ToHashSet();
         var rows = run.Faults.Where(row => whole.Contains(row.Id)).ToDictionary(row => row.Id);
         var planned = run.PlannedFaults.ToLookup(fault => (fault.Kind, fault.AtNanos), fault => fault.Id);
-        foreach (var (firstNanos, secondNanos) in Starts)
-        {
-            if (Applied(First, firstNanos) is { } first && Applied(Second, secondNanos) is { } second
-                && second.AppliedNs > first.AppliedNs)
-            {
-                yield return Named(second.AppliedNs < (first.HealRequestedNs ?? long.MaxValue));
-            }
-        }
+        return from start in Starts
+               let first = Applied(First, start.FirstNanos)
+               let second = Applied(Second, start.SecondNanos)
+               where second?.AppliedNs > first?.AppliedNs
+               let overlaps = second!.AppliedNs < (first!.HealRequestedNs ?? long.MaxValue)
+               where !overlaps || first.Kind != second.Kind || first.Node != second.Node
+               select Named(overlaps);
 
         // A fault of all nodes has one row per node. It counts from the last row, and only if all were down at once.
         FaultRow? Applied(PairedFault fault, long atNanos)
@@ -61,14 +56,14 @@ internal sealed class PairSearch(HuntCluster cluster)
     private readonly OrderedDictionary<OrderedPair, int> _runs =
         new(PairsOf(cluster).Select(pair => KeyValuePair.Create(pair, 0)));
 
-    public IEnumerable<HuntPair> Names => _runs.Keys.SelectMany(
-        pair => pair.CanOverlap ? new[] { pair.Named(true), pair.Named(false) } : [pair.Named(false)]);
+    public IEnumerable<HuntPair> Names =>
+        _runs.Keys.SelectMany(pair => new[] { pair.Named(pair.CanOverlap), pair.Named(false) }).Distinct();
 
     /// <summary>Returns the next pair whose kinds the schedule supports, or null if there is none.</summary>
     public OrderedPair? Next(Schedule schedule)
     {
-        var due = _runs.Keys.Where(pair => schedule.Kinds.Contains(pair.First.Kind))
-            .Where(pair => schedule.Kinds.Contains(pair.Second.Kind))
+        var due = _runs.Keys
+            .Where(pair => schedule.Kinds.Contains(pair.First.Kind) && schedule.Kinds.Contains(pair.Second.Kind))
             .GroupBy(pair => _runs[pair]).MinBy(alike => alike.Key)?.ToList();
         if (due is null)
         {
@@ -81,9 +76,8 @@ internal sealed class PairSearch(HuntCluster cluster)
     }
 
     /// <summary>
-    /// Returns true for the pairs with which each round begins, because a short hunt reaches only a few. A leader that
-    /// is cut off accepts writes that no other node has. A restart of all nodes then tests what they stored, and the
-    /// loss of its successor tests whom they elect.
+    /// Returns true for the pairs that begin each round. A leader that is cut off accepts writes that no other node
+    /// has. A restart of all nodes then tests what they stored, and the loss of its successor tests whom they elect.
     /// </summary>
     private static bool IsClassic(OrderedPair pair) =>
         pair is { First.Target: "leader", Second.Target: "leader" or "all" } && pair.First.Kind == Partition

@@ -4,7 +4,6 @@ using Testbed.Harness.Systems;
 using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
-using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Hunting;
 
@@ -78,7 +77,7 @@ public sealed class PairSearchTests
         var fast = PairTrials(Etcd, failoverMillis: 500)[0];
         var slow = PairTrials(Etcd, failoverMillis: 2000)[0];
 
-        Assert.Equal((200, 50), (fast.RatePerSecond, slow.RatePerSecond));
+        Assert.Equal((480, 120), (fast.RatePerSecond, slow.RatePerSecond));
         Assert.Equal(4, (double)Gap(slow) / Gap(fast), tolerance: 0.05);
         Assert.Empty(fast.Settings);
 
@@ -116,6 +115,38 @@ public sealed class PairSearchTests
         var run = Run(FaultPlanCompiler.Compile(request, limits, Seed), fault => millis[fault.Id - 1] * Milli);
 
         Assert.Equal(overlaps, pair.TriedIn(run).SingleOrDefault()?.Overlaps);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void Two_overlapping_partitions_count_only_if_they_cut_off_different_nodes(bool isOneNode, int pairs)
+    {
+        var request = new FaultRequest
+        {
+            Faults = ["partition:leader|others@1s for 2s", "partition:follower|others@2s for 2s"],
+        };
+        var limits = Etcd.Scope.Clusters[0].Limits with { DurationNanos = 5000 * Milli, AllowOutage = true };
+        var first = new PairedFault(FaultKinds.Partition, "leader");
+        var pair = new OrderedPair(first, first with { Target = "follower" }, CanOverlap: true)
+        {
+            Starts = [(1000 * Milli, 2000 * Milli)],
+        };
+
+        var run = Run(FaultPlanCompiler.Compile(request, limits, Seed), fault => fault.AtNanos, isOneNode);
+
+        Assert.Equal(pairs, pair.TriedIn(run).Count());
+    }
+
+    [Fact]
+    public void A_pair_that_could_outlast_the_deadline_needs_a_longer_shrink_time()
+    {
+        var patient = HuntOrderTests.Options(
+            KnownSystems.Of("etcd"),
+            spec => spec.With(HuntOptions.ShrinkTime, 900_000 * Milli, null) with { Nodes = 3 });
+
+        Assert.Empty(PairTrials(Etcd, failoverMillis: 20_000));
+        Assert.NotEmpty(PairTrials(patient, failoverMillis: 20_000));
     }
 
     [Fact]
@@ -161,13 +192,14 @@ public sealed class PairSearchTests
     private static RunData AsPlanned(FaultPlan plan) =>
         Run(plan, fault => fault.AtNanos + (fault.Trigger is { } wait ? (900 * Milli) + wait.AfterNanos : 0));
 
-    private static RunData Run(FaultPlan plan, Func<PlannedFault, long?> appliedAt)
+    private static RunData Run(FaultPlan plan, Func<PlannedFault, long?> appliedAt, bool isOneNode = false)
     {
         var rows = (
             from fault in plan.Faults
             let applied = appliedAt(fault)
             let healed = applied + fault.HealAtNanos - fault.AtNanos
-            select new FaultRow(fault.Id, fault.Kind.Name, "n0", 0, applied, applied, healed, healed, "", "")).ToList();
+            let node = isOneNode ? "n0" : $"n{fault.Id}"
+            select new FaultRow(fault.Id, fault.Kind.Name, node, 0, applied, applied, healed, healed, "", "")).ToList();
         return new RunData
         {
             Manifest = Sample.Manifest("r") with { FaultPlan = plan.ToJson() },
