@@ -17,7 +17,6 @@ internal sealed class HuntOrder
     private const long Second = 1_000_000_000;
     private const int RunsPerOtherLoad = 11;
     private const double MinRate = 50;
-    private const double PairOperationsPerFailover = 240;
 
     private readonly HuntScope _scope;
     private readonly FaultRandom _random;
@@ -137,8 +136,8 @@ internal sealed class HuntOrder
     }
 
     /// <summary>
-    /// Creates a run that repeats the next pair of faults. Returns null if there is none. A snapshot between the two
-    /// faults would erase what the first left in the logs, so the run has a low rate and the store's default settings.
+    /// Creates a run that repeats the next pair of faults, unless there is none or the deadline could cut it off. A
+    /// snapshot would erase the first fault's traces, so the run has a low rate and the store's default settings.
     /// </summary>
     private Trial? WithPair(HuntCluster cluster, StoreKnowledge known)
     {
@@ -152,13 +151,13 @@ internal sealed class HuntOrder
         var (pair, end) = new Episodes(schedule, pace).RepeatPair(next, 3 * pace.RunNanos / 2);
         if (end > Math.Max(60 * Second, _scope.OvertimeNanos - (30 * Second)))
         {
-            // Such a run could be cut off at the deadline, which would make the hunt VOID.
             return null;
         }
 
-        var limit = known.Goodput * 0.3 / _scope.Jobs ?? double.MaxValue;
-        var rate = Math.Min(PairOperationsPerFailover * Second / pace.FailoverNanos, limit);
-        return TrialOf(cluster, _scope.LoadLike(HuntLoad.RereadInserts)) with
+        // Reads expose what a restarted node lacks, but they also block clients whose writes would make logs diverge.
+        var (load, perFailover) = pair.Second.HitsAll ? (HuntLoad.RereadInserts, 240.0) : (HuntLoad.Inserts, 100);
+        var rate = Math.Min(perFailover * Second / pace.FailoverNanos, known.Goodput * 0.3 / _scope.Jobs ?? 1_000);
+        return TrialOf(cluster, _scope.LoadLike(load)) with
         {
             Faults = schedule.Faults,
             DurationNanos = end,

@@ -183,7 +183,7 @@ public sealed class PairSearchTests
 
     private static List<Trial> PairTrials(HuntOptions options, long failoverMillis)
     {
-        var known = new StoreKnowledge().With(StoreKnowledgeTests.Failover(failoverMillis), []);
+        var known = new StoreKnowledge().With(StoreKnowledgeTests.Failover(failoverMillis, seconds: 30), []);
         var order = new HuntOrder(options.Scope, Seed);
         return [.. Enumerable.Range(0, 7).Select(_ => order.Next(known)).Where(trial => trial.Pair is not null)];
     }
