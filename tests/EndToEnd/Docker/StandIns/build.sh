@@ -1,0 +1,130 @@
+#!/usr/bin/env bash
+# Builds a stand-in for a store's official image from the installed programs, and prints its name. It has the users,
+# paths, volumes and variables of the official Dockerfile. Exits with 3 if a program is not installed.
+#   build.sh postgres|mariadb|mongo|redis|valkey|etcd|nats|haproxy
+set -euo pipefail
+umask 022
+store=$1
+here=$(cd "$(dirname "$0")" && pwd)
+PATH=$PATH:/usr/sbin:/sbin
+
+# The name is local, so it can neither replace a developer's image nor be pulled from a public registry.
+image=localhost/testbed-stand-in-$store:$(cat "$here"/*.sh | cksum | cut -d ' ' -f 1)
+if docker image inspect "$image" >/dev/null 2>&1; then
+  echo "$image"
+  exit
+fi
+
+# "copied" holds links to this machine's files, which tar follows. "owned" holds the directories of the store's user.
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+mkdir -p "$work"/{copied,owned,plain/etc}
+echo 'root:x:0:0::/root:/bin/sh' >"$work/plain/etc/passwd"
+echo 'root:x:0:' >"$work/plain/etc/group"
+for directory in bin sbin lib lib64; do ln -s "usr/$directory" "$work/plain/$directory"; done
+path=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+binaries=() owned=() changes=() uid=0
+
+missing() { echo "$1 is not installed" >&2; exit 3; }
+declares() { for line; do changes+=(--change "$line"); done; }
+
+# copy SOURCE [TARGET]
+copy() {
+  local target=$work/copied${2:-$1}
+  [ -e "$1" ] || missing "$1"
+  [ -d "${target%/*}" ] || mkdir -p "${target%/*}"
+  [ -e "$target" ] || ln -s "$1" "$target"
+}
+
+# programs DIRECTORY NAME...
+programs() {
+  local name source
+  for name in "${@:2}"; do
+    source=$(type -P "$name") || missing "$name"
+    [ ! -L "$source" ] || source=$(realpath "$source")
+    copy "$source" "$1/$name"
+    binaries+=("$source")
+  done
+}
+
+# distribution USER ID HOME [DIRECTORY...]: the usual tools, the store's user and the entry point.
+distribution() {
+  uid=$2 owned=("${@:3}")
+  echo "$1:x:$uid:$uid::$3:/bin/sh" >>"$work/plain/etc/passwd"
+  echo "$1:x:$uid:" >>"$work/plain/etc/group"
+  mkdir -m 1777 "$work/plain/tmp"
+  programs /usr/bin sh bash cat chmod chown cp cut date dirname echo env find getent grep head hostname id install ls \
+    mkdir mv rm sed setpriv sleep tail test touch true xargs
+  copy "$here/entrypoint.sh" /usr/local/bin/docker-entrypoint.sh
+  declares 'ENTRYPOINT ["docker-entrypoint.sh"]'
+}
+
+case $store in
+  postgres)
+    major=$(ls /usr/lib/postgresql | sort -n | tail -n 1) || missing postgresql
+    home=/usr/lib/postgresql/$major
+    distribution postgres 999 /var/lib/postgresql /var/lib/postgresql/data /var/run/postgresql
+    PATH=$home/bin:$PATH programs "$home/bin" postgres initdb psql pg_basebackup pg_ctl pg_isready
+    for library in plpgsql dict_snowball libpqwalreceiver; do copy "$home/lib/$library.so"; done
+    for file in "/usr/share/postgresql/$major"/{*.*,timezonesets,tsearch_data/*.stop,extension/plpgsql*}; do copy "$file"; done
+    copy /usr/share/zoneinfo/UTC
+    copy /usr/lib/locale/C.utf8 /usr/lib/locale/en_US.utf8
+    programs /usr/bin locale
+    mkdir "$work/plain/docker-entrypoint-initdb.d"
+    path+=:$home/bin
+    declares "ENV PG_MAJOR=$major PGDATA=/var/lib/postgresql/data LANG=en_US.utf8" 'VOLUME /var/lib/postgresql/data' \
+      'STOPSIGNAL SIGINT' 'EXPOSE 5432' 'CMD ["postgres"]' ;;
+  mariadb)
+    distribution mysql 999 /var/lib/mysql /run/mysqld
+    programs /usr/sbin mariadbd
+    programs /usr/bin mariadb-install-db my_print_defaults resolveip wsrep_sst_{common,rsync} rsync lsof ss ip ps awk \
+      basename diff expr mktemp nproc readlink realpath sort sync tar tr uname wc
+    for directory in /usr/share/{mysql,mariadb}; do [ ! -d "$directory" ] || copy "$directory"; done
+    copy /usr/lib/galera/libgalera_smm.so
+    binaries+=(/usr/lib/galera/libgalera_smm.so)
+    declares 'ENV LANG=C.UTF-8' 'VOLUME /var/lib/mysql' 'EXPOSE 3306' 'CMD ["mariadbd"]' ;;
+  mongo)
+    distribution mongodb 999 /data/db /data/configdb
+    programs /usr/bin mongod
+    prefix=/usr
+    declares 'ENV HOME=/data/db GLIBC_TUNABLES=glibc.pthread.rseq=0' 'VOLUME /data/db /data/configdb' 'EXPOSE 27017' \
+      'CMD ["mongod"]' ;;
+  redis | valkey)
+    distribution "$store" 999 /data
+    programs /usr/local/bin "$store"-{server,cli}
+    for name in "$store-sentinel" redis-server; do copy "$(type -P "$store-server")" "/usr/local/bin/$name"; done
+    copy "$(type -P "$store-cli")" /usr/local/bin/redis-cli
+    declares 'VOLUME /data' 'WORKDIR /data' 'EXPOSE 6379' "CMD [\"$store-server\"]" ;;
+  haproxy)
+    distribution haproxy 99 /var/lib/haproxy
+    programs /usr/local/sbin haproxy
+    declares 'USER haproxy' 'WORKDIR /var/lib/haproxy' 'STOPSIGNAL SIGUSR1' \
+      'CMD ["haproxy", "-f", "/usr/local/etc/haproxy/haproxy.cfg"]' ;;
+  etcd)
+    programs /usr/local/bin etcd etcdctl
+    declares 'WORKDIR /var/lib/etcd' 'EXPOSE 2379 2380' 'CMD ["/usr/local/bin/etcd"]' ;;
+  nats)
+    programs '' nats-server
+    path+=:/
+    declares 'EXPOSE 4222 6222 8222' 'ENTRYPOINT ["/nats-server"]' ;;
+  *) echo "there is no stand-in for '$store'" >&2; exit 64 ;;
+esac
+
+# ldd fails for scripts and static programs. Conda's programs look for their libraries in ../lib.
+for library in $(ldd "${binaries[@]}" 2>/dev/null | sed -n 's|^[^/]*\(/.*\) (0x.*|\1|p' | sort -u); do
+  case $library in
+    */../*) copy "$library" "${prefix:-/usr/local}/lib/${library##*/}" ;;
+    /lib*) copy "$library" "/usr$library" ;;
+    *) copy "$library" ;;
+  esac
+done
+
+append() { tar --append --file "$work/image.tar" --numeric-owner --owner "$1" --group "$1" --directory "$work/$2" "${@:3}"; }
+append 0 plain .
+append 0 copied --dereference .
+for directory in "${owned[@]}"; do
+  mkdir -p "$work/owned$directory"
+  append "$uid" owned --no-recursion ".$directory"
+done
+docker import --change "ENV PATH=$path" "${changes[@]}" "$work/image.tar" "$image" >/dev/null
+echo "$image"
