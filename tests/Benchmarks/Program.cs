@@ -12,6 +12,7 @@ using Testbed.Benchmarks.Support;
 using Testbed.Erasure;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Injectors;
 
 namespace Testbed.Benchmarks;

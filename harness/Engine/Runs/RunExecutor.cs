@@ -3,6 +3,7 @@ using System.Text;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Workloads;
 using Testbed.Reports;
 using Testbed.Results;

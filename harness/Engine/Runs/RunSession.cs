@@ -5,6 +5,7 @@ using Testbed.Harness.Load;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Results;
 

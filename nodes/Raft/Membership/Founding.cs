@@ -1,6 +1,6 @@
 using Testbed.Wire;
 
-namespace Testbed.Raft;
+namespace Testbed.Raft.Membership;
 
 /// <summary>
 /// The bootstrap protocol, in which nodes without state agree to create a new cluster. Each process broadcasts a random

@@ -1,4 +1,4 @@
-namespace Testbed.Raft;
+namespace Testbed.Raft.Membership;
 
 /// <summary>Tracks the last index and the size of each append in flight. Acknowledgements are cumulative.</summary>
 internal struct InflightWindow(int messages, long bytesLimit)

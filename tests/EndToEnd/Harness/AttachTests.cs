@@ -1,5 +1,6 @@
 using Testbed.Client;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Tests.EndToEnd.Nodes;

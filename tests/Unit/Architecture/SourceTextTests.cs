@@ -36,6 +36,19 @@ public sealed class SourceTextTests
         Assert.Empty(tooLong);
     }
 
+    [Fact]
+    public void The_files_of_a_folder_share_one_namespace()
+    {
+        var mixed = Sources().GroupBy(file => Path.GetDirectoryName(file), NamespaceOf)
+            .Where(folder => folder.OfType<string>().Distinct().Count() > 1);
+
+        Assert.Empty(mixed.Select(folder => folder.Key));
+    }
+
+    // A file that is linked into another project declares that project's namespace first.
+    private static string? NamespaceOf(string file) =>
+        File.ReadLines(file).LastOrDefault(line => line.StartsWith("namespace ", StringComparison.Ordinal));
+
     private static bool NamesTest(string line) =>
         line.StartsWith("    public ", StringComparison.Ordinal) && line.Count(c => c == '_') > 5;
 

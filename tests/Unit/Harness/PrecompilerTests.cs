@@ -3,7 +3,7 @@ using System.Runtime;
 using System.Runtime.CompilerServices;
 using Testbed.Harness;
 
-namespace Testbed.Tests.Unit;
+namespace Testbed.Tests.Unit.Runs;
 
 public sealed class PrecompilerTests
 {

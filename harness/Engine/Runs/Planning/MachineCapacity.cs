@@ -1,4 +1,4 @@
-namespace Testbed.Harness.Runs;
+namespace Testbed.Harness.Runs.Planning;
 
 /// <summary>The memory and disk space available on the harness's machine.</summary>
 /// <param name="FreeDiskBytes">The free space on the results disk, or null if unknown.</param>

@@ -1,10 +1,9 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 
-namespace Testbed.Harness.Runs;
+namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>
 /// Identifies how the node program was built. Metrics from differently compiled programs are not comparable.

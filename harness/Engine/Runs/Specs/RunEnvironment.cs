@@ -1,9 +1,8 @@
 using System.Collections;
 using Testbed.Faults;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
 
-namespace Testbed.Harness.Runs;
+namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>Selects the environment variables that affect a run's measurements.</summary>
 internal static class RunEnvironment

@@ -3,14 +3,13 @@ using System.Reflection;
 using System.Runtime.InteropServices;
 using Testbed.Clients;
 using Testbed.Faults;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Workloads;
 
-namespace Testbed.Harness.Runs;
+namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>Builds <c>manifest.json</c>, which records the options, source revision and machine.</summary>
 internal static class RunManifest

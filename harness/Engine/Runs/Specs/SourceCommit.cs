@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 
-namespace Testbed.Harness.Runs;
+namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>Looks up the git commits of the harness and of the store under test.</summary>
 internal static class SourceCommit

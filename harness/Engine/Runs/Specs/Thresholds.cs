@@ -2,7 +2,7 @@ using System.Globalization;
 using Testbed.Faults;
 using Testbed.Reports;
 
-namespace Testbed.Harness.Runs;
+namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>
 /// The performance thresholds that a run must meet. A null value means no limit. A violated threshold results in exit

@@ -1,10 +1,9 @@
 using System.Globalization;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Workloads;
 using Testbed.Results;
 using Testbed.Workloads;
 
-namespace Testbed.Harness.Runs;
+namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>Resolves the workload that the options select.</summary>
 internal static class WorkloadChoice

@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Injectors;
 using Testbed.Results;

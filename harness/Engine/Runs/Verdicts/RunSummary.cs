@@ -3,6 +3,7 @@ using Testbed.Clients.Connections;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;

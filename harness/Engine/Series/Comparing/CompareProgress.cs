@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
 using Testbed.Results;
 

@@ -1,4 +1,5 @@
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
 using Testbed.Judging;
 using Testbed.Operations;

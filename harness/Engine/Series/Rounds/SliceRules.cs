@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Results;
 

@@ -6,6 +6,7 @@ using Testbed.Clients;
 using Testbed.Clients.Urls;
 using Testbed.Harness.Cli;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
 using Testbed.Results;
 

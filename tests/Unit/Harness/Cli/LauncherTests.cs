@@ -1,7 +1,7 @@
 using Testbed.Tests.Unit.Architecture;
 using Testbed.Tests.Unit.Support;
 
-namespace Testbed.Tests.Unit.Harness.Cli;
+namespace Testbed.Tests.Unit.Cli;
 
 /// <summary>
 /// What <c>harness.sh</c> builds, and when. Builds take minutes, so a script that notes them stands in

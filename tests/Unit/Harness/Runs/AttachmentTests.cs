@@ -7,9 +7,8 @@ using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.Ecc;
 using Testbed.Injectors;
 using Testbed.Operations;
-using Testbed.Tests.Unit.Runs;
 
-namespace Testbed.Tests.Unit.Clusters;
+namespace Testbed.Tests.Unit.Runs;
 
 public sealed class AttachmentTests
 {

@@ -3,7 +3,7 @@ using Testbed.Harness.Runs;
 using Testbed.Harness.Systems.External;
 using Testbed.Reports;
 
-namespace Testbed.Tests.Unit.Harness.Runs;
+namespace Testbed.Tests.Unit.Runs;
 
 public sealed class ConfiguredPromisesTests
 {

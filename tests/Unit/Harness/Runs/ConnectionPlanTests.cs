@@ -2,7 +2,7 @@ using CsCheck;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 
-namespace Testbed.Tests.Unit.Harness.Runs;
+namespace Testbed.Tests.Unit.Runs;
 
 public sealed class ConnectionPlanTests
 {

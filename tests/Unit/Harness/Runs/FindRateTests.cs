@@ -3,6 +3,7 @@ using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series;
 using Testbed.Harness.Series.Searching;
 using Testbed.Reports;

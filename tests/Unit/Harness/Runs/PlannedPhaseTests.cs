@@ -1,5 +1,6 @@
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Tests.Unit.Runs;
 

@@ -1,9 +1,10 @@
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Tests.Unit.Architecture;
 using Testbed.Tests.Unit.Results;
 using Testbed.Tests.Unit.Support;
 
-namespace Testbed.Tests.Unit.Harness.Runs;
+namespace Testbed.Tests.Unit.Runs;
 
 [Slow]
 public sealed class SourceCommitTests

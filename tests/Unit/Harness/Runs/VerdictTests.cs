@@ -3,6 +3,7 @@ using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.Ecc;

@@ -1,7 +1,8 @@
 using Testbed.Raft;
+using Testbed.Raft.Membership;
 using Testbed.Wire;
 
-namespace Testbed.Tests.Unit.Raft;
+namespace Testbed.Tests.Unit.Raft.Membership;
 
 /// <summary>
 /// Level memory: founders whose directories were emptied, too, so that nothing tells their next processes what

@@ -4,7 +4,7 @@ using Testbed.Raft;
 using Testbed.Raft.Membership;
 using Testbed.Wire;
 
-namespace Testbed.Tests.Unit.Raft;
+namespace Testbed.Tests.Unit.Raft.Membership;
 
 /// <summary>Level memory: how processes that know nothing found a cluster, and never two.</summary>
 public sealed class FoundingTests

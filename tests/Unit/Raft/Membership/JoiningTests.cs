@@ -2,7 +2,7 @@ using Testbed.Raft;
 using Testbed.Raft.Membership;
 using Testbed.Wire;
 
-namespace Testbed.Tests.Unit.Raft;
+namespace Testbed.Tests.Unit.Raft.Membership;
 
 /// <summary>Nodes without memory come back as other members: learner, snapshot, joint change.</summary>
 public sealed class JoiningTests

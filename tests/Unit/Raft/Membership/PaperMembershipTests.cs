@@ -2,7 +2,7 @@ using Testbed.Raft;
 using Testbed.Raft.Membership;
 using Testbed.Wire;
 
-namespace Testbed.Tests.Unit.Raft;
+namespace Testbed.Tests.Unit.Raft.Membership;
 
 /// <summary>
 /// Claims of the Raft paper (extended version) on changes of the members; each test names its section.
