@@ -103,8 +103,8 @@ internal sealed class ConnectionPool<T> : IDisposable
     }
 
     /// <summary>Takes a connection back as soon as its request has ended, which may be long after a timeout.</summary>
-    /// <param name="isLate">True if the request timed out. The store has then not served it, even if it ends well.</param>
-    public void Return(Lease lease, bool isLate = false) => _ = ReturnAsync(lease, isLate);
+    /// <param name="expired">The request's timeout if it has expired, and otherwise null.</param>
+    public void Return(Lease lease, TimeSpan? expired = null) => _ = ReturnAsync(lease, expired);
 
     /// <summary>Opens connections until there are this many, the pool is full or the server refuses.</summary>
     public Task OpenAsync(int count)
@@ -199,13 +199,16 @@ internal sealed class ConnectionPool<T> : IDisposable
         return true;
     }
 
-    private async Task ReturnAsync(Lease lease, bool isLate)
+    private async Task ReturnAsync(Lease lease, TimeSpan? expired)
     {
         var isWhole = await lease.Connection.SettleAsync().ConfigureAwait(false);
-        bool doubtsOthers;
+
+        // A request that used up its time in the queue says nothing against the store. Counting it as unserved would
+        // make the next wait the store's too, and so on for as long as the pool is full.
+        var isLate = _time.GetElapsedTime(lease.RentedAt) >= expired / 2;
         lock (_lock)
         {
-            doubtsOthers = !isWhole && _open.Contains(lease) && lease.RentedAt > _checkedAt;
+            var doubtsOthers = !isWhole && _open.Contains(lease) && lease.RentedAt > _checkedAt;
             Release(lease, isWhole && !isLate);
             if (doubtsOthers)
             {
@@ -300,9 +303,10 @@ internal sealed class ConnectionPool<T> : IDisposable
         }
 
         var other = lane == _reads ? _writes : _reads;
-        if (lane.Service.HasServedSince(queuedAt) ?? other.Service.HasServedSince(queuedAt) ?? false)
+        var own = lane.Service.EndWait(queuedAt) ?? other.Service.EndWait(queuedAt);
+        if (own > TimeSpan.Zero)
         {
-            place.Value.OwnWait = _time.GetElapsedTime(queuedAt);
+            place.Value.OwnWait = own;
             if (_open.Count >= _size.Total || RoomOf(lane) <= 1 || Refusal is not null)
             {
                 Use?.AddWait();
@@ -408,7 +412,7 @@ internal sealed class ConnectionPool<T> : IDisposable
         /// <summary>The start of the wait, or null for a probe.</summary>
         public long? QueuedAt => queuedAt;
 
-        /// <summary>The length of the wait if the client was responsible for it, and otherwise null.</summary>
+        /// <summary>The part of the wait for which the client was responsible, or null if there is none.</summary>
         public TimeSpan? OwnWait { get; set; }
     }
 }

@@ -13,14 +13,15 @@ internal sealed class Deadline : IDisposable
 
     private readonly CancellationTokenSource _source;
     private readonly long _begun = TimeProvider.System.GetTimestamp();
-    private readonly TimeSpan _timeout;
 
     public Deadline(long timeoutMicros, CancellationToken stop)
     {
-        _timeout = TimeSpan.FromMicroseconds(timeoutMicros);
+        Timeout = TimeSpan.FromMicroseconds(timeoutMicros);
         _source = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        _source.CancelAfter(_timeout);
+        _source.CancelAfter(Timeout);
     }
+
+    public TimeSpan Timeout { get; }
 
     public CancellationToken Token => _source.Token;
 
@@ -31,14 +32,14 @@ internal sealed class Deadline : IDisposable
     /// True if the operation has timed out because of such a wait. That includes one that got its connection just as
     /// the timer fired, so this does not prove that it was never sent.
     /// </summary>
-    public bool EndedInQueue => _source.IsCancellationRequested && Queued >= _timeout / 2
-        && TimeProvider.System.GetElapsedTime(_begun) - Queued < _timeout / 2;
+    public bool EndedInQueue => _source.IsCancellationRequested && Queued >= Timeout / 2
+        && TimeProvider.System.GetElapsedTime(_begun) - Queued < Timeout / 2;
 
     /// <summary>Records a wait in the client's own queue, and postpones the deadline unless it has passed.</summary>
     public void AddQueued(TimeSpan wait)
     {
         Queued += wait;
-        var left = _timeout + Queued - TimeProvider.System.GetElapsedTime(_begun);
+        var left = Timeout + Queued - TimeProvider.System.GetElapsedTime(_begun);
         _source.CancelAfter(left > TimeSpan.Zero ? left : TimeSpan.Zero);
     }
 

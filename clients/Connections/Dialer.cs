@@ -36,6 +36,9 @@ internal sealed class Dialer<T>(
     /// <summary>True to wait for twice a login's usual time, which saves logins but notices a hang later.</summary>
     public bool IsPatient { get; init; }
 
+    /// <summary>Is called once a successful login no longer counts as in progress. May be null.</summary>
+    public Action? Delivered { get; init; }
+
     /// <summary>Starts logins until the given number is in progress. Call it again while more are needed.</summary>
     public void Want(int count)
     {
@@ -137,6 +140,7 @@ internal sealed class Dialer<T>(
         // Deliver first, so that the owner never sees a connection as neither open nor in progress.
         opened(connection);
         End(round, time.GetElapsedTime(begun));
+        Delivered?.Invoke();
     }
 
     /// <param name="took">The duration of a successful login, or null if it failed.</param>

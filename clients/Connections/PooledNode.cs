@@ -104,7 +104,7 @@ internal sealed class PooledNode<T> : IDisposable
         }
         finally
         {
-            Pool.Return(lease, isLate: cancel.IsCancellationRequested && deadline is { EndedInQueue: false });
+            Pool.Return(lease, cancel.IsCancellationRequested ? deadline?.Timeout : null);
         }
     }
 

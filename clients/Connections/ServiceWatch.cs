@@ -13,6 +13,9 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
     /// </summary>
     private static readonly TimeSpan LongestBacklog = TimeSpan.FromSeconds(2);
 
+    /// <summary>The pool counts as overloaded for this long after a long wait that the store did not cause.</summary>
+    private static readonly TimeSpan OverloadMemory = TimeSpan.FromMilliseconds(500);
+
     // The usual duration of a request, as a moving average that one stall cannot raise much.
     private TimeSpan _usual = roundTrip;
     private int _busy;
@@ -23,6 +26,13 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
 
     // Waits that began before this time were caused by a stall or a failure.
     private long _backlogUntil = long.MinValue;
+
+    // The latest period in which the store stalled or failed.
+    private long _troubleFrom = long.MinValue;
+    private long _troubleUntil = long.MinValue;
+
+    // The last time at which a request had waited long although the store was serving. Null if none ever had.
+    private long? _overloadedAt;
 
     private bool IsStalled => _busy > 0 && time.GetElapsedTime(_quietSince) > ShortestStall + (3 * _usual);
 
@@ -39,7 +49,7 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
         var now = time.GetTimestamp();
         if (IsStalled || !isAnswered)
         {
-            Excuse(time.GetElapsedTime(sentAt));
+            Excuse(sentAt, time.GetElapsedTime(sentAt));
         }
 
         _busy--;
@@ -55,24 +65,54 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
     /// <summary>
     /// Records that the node was unreachable, so that the requests that queued meanwhile arrive at once.
     /// </summary>
-    public void Reconnected() => Excuse(LongestBacklog);
+    public void Reconnected() => Excuse(_quietSince, LongestBacklog);
 
     /// <summary>
-    /// Returns true if the store has served requests steadily since the given time, and null if it was sent none.
+    /// Records the end of a wait, and returns the part of it for which the client is responsible. Returns null if the
+    /// store was sent nothing in that time.
     /// </summary>
-    public bool? HasServedSince(long queuedAt)
+    public TimeSpan? EndWait(long queuedAt)
     {
-        if (IsStalled || queuedAt <= _backlogUntil)
+        var own = OwnPartOfWait(queuedAt);
+        if (own >= ShortestStall)
         {
-            return false;
+            _overloadedAt = time.GetTimestamp();
         }
 
-        return _busy > 0 || _answeredAt >= queuedAt ? true : null;
+        return own;
     }
 
-    private void Excuse(TimeSpan backlog)
+    private TimeSpan? OwnPartOfWait(long queuedAt)
     {
+        var isInBacklog = queuedAt <= _backlogUntil;
+        if (!IsStalled && !isInBacklog)
+        {
+            return _busy > 0 || _answeredAt >= queuedAt ? time.GetElapsedTime(queuedAt) : null;
+        }
+
+        var troubleBegan = isInBacklog ? _troubleFrom : _quietSince;
+        var wasOverloaded = _overloadedAt is { } at && time.GetElapsedTime(at, troubleBegan) < OverloadMemory;
+        if (!wasOverloaded || _answeredAt < queuedAt)
+        {
+            return TimeSpan.Zero;
+        }
+
+        // The queue is older than the trouble, so it is no backlog. Only the trouble itself is the store's.
+        var own = time.GetElapsedTime(queuedAt, _answeredAt);
+        var from = Math.Max(queuedAt, _troubleFrom);
+        var until = Math.Min(_answeredAt, _troubleUntil);
+        return from < until ? own - time.GetElapsedTime(from, until) : own;
+    }
+
+    private void Excuse(long troubleFrom, TimeSpan backlog)
+    {
+        if (troubleFrom > _troubleUntil)
+        {
+            _troubleFrom = troubleFrom;
+        }
+
+        _troubleUntil = time.GetTimestamp();
         var seconds = Math.Min(backlog.TotalSeconds, LongestBacklog.TotalSeconds);
-        _backlogUntil = Math.Max(_backlogUntil, time.GetTimestamp() + (long)(seconds * time.TimestampFrequency));
+        _backlogUntil = Math.Max(_backlogUntil, _troubleUntil + (long)(seconds * time.TimestampFrequency));
     }
 }

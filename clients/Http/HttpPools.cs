@@ -112,14 +112,12 @@ internal sealed class HttpPools(int size, int spare, TimeProvider time, TimeSpan
     {
         lock (_lock)
         {
-            if (pool.Service.HasServedSince(queuedAt) is not true)
+            if (pool.Service.EndWait(queuedAt) is { } own && own > TimeSpan.Zero)
             {
-                return;
+                Use.AddWait();
+                deadline?.AddQueued(own);
             }
         }
-
-        Use.AddWait();
-        deadline?.AddQueued(time.GetElapsedTime(queuedAt));
     }
 
     private TimeSpan Silence(Pool pool) =>

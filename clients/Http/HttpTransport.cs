@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Security;
 using Testbed.Clients.Connections;
 using Testbed.Transport;
 
@@ -15,13 +17,17 @@ internal sealed record HttpCall(HttpEndpoint Endpoint, HttpArguments Arguments, 
 /// <summary>
 /// Sends a request to one node, without using a proxy or following redirects. Writes are sent at most once.
 /// </summary>
-internal sealed class HttpTransport(ClientSecurity security, HttpPools pools, long maxAnswerBytes) : IDisposable
+internal sealed class HttpTransport : IDisposable
 {
     private static readonly UriCreationOptions AsWritten =
         new() { DangerousDisablePathAndQueryCanonicalization = true };
 
-    private readonly HttpClient _keeping = NewClient(security, pools.MaxConnections, Timeout.InfiniteTimeSpan);
-    private readonly HttpClient _closing = NewClient(security, pools.MaxConnections, TimeSpan.Zero);
+    private readonly ConcurrentDictionary<DnsEndPoint, HttpLogins> _logins = new();
+    private readonly ClientSecurity _security;
+    private readonly HttpPools _pools;
+    private readonly long _maxAnswerBytes;
+    private readonly HttpClient _keeping;
+    private readonly HttpClient _closing;
 
     // An HTTP/1.0 server closes the connection after each response, but .NET still pools it. The next write would race
     // with the close and have an unknown outcome. So writes reuse connections only once a server has shown that it
@@ -29,23 +35,32 @@ internal sealed class HttpTransport(ClientSecurity security, HttpPools pools, lo
     private volatile bool _serversKeepConnections;
     private volatile bool _hasResponse;
 
+    public HttpTransport(ClientSecurity security, HttpPools pools, long maxAnswerBytes)
+    {
+        _security = security;
+        _pools = pools;
+        _maxAnswerBytes = maxAnswerBytes;
+        _keeping = NewClient(Timeout.InfiniteTimeSpan);
+        _closing = NewClient(TimeSpan.Zero);
+    }
+
     /// <summary>Sends a request. The response is null unless the result is <see cref="Delivery.Answered"/>.</summary>
     public async Task<(Delivery Delivery, HttpAnswer? Answer)> SendAsync(
         string node, string target, HttpCall call, CancellationToken deadline)
     {
-        var origin = (security.UsesTls ? "https://" : "http://") + node;
+        var origin = (_security.UsesTls ? "https://" : "http://") + node;
         using var request = RequestOf(call, new Uri(origin + target, AsWritten));
         HttpAnswer? answer = null;
         HttpPools.Lease? lease = null;
         try
         {
-            lease = await pools.EnterAsync(node, call.Deadline, deadline).ConfigureAwait(false);
+            lease = await _pools.EnterAsync(node, call.Deadline, deadline).ConfigureAwait(false);
             var client = _serversKeepConnections || (call.IsRead && !_hasResponse) ? _keeping : _closing;
             using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline)
                 .ConfigureAwait(false);
             _serversKeepConnections = response.Version >= HttpVersion.Version11;
             _hasResponse = true;
-            var body = await HttpBody.ReadAsync(response, maxAnswerBytes, deadline).ConfigureAwait(false);
+            var body = await HttpBody.ReadAsync(response, _maxAnswerBytes, deadline).ConfigureAwait(false);
             Uri? location = null;
             if (response.Headers.Location is { } written)
             {
@@ -70,7 +85,7 @@ internal sealed class HttpTransport(ClientSecurity security, HttpPools pools, lo
         {
             if (lease is { } held)
             {
-                pools.Leave(held, isAnswered: answer is not null);
+                _pools.Leave(held, isAnswered: answer is not null);
             }
         }
     }
@@ -79,6 +94,10 @@ internal sealed class HttpTransport(ClientSecurity security, HttpPools pools, lo
     {
         _keeping.Dispose();
         _closing.Dispose();
+        foreach (var logins in _logins.Values)
+        {
+            logins.Dispose();
+        }
     }
 
     private static HttpRequestMessage RequestOf(HttpCall call, Uri uri)
@@ -105,7 +124,39 @@ internal sealed class HttpTransport(ClientSecurity security, HttpPools pools, lo
         return request;
     }
 
-    private static HttpClient NewClient(ClientSecurity security, int maxConnections, TimeSpan connectionLifetime)
+    private ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
+    {
+        // As in .NET's own handshake, a Host header names the certificate that the server must present.
+        var header = context.InitialRequestMessage.Headers.Host;
+        var host = header is null ? context.DnsEndPoint.Host.Trim('[', ']') : HostAndPort.Parse(header, 443).Host;
+        var logins = _logins.GetOrAdd(
+            context.DnsEndPoint, node => new HttpLogins(limit => LogInAsync(node, host, limit), TimeProvider.System));
+        return logins.OpenAsync(cancel);
+    }
+
+    // The handler skips its own handshake if it is given an SslStream.
+    private async Task<Stream> LogInAsync(DnsEndPoint node, string host, CancellationToken cancel)
+    {
+        var socket = await CountingStream.ConnectAsync(node, new ByteCounters(), cancel).ConfigureAwait(false);
+        if (!_security.UsesTls)
+        {
+            return socket;
+        }
+
+        var secured = new SslStream(socket);
+        try
+        {
+            await secured.AuthenticateAsClientAsync(_security.Tls(host), cancel).ConfigureAwait(false);
+            return secured;
+        }
+        catch
+        {
+            await secured.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private HttpClient NewClient(TimeSpan connectionLifetime)
     {
         var client = new HttpClient(new SocketsHttpHandler
         {
@@ -113,12 +164,11 @@ internal sealed class HttpTransport(ClientSecurity security, HttpPools pools, lo
             UseCookies = false,
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
-            ConnectCallback = CountingStream.ConnectAsync,
+            ConnectCallback = ConnectAsync,
             ConnectTimeout = ConnectionPolicy.LoginTimeout,
-            MaxConnectionsPerServer = maxConnections,
+            MaxConnectionsPerServer = _pools.MaxConnections,
             MaxResponseDrainSize = 0,
             PooledConnectionLifetime = connectionLifetime,
-            SslOptions = security.Tls(),
         })
         {
             Timeout = Timeout.InfiniteTimeSpan,
@@ -128,9 +178,9 @@ internal sealed class HttpTransport(ClientSecurity security, HttpPools pools, lo
         client.DefaultRequestHeaders.AcceptEncoding.ParseAdd("identity");
 
         // Avoid the handler's Credentials property, which would resend the request after a challenge.
-        if ((security.User ?? security.Password) is not null)
+        if ((_security.User ?? _security.Password) is not null)
         {
-            var login = ClientSecurity.BasicLogin(security.User, security.Password);
+            var login = ClientSecurity.BasicLogin(_security.User, _security.Password);
             client.DefaultRequestHeaders.Authorization = new("Basic", login);
         }
 

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Microsoft.Extensions.Time.Testing;
 using Testbed.Clients;
 using Testbed.Clients.Connections;
+using Testbed.Clients.Http;
 
 namespace Testbed.Tests.Unit.Clients;
 
@@ -60,8 +61,10 @@ public sealed class ConnectionPolicyTests
         Assert.Equal(isOwn ? millis : 0, deadline.Queued.TotalMilliseconds);
     }
 
-    [Fact]
-    public async Task Requests_that_end_after_their_timeouts_do_not_count_as_served()
+    [Theory]
+    [InlineData(20, 0)]
+    [InlineData(1000, 30)]
+    public async Task A_request_that_timed_out_counts_as_served_only_if_the_store_was_quick(int timeout, int ownMillis)
     {
         using var pool = Pool(1, open: 1);
         using var deadline = new Deadline(60_000_000, Cancel);
@@ -69,10 +72,63 @@ public sealed class ConnectionPolicyTests
         var waiting = pool.RentAsync(isRead: true, deadline, Cancel);
 
         Pass(30);
-        pool.Return(holder, isLate: true);
+        pool.Return(holder, expired: TimeSpan.FromMilliseconds(timeout));
         await waiting;
 
-        Assert.Equal(TimeSpan.Zero, deadline.Queued);
+        Assert.Equal(ownMillis, deadline.Queued.TotalMilliseconds);
+    }
+
+    [Theory]
+    [InlineData(300)]
+    [InlineData(3000)]
+    public async Task A_queue_that_is_older_than_a_stall_stays_the_clients_own(int stallMillis)
+    {
+        const int queueLength = 10;
+        const int serviceMillis = 30;
+        using var pool = Pool(1, open: 1);
+        var holder = await pool.RentAsync(isRead: true, null, Cancel);
+        Queue<(Deadline Deadline, Task<ConnectionPool<Scripted>.Lease> Lease)> queue = [];
+        List<double> ownWaits = [];
+        for (var request = 0; request < 5 * queueLength; request++)
+        {
+            while (queue.Count < queueLength)
+            {
+                var next = new Deadline(60_000_000, Cancel);
+                queue.Enqueue((next, pool.RentAsync(isRead: true, next, Cancel).AsTask()));
+            }
+
+            Pass(request == 2 * queueLength ? stallMillis : serviceMillis);
+            pool.Return(holder);
+            using var deadline = queue.Peek().Deadline;
+            holder = await queue.Dequeue().Lease;
+            ownWaits.Add(deadline.Queued.TotalMilliseconds);
+        }
+
+        const int wait = queueLength * serviceMillis;
+        Assert.All(ownWaits.Skip(queueLength), own => Assert.InRange(own, wait - serviceMillis, wait));
+    }
+
+    [Fact]
+    public async Task An_HTTP_handshake_that_hangs_does_not_delay_another_and_still_serves_a_later_request()
+    {
+        var handshakes = Channel.CreateUnbounded<TaskCompletionSource<Stream>>();
+        using var logins = new HttpLogins(_ =>
+        {
+            var handshake = new TaskCompletionSource<Stream>();
+            handshakes.Writer.TryWrite(handshake);
+            return handshake.Task;
+        }, _time);
+        using Stream quick = new MemoryStream(), slow = new MemoryStream();
+        var first = logins.OpenAsync(Cancel);
+        var hanging = await handshakes.Reader.ReadAsync(Cancel);
+
+        Pass(250);
+        (await handshakes.Reader.ReadAsync(Cancel)).SetResult(quick);
+        Assert.Same(quick, await first);
+
+        var later = logins.OpenAsync(Cancel);
+        hanging.SetResult(slow);
+        Assert.Same(slow, await later);
     }
 
     [Fact]
