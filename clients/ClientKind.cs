@@ -24,6 +24,7 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
     {
         CanScan = true, CanTransact = true, NeedsNodes = true, Multiplexes = true,
         Settings = [.. ClientSecurity.Settings, ExternalClientOptions.ReplicaReadsSetting],
+        OpenQueries = options => new EtcdQueries(options),
     };
 
     public static ClientKind Resp { get; } = new("resp", options => new RespClient(options))
@@ -104,7 +105,7 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
     /// <summary>True if writes have a second connection beside the one that <see cref="Multiplexes"/>.</summary>
     internal bool SeparatesWrites { get; init; }
 
-    /// <summary>Connects probes to the only node in the options. Null if this kind has no query language.</summary>
+    /// <summary>Connects probes to the only node in the options. Null if this kind cannot query one.</summary>
     internal Func<ExternalClientOptions, INodeQueries>? OpenQueries { get; init; }
 
     /// <summary>Replaces a readiness probe that needs an extra port of an attached node. May be null.</summary>

@@ -85,6 +85,7 @@ internal sealed class EtcdMember : IAsyncDisposable
             PutRequest => ("/etcdserverpb.KV/Put", PutResponse.Parser),
             DeleteRangeRequest => ("/etcdserverpb.KV/DeleteRange", DeleteRangeResponse.Parser),
             TxnRequest => ("/etcdserverpb.KV/Txn", TxnResponse.Parser),
+            MemberListRequest => ("/etcdserverpb.Cluster/MemberList", MemberListResponse.Parser),
             _ => ("/etcdserverpb.Auth/Authenticate", AuthenticateResponse.Parser),
         };
         var connection = _line.Current is { TakesCalls: true } open

@@ -8,6 +8,9 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
     /// <summary>The only query. Its response is the part of the server's greeting that gives the version.</summary>
     public const string Info = "INFO";
 
+    private const string ReplicasNote = "a new NATS bucket gets one replica for each address in --nodes, however large "
+        + "the cluster is; --client-setting replicas=N changes that";
+
     private readonly NodeLine<NatsLink> _line = NatsLink.LineTo(options.Nodes[0], options);
 
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
@@ -23,6 +26,18 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
             return $$"""{{Info}} {"version":"{{link.Connection.ServerInfo?.Version}}"}""";
         }, cancel).ConfigureAwait(false);
     }
+
+    // Every server accepts writes and forwards them. Only the system account may read when JetStream syncs its files.
+    public Task<NodeSurvey?> SurveyAsync(CancellationToken cancel) => _line.UseAsync((link, _) =>
+    {
+        var survey = new NodeSurvey(WriteGroup: "any server", []);
+        if (link.Connection.ServerInfo?.Cluster is not null)
+        {
+            survey = survey with { Doubt = ReplicasNote };
+        }
+
+        return Task.FromResult<NodeSurvey?>(survey);
+    }, cancel);
 
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) =>
         RoundTrips.MeasureAsync(() => QueryAsync(Info, cancel));

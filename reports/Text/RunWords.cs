@@ -1,4 +1,5 @@
 using Testbed.Faults;
+using Testbed.Operations;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -68,7 +69,11 @@ internal static class RunWords
     }
 
     /// <summary>Returns the level that an attached store reported, or else the level in the run's options.</summary>
-    private static string Durability(Manifest m) => m.Attached?.Durability ?? m.Durability;
+    private static string Durability(Manifest m)
+    {
+        string level = m.Attached?.Durability ?? m.Durability;
+        return level == default(Durability?).Word() ? "not reported by the store" : level;
+    }
 
     /// <summary>Returns true if the store has more members than the run has addresses.</summary>
     private static bool HasOtherMembers(Manifest m) => m.Attached?.Members > m.Nodes;

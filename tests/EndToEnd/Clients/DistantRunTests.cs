@@ -82,6 +82,15 @@ public sealed class DistantRunTests : IDisposable
         Assert.Equal(0, summary.Operations.Sum(row => row.Failed + row.Unknown));
     }
 
+    [Fact]
+    public async Task One_etcd_member_reports_the_size_of_its_cluster()
+    {
+        await using var cluster = await StartAsync("etcd", 3);
+        using var queries = ClientKind.Etcd.OpenQueries!(new() { Nodes = [cluster.Addresses[1]], Seed = 1 });
+
+        Assert.Equal(3, (await queries.SurveyAsync(Cancel))?.Members);
+    }
+
     /// <summary>Returns the summary, and the lines that the harness printed while it ran.</summary>
     private static async Task<(Summary Summary, string Told)> RunAsync(string url, int expected, params string[] more)
     {

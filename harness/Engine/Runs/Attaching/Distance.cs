@@ -27,7 +27,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
                 return OrNullAsync(limit => AskAsync(probe.DriverAt(address), limit), cancel);
             }
 
-            var readsCheaply = kind == ClientKind.Etcd || kind == ClientKind.Http;
+            var readsCheaply = kind == ClientKind.Http;
             return readsCheaply ? OrNullAsync(_ => ReadAsync(cluster, address), cancel) : Task.FromResult<Node?>(null);
         })).ConfigureAwait(false);
         var nodes = asked.OfType<Node>().ToList();

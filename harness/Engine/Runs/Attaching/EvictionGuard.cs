@@ -98,7 +98,7 @@ internal sealed class EvictionGuard : IDisposable
             if (text is null)
             {
                 queries.Dispose();
-                Warning = $"WARNING: {address} does not answer INFO, so the harness cannot tell whether its records will evict other keys";
+                Warning = $"WARNING: {address} does not answer INFO, so the harness cannot tell whether its records will evict other keys; allow it with ACL SETUSER NAME +info";
                 continue;
             }
 

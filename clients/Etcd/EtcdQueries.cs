@@ -1,0 +1,43 @@
+using Testbed.Clients.Connections;
+using Testbed.Transport;
+
+namespace Testbed.Clients.Etcd;
+
+/// <summary>Asks an etcd member about its cluster. The API does not say whether the member syncs its log.</summary>
+internal sealed class EtcdQueries(ExternalClientOptions options) : INodeQueries
+{
+    private readonly EtcdMember _member = new(
+        options.Nodes[0], new ClientSecurity(options), options.RoundTrip, new ByteCounters(), () => { },
+        CancellationToken.None);
+
+    public Task<string> QueryAsync(string query, CancellationToken cancel) =>
+        throw new ExternalClientException("etcd has no query language; use 'http' or 'command' instead of 'query'");
+
+    // A failure gives no survey. If the client's settings caused it, the run's first request explains it.
+    public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
+    {
+        if (await ListMembersAsync().ConfigureAwait(false) is not { Header: not null } list)
+        {
+            return null;
+        }
+
+        return new NodeSurvey($"cluster {list.Header.ClusterId:x}", []) { Members = list.Members.Count };
+    }
+
+    public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) => RoundTrips.MeasureAsync(async () =>
+        _ = await ListMembersAsync().ConfigureAwait(false) ?? throw new IOException("the member does not respond"));
+
+    public StoreFault FaultOf(Exception exception) => StoreFault.OfConnection(exception);
+
+    public void Dispose() => _ = _member.DisposeAsync().AsTask();
+
+    /// <summary>Returns null if the call fails. A member responds from its own state, without a quorum.</summary>
+    private async Task<MemberListResponse?> ListMembersAsync()
+    {
+        await _member.OpenAsync().ConfigureAwait(false);
+        var login = await _member.LoginAsync().ConfigureAwait(false);
+        var deadline = PendingCall.After((long)ConnectionPolicy.FirstLoginPatience.TotalMilliseconds);
+        var (answer, _) = await _member.CallAsync(new MemberListRequest(), login.Token, deadline).ConfigureAwait(false);
+        return answer as MemberListResponse;
+    }
+}
