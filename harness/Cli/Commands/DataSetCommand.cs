@@ -14,6 +14,9 @@ internal static class DataSetCommand
     private static readonly Flag<bool> Force =
         new("--force", Forms.Switch, "Removes the data set even if a run seems to be using it.");
 
+    private static readonly Flag<string> Prefix = new("--prefix", Forms.Text("PREFIX"),
+        "Removes the records with this key prefix, if the store has lost the data set's metadata.");
+
     public static CliCommand Create(CliContext context)
     {
         var command = new CliCommand(
@@ -45,8 +48,8 @@ internal static class DataSetCommand
             Flags.Timeout with { Help = "Timeout for a put, at least 5s. A batch may take six times as long.", DefaultText = "5s" },
             Flags.Seed with { DefaultText = "random" }, Flags.Quiet with { Help = "Prints no progress." },
         ];
-        command.With(
-            [.. flags.Select(flag => flag with { Section = Remove.Section }), Remove, Force, OptionSources.File]);
+        var inOneSection = flags.Select(flag => flag with { Section = Remove.Section });
+        command.With([.. inOneSection, Remove, Force, Prefix, OptionSources.File]);
         return command.Does(context, (spec, parse, cancel) => ExecuteAsync(
             RunResolver.ResolveCluster(ConnectionResolver.Resolve(spec, context.DirectoryPath), context.ForRuns(parse)),
             context, cancel));
@@ -61,6 +64,13 @@ internal static class DataSetCommand
         UsageException.ThrowIf(workload.HasTransactions,
             $"workload {workload.Name} has no records to load; omit --workload", Flags.Workload);
         await using var view = (context with { Interactive = false }).CreateView(run.Quiet);
+        if (run.Spec.Get(Prefix) is { } prefix)
+        {
+            UsageException.ThrowIf(!run.Spec.Get(Remove), "--prefix applies only to --remove", Prefix);
+            return context.Say(
+                await DataSetRemover.RemoveByPrefixAsync(run, workload, prefix, view, cancel).ConfigureAwait(false));
+        }
+
         if (run.Spec.Get(Remove))
         {
             return context.Say(

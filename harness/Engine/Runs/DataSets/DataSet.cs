@@ -45,13 +45,15 @@ internal sealed record DataSet(
         int.TryParse(Properties.GetValueOrDefault("zeropadding"), CultureInfo.InvariantCulture, out var digits) ? digits : -1;
 
     // Anybody can edit the description, and it decides which keys are written and deleted.
-    private bool IsWellFormed => Schema == CurrentSchema
-        && Prefix is { Length: PrefixDigits + 1 } and [.. var digits, ':'] && digits.All(char.IsAsciiHexDigitLower)
+    private bool IsWellFormed => Schema == CurrentSchema && IsPrefix(Prefix)
         && Records > 0 && Load.Records >= 0 && Load.Records <= Records
         && ZeroPadding is >= 0 and <= KeyFormat.MaxZeroPadding
         && Properties.All(p => DataSetRules.IsOfLayout(p.Key) && p.Value?.All(char.IsAsciiLetterOrDigit) == true)
         && Writers.All(writer => writer is { Id: >= MinWriterId and < ValueIdentity.WholeNumbers })
         && Writers.DistinctBy(writer => writer.Id).Count() == Writers.Count;
+
+    public static bool IsPrefix(string text) =>
+        text is { Length: PrefixDigits + 1 } and [.. var digits, ':'] && digits.All(char.IsAsciiHexDigitLower);
 
     public static DataSet Empty(WorkloadSpec workload) => new(
         CurrentSchema, RandomNumberGenerator.GetHexString(PrefixDigits, lowercase: true) + ":", workload.RecordCount,

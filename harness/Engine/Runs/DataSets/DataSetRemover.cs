@@ -25,11 +25,10 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
     public static async Task<string> RemoveAsync(
         RunOptions options, IRunView view, bool force, CancellationToken cancel)
     {
-        UsageException.ThrowIf(!options.System.CanDelete,
-            $"the {options.Strategy} client does not support deletes; add client.delete to the store description");
-        await using var store = await DataSetStore.ConnectAsync(options, cancel).ConfigureAwait(false);
-        var set = await store.ReadAsync(cancel).ConfigureAwait(false)
-            ?? throw new UsageException($"the store has no data set '{store.Name}'; nothing was removed", Flags.DataSet);
+        await using var store = await ConnectAsync(options, cancel).ConfigureAwait(false);
+        var set = await store.ReadAsync(cancel).ConfigureAwait(false) ?? throw new UsageException(
+            $"the store has no data set '{store.Name}'; nothing was removed; if its records remain, repeat the load's "
+            + "command with --remove --prefix and the prefix that it printed", Flags.DataSet);
         try
         {
             set = await store.BeginRemovalAsync(set, RequireUnused, cancel).ConfigureAwait(false);
@@ -76,6 +75,24 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
     }
 
     /// <summary>
+    /// Deletes the records that a load with these options wrote, after the store has evicted or lost their description.
+    /// </summary>
+    public static async Task<string> RemoveByPrefixAsync(
+        RunOptions options, WorkloadSpec workload, string prefix, IRunView view, CancellationToken cancel)
+    {
+        prefix = prefix.TrimEnd(':') + ":";
+        UsageException.ThrowIf(!DataSet.IsPrefix(prefix),
+            "--prefix must be the ten hexadecimal digits with which the data set's keys begin; the load printed them");
+        await using var store = await ConnectAsync(options, cancel).ConfigureAwait(false);
+        var stored = await store.ReadAsync(cancel).ConfigureAwait(false);
+        UsageException.ThrowIf(stored?.Prefix == prefix, $"data set '{store.Name}' still exists; omit --prefix");
+
+        var set = DataSet.Empty(workload) with { Prefix = prefix };
+        await new DataSetRemover(store, set.KeysOf(), view).DeleteAsync(0, set.Records, cancel).ConfigureAwait(false);
+        return $"deleted what remained of the first {Units.Count(set.Records, "record")} with the prefix '{prefix}'";
+    }
+
+    /// <summary>
     /// Deletes a range of records, excluding its end. The last record goes first, so that an interruption leaves no gap
     /// that would hide the remaining ones.
     /// </summary>
@@ -103,6 +120,13 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
                 progress.Show(deleted);
             }
         }
+    }
+
+    private static Task<DataSetStore> ConnectAsync(RunOptions options, CancellationToken cancel)
+    {
+        UsageException.ThrowIf(!options.System.CanDelete,
+            $"the {options.Strategy} client does not support deletes; add client.delete to the store description");
+        return DataSetStore.ConnectAsync(options, cancel);
     }
 
     /// <summary>Returns the number after that of the last record that exists in a range.</summary>

@@ -7,6 +7,7 @@ using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
 
@@ -314,6 +315,26 @@ public sealed class DataSetTests : IDisposable
         await RemoveAsync();
 
         Assert.Empty(_store.Values);
+    }
+
+    [Theory]
+    [InlineData("--records 20")]
+    [InlineData("--records 20 --property insertorder=ordered")]
+    public async Task Records_whose_description_was_evicted_can_be_removed_by_their_prefix(string load)
+    {
+        var set = await LoadAsync(load);
+        var workload = WorkloadChoice.Resolve(Options(load), _cli.DirectoryPath).Spec;
+        Task RemoveBy(string prefix) =>
+            DataSetRemover.RemoveByPrefixAsync(Options(load), workload, prefix, View, Cancel);
+        _store.Values[set.Prefix + "theirs"] = [1];
+        await RefusesAsync("still exists", () => RemoveBy(set.Prefix));
+        _store.Values.TryRemove(Description, out _);
+        await RefusesAsync("--prefix", () => RemoveAsync());
+        await RefusesAsync("hexadecimal", () => RemoveBy("session:"));
+
+        await RemoveBy(set.Prefix);
+
+        Assert.Equal([set.Prefix + "theirs"], _store.Values.Keys);
     }
 
     [Fact]
