@@ -15,7 +15,7 @@ public static class CounterexampleReport
         IsolationFinding? isolation = null)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
-        File.WriteAllText(path, isolation is null
+        OutputFilter.WriteFile(path, isolation is null
             ? Render(title, verdict, counterexamples) : Render(title, verdict, isolation));
     }
 

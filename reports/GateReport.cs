@@ -33,5 +33,5 @@ public static class GateReport
 
     /// <summary>Adds <c>gate.md</c> to the file that a CI server shows as a job's summary.</summary>
     public static void AppendTo(string summaryFile, GateFindings gate) =>
-        File.AppendAllText(summaryFile, GateDocument.Markdown(gate) + "\n", new UTF8Encoding(false));
+        File.AppendAllText(summaryFile, OutputFilter.Apply(GateDocument.Markdown(gate)) + "\n", new UTF8Encoding(false));
 }

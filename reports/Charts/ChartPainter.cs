@@ -1,3 +1,5 @@
+using Testbed.Results;
+
 namespace Testbed.Reports;
 
 /// <summary>
@@ -30,7 +32,7 @@ public abstract class ChartPainter
         }
 
         string svg = Path.ChangeExtension(png, "svg");
-        File.WriteAllText(svg, Svg(chart));
+        OutputFilter.WriteFile(svg, Svg(chart));
         return [png, svg];
     }
 }

@@ -37,7 +37,7 @@ internal sealed record Document(string Title, string Answer)
     public static string WriteFile(string directory, string name, string text)
     {
         string path = Path.Combine(directory, name);
-        File.WriteAllText(path, Results.OutputFilter.Apply(text));
+        Results.OutputFilter.WriteFile(path, text);
         return path;
     }
 }

@@ -36,7 +36,7 @@ public static class SummaryForms
     public static void WriteJUnit(RunData run, string path) => ResultsException.Guard(path, () =>
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
-        File.WriteAllText(path, OutputFilter.Apply(JUnitText.Render("harness run", Cases(run))));
+        OutputFilter.WriteFile(path, JUnitText.Render("harness run", Cases(run)));
     });
 
     /// <summary>

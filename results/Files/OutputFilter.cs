@@ -14,5 +14,8 @@ public abstract class OutputFilter
     /// <summary>Returns the text as it may be printed or saved.</summary>
     public static string Apply(string text) => Current?.Rewrite(text) ?? text;
 
+    /// <summary>Writes a text file through the filter.</summary>
+    public static void WriteFile(string path, string text) => File.WriteAllText(path, Apply(text));
+
     protected abstract string Rewrite(string text);
 }

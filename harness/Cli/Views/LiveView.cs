@@ -3,6 +3,7 @@ using Spectre.Console;
 using Spectre.Console.Rendering;
 using Testbed.Harness.Runs;
 using Testbed.Reports;
+using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Views;
 
@@ -87,9 +88,9 @@ internal sealed class LiveView : IRunView
     }
 
     public void FaultEvent(double seconds, string text) => Event(string.Create(
-        CultureInfo.InvariantCulture, $"[red]{seconds:F1} s  {Markup.Escape(text)}[/]"));
+        CultureInfo.InvariantCulture, $"[red]{seconds:F1} s  {Shown(text)}[/]"));
 
-    public void Note(string text) => Event(Markup.Escape(text));
+    public void Note(string text) => Event(Shown(text));
 
     public void Done(string summary, string? path, string? line = null)
     {
@@ -105,6 +106,9 @@ internal sealed class LiveView : IRunView
         await _drawing.ConfigureAwait(false);
         _stop.Dispose();
     }
+
+    // The console wraps lines, which could split a password, so the text is filtered before it is laid out.
+    private static string Shown(string text) => Markup.Escape(OutputFilter.Apply(text));
 
     internal IRenderable Picture()
     {
@@ -129,11 +133,11 @@ internal sealed class LiveView : IRunView
     {
         if (_step is not null)
         {
-            yield return ("series", Markup.Escape(_step));
+            yield return ("series", Shown(_step));
         }
 
         var time = _status is { Seconds: not null } ? "  " + StatusLine.Time(_status).Trim() : "";
-        yield return ("phase", $"[bold]{Markup.Escape(_phase)}[/]{time}");
+        yield return ("phase", $"[bold]{Shown(_phase)}[/]{time}");
         if (_status is { } status)
         {
             var width = Math.Clamp(_console.Profile.Width - LabelWidth - Gap - 1, NarrowestLine, WidestLine);
@@ -224,7 +228,7 @@ internal sealed class LiveView : IRunView
             .Select(kind => $"{kind.Item1} p99 [bold]{StatusLine.Micros(kind.Item2!.Value)}[/]"));
 
     private static string Nodes(IReadOnlyList<string> states) => string.Join("  ", states.Select((state, i) =>
-        string.Create(CultureInfo.InvariantCulture, $"[{Colour(state)}]n{i} {Markup.Escape(state)}[/]")));
+        string.Create(CultureInfo.InvariantCulture, $"[{Colour(state)}]n{i} {Shown(state)}[/]")));
 
     private static string Colour(string state) => state switch
     {

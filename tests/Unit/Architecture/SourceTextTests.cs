@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Testbed.Tests.Unit.Architecture;
 
 /// <summary>How long files and lines may be.</summary>
@@ -43,6 +45,17 @@ public sealed class SourceTextTests
             .Where(folder => folder.OfType<string>().Distinct().Count() > 1);
 
         Assert.Empty(mixed.Select(folder => folder.Key));
+    }
+
+    [Fact]
+    public void Reports_write_text_only_through_the_filter_that_hides_passwords()
+    {
+        var reports = Path.Combine(ProjectReferenceTests.Root, "reports");
+        var writes = Sources().Where(file => file.StartsWith(reports, StringComparison.Ordinal))
+            .SelectMany(File.ReadLines)
+            .Where(line => Regex.IsMatch(line, @"\bFile\.(Write|Append|Create)\w*(Text|Lines)|new StreamWriter|\bConsole\."));
+
+        Assert.All(writes, line => Assert.Contains("OutputFilter.Apply", line, StringComparison.Ordinal));
     }
 
     // A file that is linked into another project declares that project's namespace first.
