@@ -54,7 +54,7 @@ distribution() {
   echo "$1:x:$uid:" >>"$work/plain/etc/group"
   mkdir -m 1777 "$work/plain/tmp"
   programs /usr/bin sh bash cat chmod chown cp cut date dirname echo env find getent grep head hostname id install ls \
-    mkdir mv rm sed setpriv sleep tail test touch true xargs
+    mkdir mv rm sed setpriv sleep sync tail test touch true xargs
   copy "$here/entrypoint.sh" /usr/local/bin/docker-entrypoint.sh
   declares 'ENTRYPOINT ["docker-entrypoint.sh"]'
 }
@@ -72,13 +72,14 @@ case $store in
     programs /usr/bin locale
     mkdir "$work/plain/docker-entrypoint-initdb.d"
     path+=:$home/bin
+    signal=SIGINT
     declares "ENV PG_MAJOR=$major PGDATA=/var/lib/postgresql/data LANG=en_US.utf8" 'VOLUME /var/lib/postgresql/data' \
-      'STOPSIGNAL SIGINT' 'EXPOSE 5432' 'CMD ["postgres"]' ;;
+      'EXPOSE 5432' 'CMD ["postgres"]' ;;
   mariadb)
     distribution mysql 999 /var/lib/mysql /run/mysqld
     programs /usr/sbin mariadbd
     programs /usr/bin mariadb-install-db my_print_defaults resolveip wsrep_sst_{common,rsync} rsync lsof ss ip ps awk \
-      basename diff expr mktemp nproc readlink realpath sort sync tar tr uname wc
+      basename diff expr mktemp nproc readlink realpath sort tar tr uname wc
     for directory in /usr/share/{mysql,mariadb}; do [ ! -d "$directory" ] || copy "$directory"; done
     copy /usr/lib/galera/libgalera_smm.so
     binaries+=(/usr/lib/galera/libgalera_smm.so)
@@ -98,8 +99,8 @@ case $store in
   haproxy)
     distribution haproxy 99 /var/lib/haproxy
     programs /usr/local/sbin haproxy
-    declares 'USER haproxy' 'WORKDIR /var/lib/haproxy' 'STOPSIGNAL SIGUSR1' \
-      'CMD ["haproxy", "-f", "/usr/local/etc/haproxy/haproxy.cfg"]' ;;
+    signal=SIGUSR1
+    declares 'USER haproxy' 'WORKDIR /var/lib/haproxy' 'CMD ["haproxy", "-f", "/usr/local/etc/haproxy/haproxy.cfg"]' ;;
   etcd)
     programs /usr/local/bin etcd etcdctl
     declares 'WORKDIR /var/lib/etcd' 'EXPOSE 2379 2380' 'CMD ["/usr/local/bin/etcd"]' ;;
@@ -120,11 +121,16 @@ for library in $(ldd "${binaries[@]}" 2>/dev/null | sed -n 's|^[^/]*\(/.*\) (0x.
 done
 
 append() { tar --append --file "$work/image.tar" --numeric-owner --owner "$1" --group "$1" --directory "$work/$2" "${@:3}"; }
-append 0 plain .
-append 0 copied --dereference .
+append 0 plain $(ls "$work/plain")
+append 0 copied --dereference $(ls "$work/copied")
 for directory in "${owned[@]}"; do
   mkdir -p "$work/owned$directory"
-  append "$uid" owned --no-recursion ".$directory"
+  append "$uid" owned --no-recursion "${directory#/}"
 done
-docker import --change "ENV PATH=$path" "${changes[@]}" "$work/image.tar" "$image" >/dev/null
+imported=$(docker import --change "ENV PATH=$path" "${changes[@]}" "$work/image.tar")
+
+# An import cannot set the stop signal.
+container=$(docker create --stop-signal "${signal:-SIGTERM}" "$imported")
+docker commit "$container" "$image" >/dev/null
+docker rm --volumes "$container" >/dev/null
 echo "$image"
