@@ -12,6 +12,12 @@ internal sealed record DistanceFit(RunOptions Options, IReadOnlyList<string> Not
     /// <summary>A default timeout leaves an operation this many times its time on the network.</summary>
     private const int TimeoutFactor = 4;
 
+    /// <summary>
+    /// The share of the pool's capacity that a fitted rate uses. The capacity follows from the shortest round trip, and
+    /// operations under load take longer.
+    /// </summary>
+    private const double RateShare = 0.75;
+
     public static DistanceFit Of(RunOptions options)
     {
         if (options.Context.Distance is not { } distance)
@@ -65,7 +71,7 @@ internal sealed record DistanceFit(RunOptions Options, IReadOnlyList<string> Not
             return this;
         }
 
-        var fitting = Rounded(plan.MaxRate);
+        var fitting = Rounded(RateShare * plan.MaxRate);
         var why = $"{Units.Rate(rate)} needs more connections at a round trip of {roundTrip}, and {plan.Shortage}";
         if (Options.Spec.IsExplicit(Flags.Rate) || !Options.Context.IsSingle)
         {
