@@ -43,7 +43,9 @@ internal sealed class PlainWriter
                 paragraphs.Lines.ToList().ForEach(line => Wrap(line, 2));
                 break;
             case LabelledList facts:
-                facts.Items.ToList().ForEach(Write);
+                int longest = facts.Items.Max(fact => fact.Lines.Count == 0 ? 0 : fact.Label.Length);
+                int labelWidth = longest < LabelWidth ? LabelWidth : longest + 2;
+                facts.Items.ToList().ForEach(fact => Write(fact, labelWidth));
                 break;
             case Listing listing:
                 string[] lines = listing.Text.ReplaceLineEndings("\n").Trim().Split('\n');
@@ -64,18 +66,18 @@ internal sealed class PlainWriter
         }
     }
 
-    private void Write(Labelled fact)
+    private void Write(Labelled fact, int labelWidth)
     {
         foreach ((int i, string line) in fact.Lines.Index())
         {
-            string label = (i == 0 ? fact.Label : "").PadRight(LabelWidth);
+            string label = (i == 0 ? fact.Label : "").PadRight(labelWidth);
             if (fact.IsCommand)
             {
                 Line(label + line);
             }
             else
             {
-                Wrap(label + line, LabelWidth + 2);
+                Wrap(label + line, labelWidth + 2);
             }
         }
     }

@@ -11,6 +11,8 @@ internal sealed record GateCoverage(
     /// </summary>
     private const double MaxBound = 10;
 
+    private const int TopicsPerLine = 3;
+
     public static GateCoverage From(GateFindings gate)
     {
         if (gate.Verdict == GateVerdict.Void)
@@ -39,11 +41,6 @@ internal sealed record GateCoverage(
             [.. Missing(gate.Series, model), .. gate.Unmeasured]);
     }
 
-    public IEnumerable<string> Lines() =>
-        from line in new[] { ("ruled out", RuledOut), ("not ruled out", NotRuledOut), ("not measured", NotMeasured) }
-        where line.Item2.Count > 0
-        select $"{line.Item1}: {string.Join("; ", line.Item2)}";
-
     private static string ConditionOf(Metric metric) => metric switch
     {
         { IsDegraded: true } => " with a node down",
@@ -60,9 +57,7 @@ internal sealed record GateCoverage(
     private static IEnumerable<string> Unbounded(IEnumerable<MetricGroup> groups) =>
         from each in groups
         let bound = each.Outcomes.Max(o => o.Worsening * Math.Exp(o.HalfWidth) ?? double.PositiveInfinity)
-        group bound < MaxBound ? $"up to {Units.Times(bound)} worse {each.Topic}" : $"worse {each.Topic}" by each.Condition
-        into topics
-        select PlainAnswer.List([.. topics]) + topics.Key;
+        select (bound < MaxBound ? $"up to {Units.Times(bound)} " : "") + $"worse {each.Topic}{each.Condition}";
 
     /// <summary>Lists the clean checks. A topic is named as a whole only if all of its checks were measured.</summary>
     private static IEnumerable<string> Passed(CheckFinding[] checks) =>
@@ -70,7 +65,8 @@ internal sealed record GateCoverage(
         where topic.All(IsClean)
         from check in topic
         group check.Metric.Name by topic.First().IsEvent into names
-        select (names.Key ? "" : "large regressions in ") + Words(names);
+        from few in Topics(names).Chunk(TopicsPerLine)
+        select (names.Key ? "" : "large regressions in ") + PlainAnswer.List(few);
 
     private static bool IsClean(CheckFinding check) =>
         check.Samples is { State: FailState.Kept, IsTooNoisy: false, Beyond: 0 };
@@ -147,8 +143,10 @@ internal sealed record GateCoverage(
         static bool IsOfKill(CheckFinding check) => check.Metric.Check!.Scope == CheckScope.FollowerKill;
     }
 
+    private static string Words(IEnumerable<string> names) => PlainAnswer.List([.. Topics(names)]);
+
     /// <summary>Describes checks by topic if all of its checks are named, and by label otherwise.</summary>
-    private static string Words(IEnumerable<string> names)
+    private static IEnumerable<string> Topics(IEnumerable<string> names)
     {
         string[] all = [.. names];
         IEnumerable<string> words =
@@ -157,7 +155,7 @@ internal sealed record GateCoverage(
             from check in topic
             where all.Contains(check.Name)
             select isWhole ? topic.Key : check.Label;
-        return PlainAnswer.List([.. words.Union(all.Except(GateChecks.Names))]);
+        return words.Union(all.Except(GateChecks.Names));
     }
 
     /// <summary>Metrics that the gate's summary lists under one label, such as median read and write latency.</summary>

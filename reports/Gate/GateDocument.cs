@@ -107,8 +107,13 @@ internal static class GateDocument
         new Labelled("next", "This command runs only the candidate; repeat it with the baseline as --node-program."),
         new Labelled("command", command) { IsCommand = true });
 
-    private static Paragraphs Coverage(GateFindings gate) =>
-        new([.. GateCoverage.From(gate).Lines()], ParagraphStyle.Bullets);
+    private static LabelledList Coverage(GateFindings gate)
+    {
+        GateCoverage coverage = GateCoverage.From(gate);
+        return new LabelledList(
+            new Labelled("ruled out", coverage.RuledOut), new Labelled("not ruled out", coverage.NotRuledOut),
+            new Labelled("not measured", coverage.NotMeasured));
+    }
 
     private static IEnumerable<string> Explanations(GateFindings gate)
     {

@@ -243,7 +243,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     }
 
     private static string Lengths(IEnumerable<long> nanos) =>
-        string.Join(" to ", new[] { nanos.Min(), nanos.Max() }.Distinct().Select(DurationText.Format));
+        string.Join(" to ", new[] { nanos.Min(), nanos.Max() }.Select(each => Units.Seconds(each / 1e9)).Distinct());
 
     private static string WholeRuns(string why) => $"whole runs, not slices, because {why}.";
 

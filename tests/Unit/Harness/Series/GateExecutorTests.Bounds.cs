@@ -21,7 +21,7 @@ public sealed partial class GateExecutorTests
         ChangeP99(run => !IsCandidate(run) || AttemptOf(run) % candidateLacksEvery == 0 ? null : 1000);
 
         Assert.Equal(ExitCodes.Ok, await GateAsync(WithoutCounters, _ => [], "--kill=0", "--soak=0s"));
-        Assert.Matches(@"not measured: .*p99 \(too many operations failed\)", Read("gate.md"));
+        Assert.Matches(@"not measured:(\n  - .*)+p99 \(too many operations failed\)", Read("gate.md"));
     }
 
     [Fact]
@@ -43,7 +43,6 @@ public sealed partial class GateExecutorTests
     }
 
     [Fact]
-    [Slow]
     public Task Every_gate_ends_within_six_rounds_of_its_budget() =>
         Gen.Select(Gen.Int[1, 400], Gen.Enum<RoundKind>(), Gen.Int[0, 2].Array[1, 5], Gen.Bool).SampleAsync(
             async (budgetSeconds, troubled, script, isOnlyCandidate) =>
@@ -59,7 +58,6 @@ public sealed partial class GateExecutorTests
             iter: 12, threads: 1);
 
     [Fact]
-    [Slow]
     public Task A_candidate_that_is_worse_in_every_pair_cannot_pass_by_being_much_worse_in_some() =>
         Gen.Select(Gen.Int[1, 300], Gen.Int[0, 3].Select(step => 1.2 * Math.Pow(3, step)).Array[2, 5]).SampleAsync(
             async (budgetSeconds, factors) =>

@@ -8,6 +8,7 @@ using Testbed.Tests.Unit.Cli;
 namespace Testbed.Tests.Unit.Series;
 
 /// <summary>Gates with fake runs. Their node programs are scripts that only answer <c>--costs</c>.</summary>
+[Slow]
 public sealed partial class GateExecutorTests : IDisposable
 {
     private const string WithoutCounters = "exit 64";
@@ -147,8 +148,8 @@ public sealed partial class GateExecutorTests : IDisposable
     {
         await GateOfMemoryAsync(badSoaks: 0, "--allow=stall=off");
 
-        Assert.Matches(@"not measured: .*disk use.*; longest stall \(switched off\).*own client", Read("gate.md"));
-        Assert.DoesNotMatch("ruled out: .*speed in real time", Read("gate.md"));
+        Assert.Matches(@"not measured:(\n  - .*)+disk use.*(\n  - .*)+longest stall \(switched off\)(\n  - .*)+own client", Read("gate.md"));
+        Assert.DoesNotMatch("ruled out:.*(\n  - .*)*speed in real time", Read("gate.md"));
         Assert.Matches("name=\"disk-kept\".*\n *<skipped", Read("junit.xml"));
     }
 
