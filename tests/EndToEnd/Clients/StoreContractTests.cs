@@ -63,7 +63,7 @@ public sealed class StoreContractTests
         Assert.Empty(results.Orphans());
     }
 
-    [Theory]
+    [Theory, Concurrent]
     [InlineData("etcd", 1)]
     [InlineData("garnet", 1)]
     [InlineData("redis-cluster", 3)]

@@ -4,6 +4,7 @@ using Testbed.Tests.EndToEnd.Compose;
 namespace Testbed.Tests.EndToEnd.Harness;
 
 /// <summary>Which failed tests continuous integration tries again.</summary>
+[Concurrent]
 public sealed class SecondTryTests
 {
     [Fact]

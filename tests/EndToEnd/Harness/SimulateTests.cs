@@ -1,5 +1,6 @@
 namespace Testbed.Tests.EndToEnd.Harness;
 
+[Concurrent]
 public sealed class SimulateTests
 {
     [Fact]

@@ -3,7 +3,7 @@ namespace Testbed.Tests.EndToEnd.Harness;
 /// <summary>Runs in which all parts of the cluster know each other by a certificate.</summary>
 public sealed class TlsTests
 {
-    [Fact]
+    [Fact, Concurrent]
     public async Task A_run_over_TLS_is_valid_through_kills_and_cuts_and_keeps_no_key()
     {
         using var results = new ResultsDirectory();

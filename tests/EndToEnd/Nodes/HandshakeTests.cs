@@ -15,6 +15,7 @@ using Testbed.Wire;
 namespace Testbed.Tests.EndToEnd.Nodes;
 
 /// <summary>Who may speak with whom: wire versions and names of clusters.</summary>
+[Concurrent]
 public sealed class HandshakeTests : IDisposable
 {
     /// <summary>

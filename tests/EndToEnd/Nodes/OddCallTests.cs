@@ -5,6 +5,7 @@ using Grpc.Net.Client;
 namespace Testbed.Tests.EndToEnd.Nodes;
 
 /// <summary>Calls that are no proper ones, and questions about health.</summary>
+[Concurrent]
 public sealed class OddCallTests : IDisposable
 {
     private static readonly Marshaller<byte[]> Plain = Marshallers.Create(bytes => bytes, bytes => bytes);

@@ -5,6 +5,7 @@ using Testbed.Protos.V1;
 namespace Testbed.Tests.EndToEnd.Nodes;
 
 /// <summary>What nodes answer who asks them to give up their data.</summary>
+[Concurrent]
 public sealed class ResetTests : IDisposable
 {
     private readonly ScratchDirectory _directory = new();

@@ -19,6 +19,7 @@ namespace Testbed.Tests.Unit.Hunting;
 
 /// <summary>What a hunt makes of verdicts. Each is put on a tiny run in virtual time.</summary>
 [Collection(nameof(VirtualTime))]
+[Slow]
 public sealed class HuntTests : IDisposable
 {
     private readonly ScratchDirectory _results = new();
@@ -69,7 +70,6 @@ public sealed class HuntTests : IDisposable
         Assert.Matches("tried +2 runs", File.ReadAllText(Path.Combine(Hunt, "summary.txt")));
     }
 
-    [Slow]
     [Fact]
     public async Task A_finding_is_shrunk_and_counted_anew_without_void_runs()
     {
@@ -350,7 +350,6 @@ public sealed class HuntTests : IDisposable
         static bool HasSetting(RunOptions run) => run.NamedSettings.GetValueOrDefault("log-bytes") == "4096";
     }
 
-    [Slow]
     [Fact]
     public async Task A_size_at_which_the_cluster_does_not_start_is_named_and_given_no_more()
     {

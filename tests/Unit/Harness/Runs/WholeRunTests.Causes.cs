@@ -57,7 +57,6 @@ public sealed partial class WholeRunTests
         Assert.Equal((CauseKind.PromiseBroken, promise), (cause.Kind, cause.Promise));
     }
 
-    [Slow]
     [Fact]
     public void Nothing_drops_out_of_a_verdict_and_more_damage_never_makes_it_better()
     {

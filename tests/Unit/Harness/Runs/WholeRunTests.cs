@@ -15,6 +15,7 @@ namespace Testbed.Tests.Unit.Runs;
 
 /// <summary>Runs from start to summary, on a fake host in virtual time.</summary>
 [Collection(nameof(VirtualTime))]
+[Slow]
 public sealed partial class WholeRunTests : IDisposable
 {
     private const long Milli = 1_000_000;
