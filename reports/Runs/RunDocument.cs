@@ -149,7 +149,8 @@ internal static class RunDocument
     {
         Manifest manifest = findings.Run.Manifest;
         string labels = string.Concat(manifest.Labels.Select(label => "; label " + label));
-        return new Paragraphs([RunWords.Setting(manifest) + labels, Rate(findings)]) { In = Media.Brief };
+        string setting = RunWords.Setting(manifest, explains: true) + labels;
+        return new Paragraphs([setting, Rate(findings)]) { In = Media.Brief };
     }
 
     private static Labelled Cache(RunData run, int max) => new("cache", run.Summary.Cache is not { } cache ? [] :
@@ -169,14 +170,17 @@ internal static class RunDocument
     {
         Summary summary = findings.Run.Summary;
         string time = $"for {Units.Seconds(summary.MeasuredNs / 1e9)}";
-        string goodput = $"goodput {Units.Rate(findings.Goodput)}"
-            + (summary.AbortRate is double aborted ? $" ({Units.Percent(aborted)} aborted)" : "");
-        return findings.Run.Manifest.OfferedRate is not double offered
-            ? $"{goodput} closed loop {time}: latency excludes time waiting for a free client"
-            : $"offered {Units.Rate(offered)} {time}"
-                + (summary.AttemptedShare is double share ? $", attempted {Units.Percent(share)}" : "")
-                + $", {goodput}"
-                + (summary.ScheduleLagP99Ns is long lag ? $"; schedule lag p99 {Units.Nanos(lag)}" : "");
+        string goodput = $"{Units.Rate(findings.Goodput)} succeeded (the goodput)"
+            + (summary.AbortRate is double aborted ? $", and {Units.Percent(aborted)} aborted" : "");
+        if (findings.Run.Manifest.OfferedRate is not double offered)
+        {
+            return $"{time}, each client sent its next operation after an answer (a closed loop, whose latencies "
+                + $"understate stalls); {goodput}";
+        }
+
+        string unsent = summary.AttemptedShare < 1 - NotableFailures
+            ? $"; only {Units.Percent(summary.AttemptedShare)} were sent" : "";
+        return $"operations were offered at {Units.Rate(offered)} {time}, and {goodput}{unsent}";
     }
 
     // Nodes that stop together usually log the same lines, so show the log of only one node. summary.json contains the
@@ -249,8 +253,8 @@ internal static class RunDocument
 
         if (!m.SystemFacts.HidesStored)
         {
-            yield return ("stored / logical", Units.Times(summary.Bytes.PayloadPerLogical),
-                $"theory {Units.Times(summary.Bytes.TheoryStoredPerLogical)}");
+            yield return ("stored per byte of data", Units.Times(summary.Bytes.PayloadPerLogical),
+                $"{Units.Times(summary.Bytes.TheoryStoredPerLogical)} by design");
         }
 
         double? nodes = summary.Bytes.CpuMicrosPerOperation;
@@ -281,7 +285,7 @@ internal static class RunDocument
             Outcomes(Table.Of(findings.Total), percentiles),
             Table.Of(phases.Length > 1 ? findings.Total : []).Text("p99 by phase", o => o.Operation)
                 .Each(phases, (table, phase) => table.Number(
-                    phase + (findings.IsDisturbed(phase) ? "*" : ""), total => Units.Micros(
+                    PhaseHeader(phase) + (findings.IsDisturbed(phase) ? "*" : ""), total => Units.Micros(
                         findings.Of(phase, total.Operation) is { } o ? LatencyPoint.P99.Of(o) : null))),
             new Paragraphs(phases.Length > 1 && phases.Any(findings.IsDisturbed)
                 ? ["* disturbed: these latencies may be caused by the machine, not by the store or a fault"] : []),
@@ -291,6 +295,15 @@ internal static class RunDocument
                 LoadPhaseText.Line(findings)),
             Section.Appendix("Details by phase", Outcomes(Table.Of(byPhase).Text("phase", o => o.Phase), percentiles)));
     }
+
+    private static string PhaseHeader(string phase) => phase switch
+    {
+        PhaseNames.Steady => "no fault yet",
+        PhaseNames.Fault => "fault begins",
+        PhaseNames.Degraded => "fault lasts",
+        PhaseNames.Recovery => "recovering",
+        _ => phase,
+    };
 
     private static Table Outcomes(Table<OperationSummary> rows, LatencyPoint[] percentiles) => rows
         .Text("operation", o => o.Operation)
@@ -302,7 +315,7 @@ internal static class RunDocument
         .Number("mean ok", o => o.LatencyMeanUs is null ? "" : Units.Micros(o.LatencyMeanUs))
         .Each(percentiles, (table, point) => table.Number(point.Name, o => Units.Micros(point.Of(o))))
         .Number("max ok", o => Units.Micros(o.LatencyMaxUs))
-        .Number("service p99 ok", o => Units.Micros(o.ServiceP99Us), Media.Page)
+        .Number("p99 since sending", o => Units.Micros(o.ServiceP99Us), Media.Page)
         .Number("decoded from parity", o => Rare(o.Degraded), Media.Page);
 
     private static string Rare(long count) => count == 0 ? "" : Units.Count(count);
@@ -369,7 +382,7 @@ internal static class RunDocument
             LossText.Sentence(findings),
             $"stale reads {Units.Count(check.StaleReads)}; corrupt reads {Units.Count(check.CorruptReads)}",
             check.IndefiniteWrites == 0 ? null
-                : $"unknown {Units.Count(check.IndefiniteWrites)}: {Units.Count(check.IndefiniteSeen)} took effect, "
+                : $"{Units.Count(check.IndefiniteWrites)} got no clear answer: {Units.Count(check.IndefiniteSeen)} took effect, "
                 + $"{Units.Count(Math.Max(0, check.IndefiniteWrites - check.IndefiniteSeen))} were never seen",
         ];
         string?[] costs =
@@ -390,12 +403,14 @@ internal static class RunDocument
             new Labelled("stored", bytes.StoredPayloadBytes is null ? [] :
             [
                 bytes.PayloadPerLogical is null ? StoredWords.Sentence(summary)
-                    : $"{Units.Times(bytes.PayloadPerLogical)} the {Units.Bytes(bytes.LogicalBytes)} of logical bytes "
-                    + $"(theory {Units.Times(bytes.TheoryStoredPerLogical)}); {Units.Times(bytes.TotalPerLogical)} "
+                    : $"{Units.Times(bytes.PayloadPerLogical)} the {Units.Bytes(bytes.LogicalBytes)} of values "
+                    + $"({Units.Times(bytes.TheoryStoredPerLogical)} by design); {Units.Times(bytes.TotalPerLogical)} "
                     + "with keys and metadata",
             ]),
-            new Labelled("per op", costs is [null] ? [] : [string.Join(", ", costs.OfType<string>())]),
+            new Labelled("cost", costs is [null] ? [] : ["per operation, " + string.Join(", ", costs.OfType<string>())]),
             new Labelled("store", summary.Footprint is { } footprint ? [Sentence(footprint)] : []),
+            new Labelled("pacing", summary.ScheduleLagP99Ns is not long lag || findings.Run.Manifest.OfferedRate is null ? []
+                : [$"the harness began 99 % of the operations at most {Units.Nanos(lag)} late (the schedule lag)"]),
             new Labelled("machine", NoiseText.Machine(summary)));
     }
 

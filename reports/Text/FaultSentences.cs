@@ -200,7 +200,7 @@ internal static class FaultSentences
     public static string Rebuild(RebuildMetrics rebuild) => $"{rebuild.Node} came back empty, "
         + (rebuild.FullRedundancyNs is long took ? $"full redundancy after {Units.Nanos(took)}"
             : $"{(rebuild.Standing == "lost" ? "LOST" : rebuild.Standing)} at the end, "
-                + $"votes in {rebuild.SlotsReady} of {rebuild.Slots} slots")
+                + $"with {rebuild.SlotsReady} of {rebuild.Slots} parts of its data rebuilt")
         + (rebuild.ReadBytes == 0 ? ""
             : $": read {Units.Bytes(rebuild.ReadBytes)} to rebuild {Units.Bytes(rebuild.RebuiltBytes)}")
         + (rebuild.ReadPerRebuilt is double perByte ? $", {Units.Times(perByte)}" : "");

@@ -72,7 +72,7 @@ public static class NoiseText
         return new[]
         {
             Cost(run => run.Bytes.CpuMicrosPerOperation, "node"),
-            Cost(run => run.Instrument?.CpuMicrosPerOperation, "generator"),
+            Cost(run => run.Instrument?.CpuMicrosPerOperation, "client"),
             Cost(run => run.Instrument?.ProxyCpuMicrosPerOperation, "link proxy"),
         }.OfType<string>();
     }

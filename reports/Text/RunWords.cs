@@ -29,7 +29,7 @@ internal static class RunWords
 
     /// <summary>Formats the load, durability and cluster type for a subtitle.</summary>
     public static string Conditions(Manifest m) =>
-        Load(m) + (m.Nodes == 0 ? "" : $" · durability {Durability(m)} · {m.Cluster} cluster");
+        Load(m) + (m.Nodes == 0 ? "" : $" · durability {Durability(m)} · {Platform(m)}");
 
     /// <summary>Says whether the runs of a series are independent of each other.</summary>
     public static string ClusterOf(IEnumerable<Manifest> runs) => runs.Any(m => m.Cluster == ClusterKind.Attach.Name())
@@ -46,27 +46,58 @@ internal static class RunWords
         ?? (m.ClusterFacts.GetValueOrDefault("version") is { Length: > 0 } version ? version : null);
 
     /// <summary>Describes the run's store, workload, cluster and seed in one line.</summary>
-    public static string Setting(Manifest m)
+    /// <param name="explains">True to explain the terms, for which a subtitle has no room.</param>
+    public static string Setting(Manifest m, bool explains = false)
     {
-        int ofCopies = (m.Nodes - 1) / 2;
-        string store = m.SystemFacts.Redundancy == Redundancy.Replication
-            ? $"{m.SystemFacts.Title}, {Size(m)}" + (m.Nodes == 0 || HasOtherMembers(m) ? "" : $", tolerates {m.Tolerance}")
-            : Store(m) + (m.Options.GetValueOrDefault("width") == "fixed" ? " of fixed width" : "")
-                + $", tolerates {m.Tolerance}"
-                + (m.Tolerance == ofCopies ? "" : $" (Raft with {m.Nodes} nodes: {ofCopies})");
-
         // If the harness started no nodes, it knows nothing about the cluster behind the client.
         string?[] cluster = m.Nodes == 0 ? [] :
         [
-            $"durability {Durability(m)}", m.Attached?.Encryption,
+            $"durability {Durability(m)}{(explains ? Meaning(Durability(m)) : "")}", m.Attached?.Encryption,
             m.Options.GetValueOrDefault("reads") == "lease" ? "lease reads" : null,
             m.Options.GetValueOrDefault("settings"),
-            $"{m.Cluster} cluster", m.NodeBuild.Length > 0 ? $"nodes {BuildWords.Of(m.NodeBuild)}" : null,
+            Platform(m), m.NodeBuild.Length > 0 ? $"nodes {BuildWords.Of(m.NodeBuild)}" : null,
             Connections(m) == "1" ? null : $"{Connections(m)} connections",
             m.Options.GetValueOrDefault("pin_clients") == "true" ? "clients pinned to nodes" : null, Version(m),
         ];
-        return string.Join("; ", [store, Workload(m), .. cluster.OfType<string>(), $"seed {m.Seed}"]);
+        return string.Join("; ", [Design(m, explains), Workload(m), .. cluster.OfType<string>(), $"seed {m.Seed}"]);
     }
+
+    private static string Design(Manifest m, bool explains)
+    {
+        string tolerance = m.Tolerance == 0 ? "tolerates no failed node" : $"tolerates {Units.Count(m.Tolerance, "failed node")}";
+        if (m.SystemFacts.Redundancy == Redundancy.Replication)
+        {
+            bool isToleranceKnown = m.Nodes > 0 && !HasOtherMembers(m);
+            return $"{m.SystemFacts.Title}, {Size(m)}" + (isToleranceKnown ? $", {tolerance}" : "");
+        }
+
+        string text = Store(m) + (m.Options.GetValueOrDefault("width") == "fixed" ? " of fixed width" : "") + $", {tolerance}";
+        int ofCopies = (m.Nodes - 1) / 2;
+        if (m.Tolerance != ofCopies)
+        {
+            text += $" (Raft with {m.Nodes} nodes: {ofCopies})";
+        }
+
+        return explains ? $"{text}; any {m.DataElements} of its {m.Nodes} nodes can rebuild a value" : text;
+    }
+
+    private static string Platform(Manifest m)
+    {
+        if (m.Cluster == ClusterKind.Attach.Name())
+        {
+            return "already running";
+        }
+
+        return m.Cluster == ClusterKind.Process.Name() ? "local processes" : $"{m.Cluster} cluster";
+    }
+
+    private static string Meaning(string durability) => durability switch
+    {
+        "memory" => " (writes are acknowledged from memory)",
+        "os" => " (writes are acknowledged before they reach the disk)",
+        "fsync" => " (writes are on disk when acknowledged)",
+        _ => "",
+    };
 
     /// <summary>Returns the level that an attached store reported, or else the level in the run's options.</summary>
     private static string Durability(Manifest m)

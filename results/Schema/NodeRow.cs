@@ -122,7 +122,7 @@ public sealed record NodeMetric(string Name, Func<NodeRow, double?> Of, MetricUn
 
     public static NodeMetric Rss { get; } =
         new("rss_bytes", r => r.RssBytes, MetricUnit.Bytes)
-            { Header = "max RSS", Compared = "largest node's memory" };
+            { Header = "max memory", Compared = "largest node's memory" };
 
     public static NodeMetric Sent { get; } =
         new("network_tx_bytes", r => r.NetworkTxBytes, MetricUnit.Bytes)

@@ -19,7 +19,7 @@ public class SummaryTextTests
                 string[] prose = [.. lines.Where(l =>
                     !l.StartsWith("report ", StringComparison.Ordinal)
                         && !l.Contains("p99.9", StringComparison.Ordinal))];
-                Assert.InRange(lines.Length, 25, 60);
+                Assert.InRange(lines.Length, 25, 65);
                 Assert.All(prose.Where(l =>
                     !l.StartsWith("read", StringComparison.Ordinal)
                         && !l.StartsWith("n", StringComparison.Ordinal)),
@@ -54,9 +54,9 @@ public class SummaryTextTests
     }
 
     [Theory]
-    [InlineData("ecc", 5, 3, 2, "ECC (5,3), tolerates 2;")]
-    [InlineData("ecc", 9, 6, 3, "ECC (9,6), tolerates 3 (Raft with 9 nodes: 4);")]
-    [InlineData("raft", 9, 1, 4, "Raft, 9 nodes, tolerates 4;")]
+    [InlineData("ecc", 5, 3, 2, "ECC (5,3), tolerates 2 failed nodes;")]
+    [InlineData("ecc", 9, 6, 3, "ECC (9,6), tolerates 3 failed nodes (Raft with 9 nodes: 4);")]
+    [InlineData("raft", 9, 1, 4, "Raft, 9 nodes, tolerates 4 failed nodes;")]
     [InlineData("raft", 0, 1, 0, "Raft, no nodes started; workload")]
     public void A_code_that_tolerates_less_than_Raft_is_said_to(
         string strategy, int nodes, int elements, int tolerance, string expected)
