@@ -16,6 +16,9 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
     /// <summary>The pool counts as overloaded for this long after a long wait that the store did not cause.</summary>
     private static readonly TimeSpan OverloadMemory = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A request that arrives after a stall waits this long only if the pool is too small.</summary>
+    private static readonly TimeSpan LongestBacklogWait = TimeSpan.FromMilliseconds(500);
+
     // The usual duration of a request, as a moving average that one stall cannot raise much.
     private TimeSpan _usual = roundTrip;
     private int _busy;
@@ -26,6 +29,9 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
 
     // Waits that began before this time were caused by a stall or a failure.
     private long _backlogUntil = long.MinValue;
+
+    // Waits that began before this time may be for the logins to a node that was unreachable.
+    private long _refillingUntil = long.MinValue;
 
     // The latest period in which the store stalled or failed.
     private long _troubleFrom = long.MinValue;
@@ -65,7 +71,11 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
     /// <summary>
     /// Records that the node was unreachable, so that the requests that queued meanwhile arrive at once.
     /// </summary>
-    public void Reconnected() => Excuse(_quietSince, LongestBacklog);
+    public void Reconnected()
+    {
+        Excuse(_quietSince, LongestBacklog);
+        _refillingUntil = _backlogUntil;
+    }
 
     /// <summary>
     /// Records the end of a wait, and returns the part of it for which the client is responsible. Returns null if the
@@ -84,7 +94,7 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
 
     private TimeSpan? OwnPartOfWait(long queuedAt)
     {
-        var isInBacklog = queuedAt <= _backlogUntil;
+        var isInBacklog = IsInBacklog(queuedAt);
         if (!IsStalled && !isInBacklog)
         {
             return _busy > 0 || _answeredAt >= queuedAt ? time.GetElapsedTime(queuedAt) : null;
@@ -102,6 +112,16 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
         var from = Math.Max(queuedAt, _troubleFrom);
         var until = Math.Min(_answeredAt, _troubleUntil);
         return from < until ? own - time.GetElapsedTime(from, until) : own;
+    }
+
+    private bool IsInBacklog(long queuedAt)
+    {
+        if (queuedAt <= _troubleUntil || queuedAt <= _refillingUntil)
+        {
+            return true;
+        }
+
+        return queuedAt <= _backlogUntil && time.GetElapsedTime(queuedAt) < LongestBacklogWait;
     }
 
     private void Excuse(long troubleFrom, TimeSpan backlog)

@@ -108,6 +108,38 @@ public sealed class ConnectionPolicyTests
         Assert.All(ownWaits.Skip(queueLength), own => Assert.InRange(own, wait - serviceMillis, wait));
     }
 
+    [Theory]
+    [InlineData(300, false, 0)]
+    [InlineData(900, false, 900)]
+    [InlineData(900, true, 0)]
+    public void A_long_wait_after_a_stall_is_the_clients_own_unless_the_pool_must_log_in_again(
+        int waitMillis, bool reconnects, int ownMillis)
+    {
+        var watch = new ServiceWatch(TimeSpan.Zero, _time);
+        Serve(2000);
+        if (reconnects)
+        {
+            watch.Reconnected();
+        }
+
+        Serve(30);
+        var queuedAt = _time.GetTimestamp();
+        for (var waited = 0; waited < waitMillis; waited += 30)
+        {
+            Serve(30);
+        }
+
+        Assert.Equal(TimeSpan.FromMilliseconds(ownMillis), watch.EndWait(queuedAt));
+
+        void Serve(int millis)
+        {
+            var sentAt = _time.GetTimestamp();
+            watch.Sent();
+            Pass(millis);
+            watch.Ended(sentAt, isAnswered: true);
+        }
+    }
+
     [Fact]
     public async Task An_HTTP_handshake_that_hangs_does_not_delay_another_and_still_serves_a_later_request()
     {
