@@ -15,6 +15,8 @@ namespace Testbed.Clients.Nats;
 /// </summary>
 internal sealed class NatsClient : RoutingClient
 {
+    public const string BucketInfo = "$JS.API.STREAM.INFO." + Stream;
+
     private const string ReplicasSetting = "replicas";
     private const int MaxReplicas = 5;
     private const string Stream = "KV_testbed";
@@ -55,7 +57,7 @@ internal sealed class NatsClient : RoutingClient
 
     protected override async Task<bool> ServesAsync(int node, CancellationToken cancel)
     {
-        var info = await AskAsync(node, "$JS.API.STREAM.INFO." + Stream, [], null, cancel).ConfigureAwait(false);
+        var info = await AskAsync(node, BucketInfo, [], null, cancel).ConfigureAwait(false);
 
         // Create the bucket only at the start. Recreating it later would hide data loss.
         if (CodeOf(JsonOf(info)) == NatsFaults.NoStream && !HasServed)

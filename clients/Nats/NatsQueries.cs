@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+using NATS.Client.Core;
 using Testbed.Clients.Connections;
 
 namespace Testbed.Clients.Nats;
@@ -28,15 +30,11 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
     }
 
     // Every server accepts writes and forwards them. Only the system account may read when JetStream syncs its files.
-    public Task<NodeSurvey?> SurveyAsync(CancellationToken cancel) => _line.UseAsync((link, _) =>
+    public Task<NodeSurvey?> SurveyAsync(CancellationToken cancel) => _line.UseAsync<NodeSurvey?>(async (link, token) =>
     {
-        var survey = new NodeSurvey(WriteGroup: "any server", []);
-        if (link.Connection.ServerInfo?.Cluster is not null)
-        {
-            survey = survey with { Doubt = ReplicasNote };
-        }
-
-        return Task.FromResult<NodeSurvey?>(survey);
+        var replicas = await ReplicasAsync(link.Connection, token).ConfigureAwait(false);
+        var isNewInCluster = replicas is null && link.Connection.ServerInfo?.Cluster is not null;
+        return new NodeSurvey(WriteGroup: "any server", []) { Members = replicas, Doubt = isNewInCluster ? ReplicasNote : null };
     }, cancel);
 
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) =>
@@ -45,4 +43,20 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
     public StoreFault FaultOf(Exception exception) => NatsFaults.Of(exception);
 
     public void Dispose() => _line.Dispose();
+
+    /// <summary>Returns the bucket's number of replicas, or null if it does not exist or has no leader.</summary>
+    private static async Task<int?> ReplicasAsync(NatsConnection connection, CancellationToken cancel)
+    {
+        var patience = new NatsSubOpts { Timeout = TimeSpan.FromSeconds(3), ThrowIfNoResponders = false };
+        try
+        {
+            var info = await connection.RequestAsync<byte[], byte[]>(
+                NatsClient.BucketInfo, [], replyOpts: patience, cancellationToken: cancel).ConfigureAwait(false);
+            return info.Data is null ? null : (int?)JsonNode.Parse(info.Data)?["config"]?["num_replicas"];
+        }
+        catch (NatsException)
+        {
+            return null;
+        }
+    }
 }

@@ -276,7 +276,7 @@ public sealed class PromiseCheck
 
         if (promise == Promise.Converges)
         {
-            return Scope is { IsUnreplicated: true, ArePromisesRequested: false } ? "there is only one node" : null;
+            return Scope is { IsUnreplicated: true, ArePromisesRequested: false } ? "the run knows only one node" : null;
         }
 
         if (Isolation is null)

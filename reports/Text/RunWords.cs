@@ -67,7 +67,8 @@ internal static class RunWords
         string tolerance = m.Tolerance == 0 ? "tolerates no failed node" : $"tolerates {Units.Count(m.Tolerance, "failed node")}";
         if (m.SystemFacts.Redundancy == Redundancy.Replication)
         {
-            bool isToleranceKnown = m.Nodes > 0 && !HasOtherMembers(m);
+            // The number of an attached store's nodes does not say which of them can take over.
+            bool isToleranceKnown = m.Nodes > 0 && m.Attached is null;
             return $"{m.SystemFacts.Title}, {Size(m)}" + (isToleranceKnown ? $", {tolerance}" : "");
         }
 

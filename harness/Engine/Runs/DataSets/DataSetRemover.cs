@@ -28,7 +28,7 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
         await using var store = await ConnectAsync(options, cancel).ConfigureAwait(false);
         var set = await store.ReadAsync(cancel).ConfigureAwait(false) ?? throw new UsageException(
             $"the store has no data set '{store.Name}'; nothing was removed; if its records remain, repeat the load's "
-            + "command with --remove --prefix and the prefix that it printed", Flags.DataSet);
+            + "command with --remove --prefix and the ten digits with which their keys begin", Flags.DataSet);
         try
         {
             set = await store.BeginRemovalAsync(set, RequireUnused, cancel).ConfigureAwait(false);
@@ -82,14 +82,14 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
     {
         prefix = prefix.TrimEnd(':') + ":";
         UsageException.ThrowIf(!DataSet.IsPrefix(prefix),
-            "--prefix must be the ten hexadecimal digits with which the data set's keys begin; the load printed them");
+            "--prefix must be the ten hexadecimal digits with which the data set's keys begin");
         await using var store = await ConnectAsync(options, cancel).ConfigureAwait(false);
         var stored = await store.ReadAsync(cancel).ConfigureAwait(false);
         UsageException.ThrowIf(stored?.Prefix == prefix, $"data set '{store.Name}' still exists; omit --prefix");
 
         var set = DataSet.Empty(workload) with { Prefix = prefix };
         await new DataSetRemover(store, set.KeysOf(), view).DeleteAsync(0, set.Records, cancel).ConfigureAwait(false);
-        return $"deleted what remained of the first {Units.Count(set.Records, "record")} with the prefix '{prefix}'";
+        return $"deleted the first {Units.Count(set.Records, "record")} with the prefix '{prefix}', if they existed";
     }
 
     /// <summary>

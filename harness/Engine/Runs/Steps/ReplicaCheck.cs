@@ -40,7 +40,7 @@ internal static class ReplicaCheck
         if (cluster.Count < 2 || !system.ReadsSingleNodes)
         {
             return ReplicaComparison.NotCompared(
-                cluster.Count == 1 ? "there is only one node" : "the client cannot query individual nodes");
+                cluster.Count == 1 ? "the run knows only one node" : "the client cannot query individual nodes");
         }
 
         if (load.Own.Spec.DataSetWriter is not null && load.Own.WrittenKeyCount == 0)
