@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Globalization;
 
 namespace Testbed.Workloads;
@@ -51,6 +52,26 @@ public sealed class KeyFormat
 
     /// <summary>Returns true if the name starts with this format's prefix.</summary>
     public bool IsOwn(ReadOnlySpan<byte> name) => name.StartsWith(_head.AsSpan(0, _prefixBytes));
+
+    /// <summary>
+    /// Returns the record that has this name, or null if there is none. Hashed names are recognized only up to record
+    /// <see cref="Fnv.MaxInvertible"/>.
+    /// </summary>
+    public long? NumberOf(ReadOnlySpan<byte> name)
+    {
+        if (!name.StartsWith(_head) || !Utf8Parser.TryParse(name[_head.Length..], out long digits, out _) || digits < 0)
+        {
+            return null;
+        }
+
+        if ((_ordered ? digits : Fnv.NumberOf(digits)) is not { } key)
+        {
+            return null;
+        }
+
+        Span<byte> own = stackalloc byte[MaxKeyBytes];
+        return name.SequenceEqual(own[..Write(key, own)]) ? key : null;
+    }
 
     public int Write(long key, Span<byte> destination)
     {

@@ -111,6 +111,22 @@ internal sealed class Explain(HistoryTexts? texts)
     public Violation Corrupt(in HistoryOperation read) => Make(
         ViolationKind.CorruptRead, read, [read], null, null, $"{Sentence(read)} The value fails its checksum.");
 
+    public Violation MalformedScan(ViolationKind kind, in HistoryOperation scan, string returned) =>
+        Make(kind, scan, [scan], null, null, $"{Sentence(scan)} It returned {returned}.");
+
+    public string ScanExtent(long start, ScanResult scan)
+    {
+        var text = $"The scan asked for {Count(scan.Limit, "record")} from key {Key(start)} and got "
+            + Number(scan.Records.Length);
+        if (scan.Records.Length < scan.Limit)
+        {
+            return text + ", so it covered all later keys.";
+        }
+
+        var last = Array.FindLastIndex(scan.Records, record => !record.IsForeign);
+        return last < 0 ? text + "." : $"{text}, up to key {Key(scan.Records[last].Key)}.";
+    }
+
     /// <summary>Describes a read that violates a guarantee weaker than linearizability.</summary>
     /// <param name="origin">The write or delete that the read observed, or null for the initial value.</param>
     /// <param name="newer">The operation that proves a newer version existed, or null if that is the initial
@@ -197,8 +213,12 @@ internal sealed class Explain(HistoryTexts? texts)
                 + (active.Count > MaxNamed ? $" and {Number(active.Count - MaxNamed)} more." : ".");
     }
 
-    private static string Noun(in HistoryOperation operation) =>
-        operation.Kind == HistoryKind.Cas ? "compare-and-set" : "read";
+    private static string Noun(in HistoryOperation operation) => operation switch
+    {
+        { Kind: HistoryKind.Cas } => "compare-and-set",
+        { IsOfScan: true } => "scan",
+        _ => "read",
+    };
 
     private string Sentence(in HistoryOperation operation)
     {
@@ -220,6 +240,9 @@ internal sealed class Explain(HistoryTexts? texts)
 
         var what = operation.Kind switch
         {
+            HistoryKind.Scan => "ran a scan",
+            HistoryKind.Read when operation is { IsOfScan: true, Value: 0 } => "did not get the key in a scan",
+            HistoryKind.Read when operation.IsOfScan => $"read {Value(operation.Value)} in a scan",
             HistoryKind.Read when operation.IsCorrupt => "read",
             HistoryKind.Read when operation.Value == 0 => "read absent",
             HistoryKind.Read => "read " + Value(operation.Value),
@@ -240,7 +263,7 @@ internal sealed class Explain(HistoryTexts? texts)
         return texts?.IsText(value) == true ? $"\"{text}\"" : text;
     }
 
-    private string Key(long key) => HistoryTexts.Printable(HistoryTexts.Key(texts, key));
+    public string Key(long key) => HistoryTexts.Printable(HistoryTexts.Key(texts, key));
 
     private string Process(int process) => HistoryTexts.Printable(HistoryTexts.Process(texts, process));
 

@@ -16,6 +16,9 @@ public enum HistoryKind : byte
 
     /// <summary>Appends a string to the key's value. An absent key counts as the empty string.</summary>
     Append = 4,
+
+    /// <summary>Reads a range of keys. The checkers of single keys see only its <see cref="ScanReads"/>.</summary>
+    Scan = 5,
 }
 
 /// <summary>The names of operation kinds, nodes and outcomes in history files, verdicts and messages.</summary>
@@ -27,6 +30,7 @@ public static class HistoryNames
         HistoryKind.Write => "write",
         HistoryKind.Cas => "cas",
         HistoryKind.Append => "append",
+        HistoryKind.Scan => "scan",
         _ => "delete",
     };
 
@@ -81,4 +85,7 @@ public readonly record struct HistoryOperation(
 
     /// <summary>True for a read that is treated as failed because its value has a bad checksum.</summary>
     public bool IsCorrupt { get; init; }
+
+    /// <summary>True for a read that stands for one key in the range of a scan.</summary>
+    public bool IsOfScan { get; init; }
 }

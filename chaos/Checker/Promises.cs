@@ -32,6 +32,11 @@ public enum Promise
     /// </summary>
     Cache,
 
+    /// <summary>
+    /// A scan is a linearizable read of each key in its range, though not a snapshot. No other guarantee implies this.
+    /// </summary>
+    LinearizableScans,
+
     // The isolation levels, from weakest to strongest.
     ReadCommitted,
     SnapshotIsolation,

@@ -45,6 +45,15 @@ public enum ViolationKind : byte
 
     /// <summary>A read returned a value that fails its checksum.</summary>
     CorruptRead = 12,
+
+    /// <summary>A scan returned a key before its start key, or after a greater one.</summary>
+    KeysOutOfOrder = 13,
+
+    /// <summary>A scan returned a key twice.</summary>
+    DuplicateKey = 14,
+
+    /// <summary>A scan returned more records than its limit.</summary>
+    TooManyRecords = 15,
 }
 
 /// <summary>
@@ -97,6 +106,9 @@ public sealed record Violation(
         ViolationKind.OwnWriteMissing => "own write missing",
         ViolationKind.NonMonotonicRead => "non-monotonic read",
         ViolationKind.CorruptRead => "corrupt read",
+        ViolationKind.KeysOutOfOrder => "keys out of order",
+        ViolationKind.DuplicateKey => "duplicate key",
+        ViolationKind.TooManyRecords => "too many records",
         _ => "no order",
     };
 }

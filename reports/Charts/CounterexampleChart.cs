@@ -85,6 +85,8 @@ internal sealed class CounterexampleChart
     {
         HistoryKind.Cas => $"cas {Value(o.Expected)} to {Value(o.Value)}",
         HistoryKind.Delete => "delete",
+        HistoryKind.Scan => "scan",
+        HistoryKind.Read when o.IsOfScan => $"scan: {Value(o.Value)}",
         _ => $"{HistoryNames.Of(o.Kind)} {Value(o.Value)}",
     } + HistoryTexts.Where(o);
 

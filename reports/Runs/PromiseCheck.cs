@@ -61,7 +61,15 @@ public sealed class PromiseCheck
 
         // The cache guarantee needs a separate check, which runs only if the store declares that guarantee.
         IEnumerable<Promise> checkable = Isolation is null ? OfKeys.Except([Promise.Cache]) : OfTransactions;
-        Findings = [.. checkable.Union(promises.All).Select(Judge)];
+        checkable = checkable.Union(promises.All);
+
+        // Few workloads have scans, so the others mention that guarantee only if the user asked for it.
+        if (check.Scans is null && !(Scope.ArePromisesRequested && promises.Has(Promise.LinearizableScans)))
+        {
+            checkable = checkable.Except([Promise.LinearizableScans]);
+        }
+
+        Findings = [.. checkable.Select(Judge)];
 
         // If the store guarantees linearizability, do not separately report the weaker guarantees that it implies.
         bool isImpliedNews = Isolation is not null || !promises.Has(Promise.Linearizable);
@@ -82,6 +90,9 @@ public sealed class PromiseCheck
 
     /// <summary>True if any anomaly was found, even one that the store's guarantees permit.</summary>
     public bool HasAnomalies => Findings.Any(finding => finding.Held == false);
+
+    /// <summary>The result for scans as a clause, or null if the history has none.</summary>
+    public string? Scans => ScanPromise.Clause(Findings, check.Scans?.Counts);
 
     internal HistoryCheck Check => check;
 
@@ -108,9 +119,8 @@ public sealed class PromiseCheck
     [
         .. Broken.Select(finding => finding.Promise)
             .Concat([Promise.NoLostWrites, Promise.Staleness, Promise.ReadYourWrites, Promise.MonotonicReads])
-            .Append(Promise.Linearizable)
-            .SelectMany(promise => promise == Promise.Linearizable ? check.Counterexamples
-                : check.Examples.TryGetValue(promise, out Counterexample? one) ? [one] : [])
+            .Concat([Promise.Linearizable, Promise.LinearizableScans])
+            .SelectMany(CounterexamplesOf)
             .DistinctBy(one => one.Violation.Offending ?? one.Violation.Operations[0]),
     ];
 
@@ -152,7 +162,7 @@ public sealed class PromiseCheck
         }
 
         string? explanation = ExampleOf(promise)?.Explanation;
-        return check.Examples.Values.Concat(check.Counterexamples)
+        return check.Examples.Values.Concat(check.Counterexamples).Concat(CounterexamplesOf(Promise.LinearizableScans))
             .FirstOrDefault(each => each.Violation.Explanation == explanation);
     }
 
@@ -203,6 +213,11 @@ public sealed class PromiseCheck
         string kept = string.Join(
             ", ", Findings.Where(one => one.Held == true && promises.Has(one.Promise)).Select(PromiseText.Of));
         string promise = check.Verdict == VerdictKind.Invalid ? "linearizability" : "that replicas converge";
+        if (Findings.First(finding => finding.Held == false).Promise == Promise.LinearizableScans)
+        {
+            promise = PromiseText.Of(Promise.LinearizableScans);
+        }
+
         string subject = Scope.WeakSettings is { } settings ? $"as it is configured ({settings}), {store}" : store;
         return $"{subject} does not promise {promise}"
             + (kept.Length == 0 ? "" : $", and kept its promises: {kept}");
@@ -228,6 +243,13 @@ public sealed class PromiseCheck
             + (strongest.IsPromised ? "" : $", which {store} does not promise");
     }
 
+    private IReadOnlyList<Counterexample> CounterexamplesOf(Promise promise) => promise switch
+    {
+        Promise.Linearizable => check.Counterexamples,
+        Promise.LinearizableScans => check.Scans?.Counterexamples ?? [],
+        _ => check.Examples.TryGetValue(promise, out Counterexample? one) ? [one] : [],
+    };
+
     private PromiseFinding Judge(Promise promise)
     {
         if (WhyOutOfScope(promise) is { } why)
@@ -247,6 +269,7 @@ public sealed class PromiseCheck
             Promise.Linearizable or Promise.NoLostWrites when check.AllowsMisses => (null, "a cache may miss"),
             Promise.Linearizable => Linearizable(),
             Promise.Cache => Cache(),
+            Promise.LinearizableScans => ScanPromise.Judge(check, check.Scans!),
             Promise.Converges => Converges(),
             Promise.NoLostWrites => NoLostWrites(),
             _ => Weaker(promise),
@@ -279,6 +302,11 @@ public sealed class PromiseCheck
             return Scope is { IsUnreplicated: true, ArePromisesRequested: false } ? "the run knows only one node" : null;
         }
 
+        if (promise == Promise.LinearizableScans && check.Scans is null)
+        {
+            return "the run had no scans";
+        }
+
         if (Isolation is null)
         {
             return OfKeys.Contains(promise) ? null : "the workload has no transactions";
@@ -297,7 +325,7 @@ public sealed class PromiseCheck
 
         bool isStrict = promises.Has(Promise.Linearizable)
             || (Isolation is not null && promises.Has(Promise.StrictSerializable));
-        return isStrict && promise != Promise.Converges;
+        return isStrict && promise is not (Promise.Converges or Promise.LinearizableScans);
     }
 
     /// <summary>
@@ -418,6 +446,7 @@ public sealed class PromiseCheck
         return promise switch
         {
             Promise.Converges => null,
+            Promise.LinearizableScans => CounterexamplesOf(promise) is [var first, ..] ? first.Violation : null,
             Promise.Cache => ExampleOf(Promise.Staleness),
             Promise.Linearizable => check.CorruptReads > 0 ? wrong : smallest,
             Promise.Staleness when breaches.MaxAgeNanos <= promises.MaxStalenessNanos => wrong ?? smallest,

@@ -397,6 +397,7 @@ internal static class RunDocument
                 + (summary.Isolation is { } found ? IsolationText.Strongest(found)
                     : summary.Promises is [{ Held: false, IsPromised: false }, ..]
                     || summary is { Promises: [], Verdict: VerdictKind.Found } ? "not linearizable" : check.Result)),
+            new Labelled("scans", ScanPromise.Clause(summary.Promises, check.Scans) is { } scans ? [scans] : []),
             new Labelled("writes", [.. writes.OfType<string>()]),
             new Labelled("syncs", summary.Syncs is { } syncs ? [Sentence(syncs)] : []),
             new Labelled("replicas", summary.Replicas is { } replicas ? [replicas.Describe()] : []),

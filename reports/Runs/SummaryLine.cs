@@ -53,7 +53,9 @@ public static class SummaryLine
             yield return failures;
         }
 
-        if (findings.Standing.Look == Look.Good && VerdictText.UncheckedScans(findings.Total) is { } scans)
+        bool areScansJudged = ScanPromise.In(findings.Run.Summary.Promises)?.Held is not null;
+        if (findings.Standing.Look == Look.Good && !areScansJudged
+            && VerdictText.UncheckedScans(findings.Total) is { } scans)
         {
             yield return scans;
         }

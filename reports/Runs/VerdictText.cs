@@ -14,7 +14,7 @@ public static class VerdictText
         IEnumerable<string> Details(CauseKind kind) =>
             causes.Where(cause => cause.Kind == kind).Select(cause => cause.Detail);
 
-        string? scans = UncheckedScans(operations);
+        string? scans = promises.Scans ?? UncheckedScans(operations);
         List<string?> clauses = [];
         if (verdict == VerdictKind.Valid)
         {
@@ -43,7 +43,7 @@ public static class VerdictText
 
         if (verdict.Counts())
         {
-            clauses.Add(scans);
+            clauses.Add(IsScanResultTold(promises, verdict) ? null : scans);
             clauses.AddRange(Details(CauseKind.EndedEarly));
             clauses.Add(SuccessRule.Failures(operations));
         }
@@ -55,7 +55,16 @@ public static class VerdictText
         return string.Join("; ", clauses.OfType<string>());
     }
 
-    /// <summary>Says that the measured scans are not in the checked history. Returns null if there were none.</summary>
+    /// <summary>Returns true if the detail of a cause already gives the result for scans.</summary>
+    private static bool IsScanResultTold(PromiseCheck promises, VerdictKind verdict) =>
+        ScanPromise.In(promises.Findings) switch
+        {
+            { Held: false } scans => promises.Findings.First(finding => finding.Held == false) == scans,
+            { Held: null, IsPromised: true } => verdict == VerdictKind.Valid,
+            _ => false,
+        };
+
+    /// <summary>Says that the measured scans were not checked. Returns null if there were none.</summary>
     internal static string? UncheckedScans(IEnumerable<OperationSummary> operations)
     {
         long scans = operations

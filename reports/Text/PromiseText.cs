@@ -70,6 +70,11 @@ public static class PromiseText
                 "'cache' cannot be combined with 'linearizable' or 'no-lost-writes', because it allows evictions");
         }
 
+        if (all.AllowsMisses && all.Has(Promise.LinearizableScans))
+        {
+            throw new FormatException("'cache' cannot be combined with 'linearizable-scans', because it allows evictions");
+        }
+
         return all;
     }
 

@@ -47,6 +47,12 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         init;
     }
 
+    /// <summary>The result for scans, or null if there were none. <see cref="Verdict"/> does not cover them.</summary>
+    public ScanCheck? Scans { get; init; }
+
+    /// <summary>True if any response, including that of a scan, is not linearizable.</summary>
+    public bool HasViolations => Verdict == VerdictKind.Invalid || Scans is { IsViolated: true };
+
     /// <summary>False if the transactions have no invoke events, so that their real-time order is unknown.</summary>
     public bool HasRealTime { get; init; } = true;
 
@@ -90,7 +96,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
             var check = history.Transactions is { } transactions
                 ? IsolationCheck.Run(transactions, history.Texts, corruptReads, cancel)
                 : Run(history.Operations, corruptReads, options, history.Phases, history.Limits, history.DataSet);
-            return check with
+            return check.WithScans(history, options) with
             {
                 Truncated = history.Truncated,
                 Form = history.Form,
@@ -173,11 +179,20 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
     public History Before(History history, long nanos)
     {
         var keys = Result.Violations.Select(violation => violation.Key).ToHashSet();
-        var before = history.Operations
-            .Where(o => keys.Contains(o.Key) && o.InvokeNanos < nanos
-                && (o.CompleteNanos < nanos || o.Kind != HistoryKind.Read))
-            .Select(o => o.CompleteNanos < nanos ? o : o with { Outcome = Outcome.Unknown });
+        var before = history.Operations.Where(o => keys.Contains(o.Key) && IsKept(o)).Select(Cut);
+        if (history.Scans is { } scans)
+        {
+            // With a clock error, a scan may have seen a write that seems to begin after the cut. So all writes stay.
+            var log = scans.Log.Where(each => IsKept(each.Operation) || IsWrite(each.Operation))
+                .Select(each => each with { Operation = Cut(each.Operation) });
+            history = history with { Scans = scans with { Log = log } };
+        }
+
         return history with { Operations = before, Transactions = history.Transactions?.Before(nanos) };
+
+        static bool IsWrite(HistoryOperation o) => o.Kind is not (HistoryKind.Read or HistoryKind.Scan);
+        bool IsKept(HistoryOperation o) => o.InvokeNanos < nanos && (o.CompleteNanos < nanos || IsWrite(o));
+        HistoryOperation Cut(HistoryOperation o) => o.CompleteNanos < nanos ? o : o with { Outcome = Outcome.Unknown };
     }
 
     public CheckMetrics ToMetrics() => new(
@@ -190,6 +205,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         UnreadWrites = Result.Counts.UnreadWrites,
         RewrittenKeys = Result.Counts.RewrittenKeys,
         ContestedKeys = ContestedKeys,
+        Scans = Scans?.Counts,
         Hits = AllowsMisses ? Result.Counts.Hits : null,
     };
 
@@ -204,5 +220,22 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         Staleness = Staleness,
         Isolation = Isolation,
         Violations = [.. Result.Violations.Select(v => ViolationEntry.From(v, Texts))],
+        ScanViolations = Scans?.Counterexamples.Select(each => ViolationEntry.From(each.Violation, Texts)).ToList(),
     };
+
+    private HistoryCheck WithScans(History history, CheckOptions options)
+    {
+        var clock = Stopwatch.StartNew();
+        if (history.Scans is null || new ScanChecker(history, history.Scans, options, Result).Run() is not { } scans)
+        {
+            return this;
+        }
+
+        return this with
+        {
+            Scans = scans,
+            Seconds = Seconds + clock.Elapsed.TotalSeconds,
+            CorruptReads = Math.Max(CorruptReads, scans.CorruptScans),
+        };
+    }
 }

@@ -43,6 +43,9 @@ public readonly record struct HistoryEvent(
     /// </summary>
     public IReadOnlyList<ListStep>? Steps { get; init; }
 
+    /// <summary>The response if the event completes a successful scan, and otherwise null.</summary>
+    public ScanResult? Scan { get; init; }
+
     /// <summary>The operation's outcome. It is unknown for an invocation.</summary>
     public Outcome Outcome => Type switch
     {

@@ -26,6 +26,8 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
     private ReadOnlySpan<byte> _unit;
     private ReadOnlySpan<byte> _model;
     private ReadOnlySpan<byte> _dataSet;
+    private ReadOnlySpan<byte> _scans;
+    private ReadOnlySpan<byte> _limit;
     private string? _result;
 
     /// <summary>True if the line is a header rather than an event.</summary>
@@ -93,6 +95,14 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         {
             _dataSet = JsonFields.Next(ref reader, _line);
         }
+        else if (reader.ValueTextEquals("scans"u8))
+        {
+            _scans = JsonFields.Next(ref reader, _line);
+        }
+        else if (reader.ValueTextEquals("limit"u8))
+        {
+            _limit = JsonFields.Next(ref reader, _line);
+        }
         else if (reader.ValueTextEquals("model"u8))
         {
             _model = JsonFields.Next(ref reader, _line);
@@ -112,12 +122,20 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
     public readonly void Describe()
     {
         var schema = _schema.IsEmpty ? HistoryLine.Schema : Word(_schema, "schema");
-        if (schema == DataSetHeader.Schema && !_dataSet.IsEmpty)
+        var hasScans = schema == HistoryHeader.ScanSchema && !_scans.IsEmpty;
+        if (hasScans)
         {
-            values.DataSet = DataSetHeader.Read(_dataSet);
+            values.Scans = values.HaveKeys is null
+                ? HistoryHeader.ReadScans(_scans)
+                : throw new FormatException("a header with 'scans' must precede all events");
+        }
+
+        if ((hasScans || schema == HistoryHeader.DataSetSchema) && !_dataSet.IsEmpty)
+        {
+            values.DataSet = HistoryHeader.ReadDataSet(_dataSet);
             values.Texts.Spell(SharedRecords.LoadedValue, "the record");
         }
-        else if (schema != HistoryLine.Schema)
+        else if (!hasScans && schema != HistoryLine.Schema)
         {
             throw new FormatException($"unsupported schema '{schema}'; expected '{HistoryLine.Schema}'");
         }
@@ -158,10 +176,12 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
 
         var value = _value;
         var key = Key(type, kind, isKnown ? invocation.Key : null, ref value);
-        var (identity, expected) = Values(type, kind, value);
+        var isScan = kind == HistoryKind.Scan;
+        var (identity, expected) = isScan ? default : Values(type, kind, value);
         return new HistoryEvent(process, type, kind, key, identity, Time())
         {
             Expected = expected, Session = Session(), Node = Node(_node),
+            Scan = isScan && type == HistoryEventType.Ok ? ScanFields.Read(_limit, value, values) : null,
             IsCorrupt = type == HistoryEventType.Fail && _error.SequenceEqual("\"corrupt\""u8),
         };
     }

@@ -23,19 +23,18 @@ internal static class HistoryLine
 {
     public const string Schema = "testbed.history/1";
 
-    /// <summary>The maximum size of a written event, excluding transaction steps.</summary>
+    /// <summary>The maximum size of a written event, excluding transaction steps and scanned records.</summary>
     public const int MaxBytes = 256;
 
     private static readonly JsonReaderOptions Lenient = new() { AllowTrailingCommas = true };
-
-    public static ReadOnlySpan<byte> Header => "{\"schema\":\"testbed.history/1\",\"time_unit\":\"ns\"}\n"u8;
 
     public static ReadOnlySpan<byte> TransactionsHeader =>
         "{\"schema\":\"testbed.history/1\",\"time_unit\":\"ns\",\"model\":\"list-append\"}\n"u8;
 
     /// <summary>Returns an upper bound on an event's size, given that a number has at most 20 characters.</summary>
     public static int MaxBytesOf(in HistoryEvent e) =>
-        MaxBytes + (e.Steps?.Sum(step => 64 + (21 * (step.Found?.Count ?? 0))) ?? 0);
+        MaxBytes + (e.Steps?.Sum(step => 64 + (21 * (step.Found?.Count ?? 0))) ?? 0)
+        + (48 * (e.Scan?.Records.Length ?? 0));
 
     /// <summary>
     /// Writes an event into a buffer of at least <see cref="MaxBytesOf"/> bytes. Returns the number of bytes written.
@@ -53,6 +52,10 @@ internal static class HistoryLine
         if (e.Steps is { } steps)
         {
             rest = rest.AddSteps(steps);
+        }
+        else if (e.Scan is { } scan)
+        {
+            rest = rest.Add(Part(HistoryKind.Scan)).Add(e.Key).AddScan(scan);
         }
         else
         {
@@ -85,6 +88,7 @@ internal static class HistoryLine
         HistoryKind.Write => ",\"f\":\"write\",\"key\":"u8,
         HistoryKind.Cas => ",\"f\":\"cas\",\"key\":"u8,
         HistoryKind.Append => ",\"f\":\"append\",\"key\":"u8,
+        HistoryKind.Scan => ",\"f\":\"scan\",\"key\":"u8,
         _ => ",\"f\":\"delete\",\"key\":"u8,
     };
 
@@ -150,6 +154,21 @@ internal static class HistoryLine
             rest = step.Appended is { } value ? rest.Add(value)
                 : step.Found is { } found ? rest.AddList(found) : rest.Add("null"u8);
             rest = rest.Add("]"u8);
+        }
+
+        return rest.Add("]"u8);
+    }
+
+    private static Span<byte> AddScan(this Span<byte> rest, ScanResult scan)
+    {
+        rest = rest.Add(",\"limit\":"u8).Add(scan.Limit).Add(",\"value\":["u8);
+        for (var i = 0; i < scan.Records.Length; i++)
+        {
+            var record = scan.Records[i];
+            rest = rest.Add(i == 0 ? [] : ","u8);
+            rest = record.IsForeign
+                ? rest.Add("null"u8)
+                : rest.Add("["u8).Add(record.Key).Add(","u8).AddValue(record.Value).Add("]"u8);
         }
 
         return rest.Add("]"u8);

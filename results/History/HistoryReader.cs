@@ -25,6 +25,9 @@ public sealed record History(IEnumerable<HistoryOperation> Operations, bool Trun
     /// </summary>
     public TransactionHistory? Transactions { get; init; }
 
+    /// <summary>The scans, which <see cref="Operations"/> omits. Null unless the header announces them.</summary>
+    public ScanHistory? Scans { get; init; }
+
     /// <summary>The original text of values that are neither harness-generated value IDs nor plain numbers.</summary>
     public HistoryTexts Texts { get; init; } = new();
 
@@ -70,7 +73,11 @@ public sealed record History(IEnumerable<HistoryOperation> Operations, bool Trun
         return SuccessRule.WhyNoProof(kinds);
     }
 
-    public void Dispose() => (Operations as OperationStore)?.Dispose();
+    public void Dispose()
+    {
+        (Operations as OperationStore)?.Dispose();
+        (Scans?.Log as ScanLog)?.Dispose();
+    }
 
     private static string? WhyNoProof(TransactionHistory all)
     {
@@ -121,13 +128,15 @@ public sealed class HistoryReader
     private readonly HistoryRecords _records;
     private readonly HistoryModel _model;
     private readonly HistoryValues _values;
+    private readonly ScanLog _scanLog;
     private bool? _hasInvocations;
     private long _passedOver;
     private long _events;
     private long _latest = long.MinValue;
 
-    private HistoryReader(HistorySource text, HistoryReading reading, OperationStore operations)
+    private HistoryReader(HistorySource text, HistoryReading reading, OperationStore operations, ScanLog scanLog)
     {
+        _scanLog = scanLog;
         _operations = operations;
         _records = new HistoryRecords(text, reading.Cancel);
         _model = reading.Model;
@@ -170,11 +179,12 @@ public sealed class HistoryReader
         HistoryReader? reader = null;
         History? history = null;
         var operations = new OperationStore(reading.Limits);
+        var scanLog = new ScanLog(reading.Limits.ScratchDirectory);
         double share = 0;
         try
         {
             using var text = new HistorySource(stream, name);
-            reader = new HistoryReader(text, reading, operations);
+            reader = new HistoryReader(text, reading, operations, scanLog);
             var truncated = reader._records.Read(reader.Take);
             history = reader.ToHistory(truncated, reading.Initial);
             return history with { Limits = reading.Limits };
@@ -199,6 +209,7 @@ public sealed class HistoryReader
             if (history is null)
             {
                 operations.Dispose();
+                scanLog.Dispose();
             }
         }
     }
@@ -226,7 +237,7 @@ public sealed class HistoryReader
                 continue;
             }
 
-            _operations.Add(new HistoryOperation(
+            Add(new HistoryOperation(
                 invocation.Process, invocation.Kind, invocation.Key, invocation.Value, invocation.TimeNanos,
                 Math.Max(_latest, invocation.TimeNanos), Outcome.Unknown)
                 {
@@ -238,6 +249,7 @@ public sealed class HistoryReader
         return new History(_operations, truncated, _open.Count)
         {
             Transactions = transactions?.History,
+            Scans = _values.Scans is { } setup ? new ScanHistory(setup, _scanLog) : null,
             Texts = _values.Texts,
             InitialValues = _values.Initial,
             DataSet = _values.DataSet,
@@ -368,12 +380,25 @@ public sealed class HistoryReader
 
         var value = e.Kind == HistoryKind.Read
             ? e.Value : e.Kind == HistoryKind.Delete ? 0 : invocation.Value;
-        _operations.Add(new HistoryOperation(
+        Add(new HistoryOperation(
             e.Process, e.Kind, e.Key, value, invocation.TimeNanos, e.TimeNanos, e.Outcome)
         {
             Expected = invocation.Expected, Session = invocation.Session ?? e.Session,
             Node = e.Node ?? invocation.Node, IsCorrupt = e.IsCorrupt,
-        });
+        }, e.Scan);
+    }
+
+    private void Add(in HistoryOperation operation, ScanResult? scan = null)
+    {
+        if (operation.Kind != HistoryKind.Scan)
+        {
+            _operations.Add(operation);
+        }
+
+        if (_values.Scans is not null)
+        {
+            _scanLog.Add(operation, scan);
+        }
     }
 
     private string Process(in HistoryEvent e) => HistoryTexts.Process(_values.Texts, e.Process);

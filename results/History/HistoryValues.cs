@@ -29,6 +29,9 @@ internal sealed class HistoryValues(HistoryModel model)
     /// <inheritdoc cref="History.DataSet"/>
     public SharedRecords? DataSet { get; set; }
 
+    /// <summary>The header's field <c>scans</c>. A history without it cannot contain scans.</summary>
+    public ScanSetup? Scans { get; set; }
+
     /// <summary>True if the empty string stands for an absent value.</summary>
     public bool EmptyIsAbsent => model == HistoryModel.Kv;
 
@@ -70,6 +73,7 @@ internal sealed class HistoryValues(HistoryModel model)
             "delete" => HistoryKind.Delete,
             "cas" => HistoryKind.Cas,
             "append" => HistoryKind.Append,
+            "scan" when Scans is not null => HistoryKind.Scan,
             "txn" => throw new FormatException("'txn' operations require --model list-append"),
             _ => throw new FormatException($"'f' must be 'read', 'write', 'delete', 'cas' or 'append'; got '{name}'"),
         };

@@ -38,11 +38,11 @@ public sealed class HistoryWriter : IDisposable
     /// event within about 50 ms.
     /// </summary>
     public HistoryWriter(
-        string path, IHistoryWatch? watch = null, bool hasTransactions = false, SharedRecords? dataSet = null)
+        string path, IHistoryWatch? watch = null, bool hasTransactions = false, SharedRecords? dataSet = null,
+        ScanSetup? scans = null)
     {
         _watch = watch;
-        var plain = hasTransactions ? HistoryLine.TransactionsHeader : HistoryLine.Header;
-        _header = dataSet is null ? plain.ToArray() : DataSetHeader.Line(dataSet);
+        _header = hasTransactions ? HistoryLine.TransactionsHeader.ToArray() : HistoryHeader.Line(dataSet, scans);
         _file = new PartialFile(path);
         _thread = new Thread(Run) { IsBackground = true, Name = "history writer" };
         _thread.Start();

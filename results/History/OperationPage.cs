@@ -13,12 +13,13 @@ internal sealed class OperationPage(byte[] bytes)
 
     private const int MaxOperationBytes = 72;
 
-    // These flags are packed into one integer with the operation type (bits 0 to 2) and the outcome (bits 5 and up). A
+    // These flags are packed into one integer with the operation type (bits 0 to 2) and the outcome (bits 6 and up). A
     // zero in place of that integer marks the end of the page.
     private const int IsPresent = 1 << 3;
     private const int IsCorrupt = 1 << 4;
+    private const int IsOfScan = 1 << 5;
     private const int KindMask = IsPresent - 1;
-    private const int OutcomeShift = 5;
+    private const int OutcomeShift = 6;
 
     private HistoryOperation _previous;
     private int _position;
@@ -35,8 +36,8 @@ internal sealed class OperationPage(byte[] bytes)
 
     public void Write(in HistoryOperation operation)
     {
-        var corrupt = operation.IsCorrupt ? IsCorrupt : 0;
-        WriteNumber((int)operation.Kind | IsPresent | corrupt | ((int)operation.Outcome << OutcomeShift));
+        var marks = (operation.IsCorrupt ? IsCorrupt : 0) | (operation.IsOfScan ? IsOfScan : 0);
+        WriteNumber((int)operation.Kind | IsPresent | marks | ((int)operation.Outcome << OutcomeShift));
         WriteNumber((long)operation.Process - _previous.Process);
         WriteNumber(operation.Key - _previous.Key);
         WriteNumber((long)(operation.Value - _previous.Value));
@@ -71,6 +72,7 @@ internal sealed class OperationPage(byte[] bytes)
             Session = ReadOptional(),
             Node = ReadOptional(),
             IsCorrupt = (flags & IsCorrupt) != 0,
+            IsOfScan = (flags & IsOfScan) != 0,
         };
         _previous = operation;
         return true;

@@ -284,6 +284,10 @@ public sealed record CheckMetrics(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long ContestedKeys { get; init; }
 
+    /// <summary>The counts for scans, which the other counts omit. Null if the history has no scans.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ScanMetrics? Scans { get; init; }
+
     /// <summary>The number of cache hits checked. Null unless the history was checked with cache semantics.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Hits { get; init; }

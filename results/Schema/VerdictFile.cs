@@ -38,6 +38,10 @@ public sealed record VerdictFile
 
     public required IReadOnlyList<ViolationEntry> Violations { get; init; }
 
+    /// <summary>A few examples of wrong scans. Null if the history has no scans.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ViolationEntry>? ScanViolations { get; init; }
+
     public IReadOnlyList<PromiseFinding> Promises { get => field ?? []; init; }
 
     public IReadOnlyList<StalenessRow> Staleness { get => field ?? []; init; }
@@ -74,7 +78,7 @@ public sealed record OperationEntry(
     string? Expected = null, string? Node = null, int? Session = null)
 {
     public static OperationEntry From(HistoryOperation operation, HistoryTexts? texts = null) => new(
-        operation.Process, HistoryNames.Of(operation.Kind), operation.Key,
+        operation.Process, HistoryNames.Of(operation.IsOfScan ? HistoryKind.Scan : operation.Kind), operation.Key,
         HistoryTexts.Spelling(texts, operation.Value),
         operation.InvokeNanos, operation.CompleteNanos, HistoryNames.Of(operation.Outcome),
         operation.Kind == HistoryKind.Cas ? HistoryTexts.Spelling(texts, operation.Expected) : null,

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Testbed.Checker;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Workloads;
 using Testbed.Reports;
 using Testbed.Results;
 using static Testbed.Reports.Units;
@@ -41,7 +42,8 @@ internal static class CheckCommand
         var promised = Values.Text(
             "--promises", "LIST",
             Flags.Promises.Help
-            + " [default: linearizable; for a cache, the run's promises; for transactions, the run's isolation level, "
+            + " [default: linearizable, and linearizable-scans unless the run did not promise it; "
+            + "for a cache, the run's promises; for transactions, the run's isolation level, "
             + "else strict-serializable]");
         var json = Values.Flag("--json", "Prints the verdict as JSON.");
         var timeline = Values.Text(
@@ -115,7 +117,9 @@ internal static class CheckCommand
     {
         if (check is { Isolation: null, AllowsMisses: false })
         {
-            return Promises.Linearizable;
+            var isExempt = run?.Promises.Any(each => each is { Promise: Promise.LinearizableScans, IsPromised: false });
+            return check.Scans is null || isExempt == true
+                ? Promises.Linearizable : Promises.Linearizable.With(Promise.LinearizableScans);
         }
 
         var made = (run?.Promises ?? [])
@@ -144,7 +148,10 @@ internal static class CheckCommand
         history = history with { AllowsMisses = named?.AllowsMisses ?? history.AllowsMisses };
         UsageException.ThrowIf(history.AllowsMisses && history.Operations.Any(each => each.Kind == HistoryKind.Append),
             "--promises: cannot check 'cache' on a history that contains appends; choose another guarantee");
+        history = YcsbWorkload.WithKeyOrders(history);
         var check = HistoryCheck.Run(history, summary?.Check.CorruptReads ?? 0, reading.Cancel);
+        UsageException.ThrowIf(check.Scans is null && named?.Has(Promise.LinearizableScans) == true,
+            "--promises: cannot check 'linearizable-scans' on a history without scans; choose another guarantee");
 
         // Use the summary to check that operations succeeded during the measurement phase. The history alone is not
         // enough, because the writes of the initial load also appear in it as successful updates.
@@ -228,6 +235,11 @@ internal static class CheckCommand
                 + (check.AllowsMisses ? "" : $"at least {Count(counts.LostWrites, "lost write")}, ")
                 + $"{Count(counts.StaleReads, "stale read")}, {Count(check.CorruptReads, "corrupt read")}, "
                 + $"{Count(counts.KeysWithoutOrder, "key")} with no valid order");
+        }
+
+        if (judged.Scans is { } scans)
+        {
+            context.Out.WriteLine(scans);
         }
 
         if (counts.SuspectWrites > 0)

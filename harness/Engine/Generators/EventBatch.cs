@@ -12,11 +12,14 @@ namespace Testbed.Harness.Generators;
 /// <summary>
 /// Encodes a generator's events in little-endian binary. A history event takes 44 bytes. A completed operation takes 36
 /// bytes plus up to 255 for its failure reason. In total, about 130 bytes per operation are sent to the harness.
+/// A successful scan is followed by its limit, its number of records, and the records.
 /// </summary>
 internal sealed class EventBatch
 {
     private const int HistoryBytes = 44;
     private const int OperationBytes = 36;
+    private const int ScanBytes = 8;
+    private const int RecordBytes = 16;
     private const int MaxReasonBytes = byte.MaxValue;
 
     /// <summary>Set in the first byte of a completed operation. A history event starts with its type instead.</summary>
@@ -46,6 +49,10 @@ internal sealed class EventBatch
         BinaryPrimitives.WriteInt32LittleEndian(to[38..], e.Session ?? -1);
         to[42] = e.Node ?? byte.MaxValue;
         to[43] = e.IsCorrupt ? (byte)1 : (byte)0;
+        if (e.Scan is { } scan)
+        {
+            Add(scan);
+        }
     }
 
     public void Add(in CompletedOperation operation)
@@ -86,6 +93,11 @@ internal sealed class EventBatch
                     IsCorrupt = from[43] != 0,
                 });
                 from = from[HistoryBytes..];
+                if (events[^1] is { Kind: HistoryKind.Scan, Type: HistoryEventType.Ok })
+                {
+                    events[^1] = events[^1] with { Scan = ReadScan(ref from) };
+                }
+
                 continue;
             }
 
@@ -107,6 +119,34 @@ internal sealed class EventBatch
         }
 
         sink.Take(CollectionsMarshal.AsSpan(events), CollectionsMarshal.AsSpan(operations));
+    }
+
+    private static ScanResult ReadScan(ref ReadOnlySpan<byte> from)
+    {
+        var limit = BinaryPrimitives.ReadInt32LittleEndian(from);
+        var records = new ScanRecord[BinaryPrimitives.ReadInt32LittleEndian(from[4..])];
+        from = from[ScanBytes..];
+        for (var i = 0; i < records.Length; i++)
+        {
+            records[i] = new ScanRecord(
+                BinaryPrimitives.ReadInt64LittleEndian(from), BinaryPrimitives.ReadUInt64LittleEndian(from[8..]));
+            from = from[RecordBytes..];
+        }
+
+        return new ScanResult(limit, records);
+    }
+
+    private void Add(ScanResult scan)
+    {
+        var to = Take(ScanBytes);
+        BinaryPrimitives.WriteInt32LittleEndian(to, scan.Limit);
+        BinaryPrimitives.WriteInt32LittleEndian(to[4..], scan.Records.Length);
+        foreach (var record in scan.Records)
+        {
+            to = Take(RecordBytes);
+            BinaryPrimitives.WriteInt64LittleEndian(to, record.Key);
+            BinaryPrimitives.WriteUInt64LittleEndian(to[8..], record.Value);
+        }
     }
 
     private Span<byte> Take(int bytes)

@@ -303,7 +303,7 @@ internal sealed class GeneratorGroup(
         {
             foreach (ref readonly var e in events)
             {
-                if (e is { Type: HistoryEventType.Invoke, Kind: not HistoryKind.Read })
+                if (e is { Type: HistoryEventType.Invoke, Kind: not (HistoryKind.Read or HistoryKind.Scan) })
                 {
                     written(e.Key);
                 }

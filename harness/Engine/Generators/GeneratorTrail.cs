@@ -70,11 +70,12 @@ internal sealed class GeneratorTrail(int generator, int generators, uint? dataSe
                 Type = e.Kind switch
                 {
                     HistoryKind.Read => OperationType.Read,
+                    HistoryKind.Scan => OperationType.Scan,
                     HistoryKind.Delete => OperationType.Delete,
                     HistoryKind.Cas => OperationType.CompareAndSet,
                     _ => OperationType.Update,
                 },
-                Outcome = e.Kind == HistoryKind.Read ? Outcome.Failed : Outcome.Unknown,
+                Outcome = e.Kind is HistoryKind.Read or HistoryKind.Scan ? Outcome.Failed : Outcome.Unknown,
                 IntendedNanos = e.TimeNanos,
                 StartNanos = e.TimeNanos,
                 EndNanos = Math.Max(HeardNanos, e.TimeNanos),

@@ -214,7 +214,7 @@ internal sealed class LoadEngine
         slot.TimeoutMicros = _options.TimeoutMicros;
         slot.QueuedNanos = 0;
         slot.EndedInQueue = false;
-        if (slot.RecordedAs is not (null or HistoryKind.Read))
+        if (slot.RecordedAs is not (HistoryKind.Read or HistoryKind.Scan))
         {
             Written.Mark(slot.Work);
         }

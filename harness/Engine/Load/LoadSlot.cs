@@ -51,10 +51,11 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, i
 
     public ulong KeyHash;
 
-    /// <summary>
-    /// The operation type recorded in the history for the current request, or null if it is not recorded.
-    /// </summary>
-    public HistoryKind? RecordedAs;
+    /// <summary>The operation type recorded in the history for the current request.</summary>
+    public HistoryKind RecordedAs;
+
+    /// <summary>The latest scan's response, or null if it has no intact one. Written on the client's thread.</summary>
+    public ScanResult? Scanned;
 
     /// <summary>
     /// The unique id of the value being written or the value that was read, or 0 if there is no value.
@@ -106,7 +107,7 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, i
     /// <summary>
     /// Resets the slot for the next request, and sets the request type and the type recorded in the history.
     /// </summary>
-    public void Request(RequestKind kind, HistoryKind? recordedAs, ulong identity = 0) =>
+    public void Request(RequestKind kind, HistoryKind recordedAs, ulong identity = 0) =>
         (Kind, RecordedAs, Identity, Check, ExpectedIdentity, ExpectsValue, Expected) =
             (kind, recordedAs, identity, RecordCheck.Whole, 0, false, default);
 

@@ -22,13 +22,7 @@ internal sealed class OperationReporter(IOperationSink sink)
     public LoadReport Counters { get; set; } = new();
 
     /// <summary>Records a request's invocation in the history, just before it is sent.</summary>
-    public void Sending(LoadSlot slot)
-    {
-        if (slot.RecordedAs is { } kind)
-        {
-            Record(slot, kind, slot.RequestNanos, HistoryEventType.Invoke);
-        }
-    }
+    public void Sending(LoadSlot slot) => Record(slot, slot.RequestNanos, HistoryEventType.Invoke);
 
     /// <summary>
     /// Records a request's completion in the history. Returns true if its outcome is unknown, in which case its process
@@ -36,8 +30,9 @@ internal sealed class OperationReporter(IOperationSink sink)
     /// </summary>
     public bool Answered(LoadSlot slot)
     {
-        if (slot.RecordedAs is not { } kind)
+        if (slot.RecordedAs == HistoryKind.Scan)
         {
+            Record(slot, slot.EndNanos, slot.Scanned is null ? HistoryEventType.Fail : HistoryEventType.Ok);
             return false;
         }
 
@@ -51,7 +46,7 @@ internal sealed class OperationReporter(IOperationSink sink)
             Outcome.Unknown => HistoryEventType.Info,
             _ => HistoryEventType.Fail,
         };
-        Record(slot, kind, slot.EndNanos, type);
+        Record(slot, slot.EndNanos, type);
         return type == HistoryEventType.Info;
     }
 
@@ -91,11 +86,7 @@ internal sealed class OperationReporter(IOperationSink sink)
     /// <summary>Records a request that the client never completed. A write's outcome remains unknown.</summary>
     public void Abandoned(LoadSlot slot, long nowNanos)
     {
-        if (slot.RecordedAs is { } kind)
-        {
-            Record(slot, kind, nowNanos, slot.IsRead ? HistoryEventType.Fail : HistoryEventType.Info);
-        }
-
+        Record(slot, nowNanos, slot.IsRead ? HistoryEventType.Fail : HistoryEventType.Info);
         Metrics(slot, Outcome.Unknown, nowNanos, degraded: false, NeverEnded);
     }
 
@@ -161,17 +152,20 @@ internal sealed class OperationReporter(IOperationSink sink)
         };
     }
 
-    private void Record(LoadSlot slot, HistoryKind kind, long nanos, HistoryEventType type)
+    private void Record(LoadSlot slot, long nanos, HistoryEventType type)
     {
+        var kind = slot.RecordedAs;
+
         // Only a successful read has a value.
         var value = kind == HistoryKind.Read && type != HistoryEventType.Ok ? 0 : slot.Identity;
         NextEvent() = new HistoryEvent(slot.Process, type, kind, slot.Work.Key, value, nanos)
         {
             Expected = slot.ExpectedIdentity,
             Steps = slot.Work.Steps is not null && type == HistoryEventType.Ok ? slot.Steps : slot.Work.Steps,
+            Scan = kind == HistoryKind.Scan && type == HistoryEventType.Ok ? slot.Scanned : null,
             Session = slot.Session,
             Node = (byte?)(type == HistoryEventType.Invoke || slot.Abandoned ? null : slot.Node),
-            IsCorrupt = type == HistoryEventType.Fail && slot.Check == RecordCheck.Corrupt,
+            IsCorrupt = type == HistoryEventType.Fail && slot.Check != RecordCheck.Whole,
         };
     }
 

@@ -110,10 +110,14 @@ internal sealed class RunSession(
             history = history.InRun(
                 workload.Spec.CreateKeyFormat(), found.Metrics!.Phases, found.FaultRows ?? [], found.Metrics.Outages);
             history = history with { AllowsMisses = options.Promises.AllowsMisses };
+
+            // A scan may have seen writes that a lost generator never reported.
+            var isWhole = found.FinalRead is not null && found.Causes.All(one => one.Kind != CauseKind.GeneratorFailed);
+            history = history.WithClockError(isWhole ? found.ClockErrorNanos : null);
             check = _disk.Try(() => ClockUncertainty.Settle(
                 workload.Check(history) with { CorruptReads = corruptReads }, found.ClockErrorNanos,
                 options.Generators, history, workload)) ?? check;
-            wrongBeforeLoss = check.Verdict == VerdictKind.Invalid
+            wrongBeforeLoss = check.HasViolations
                 && RunVerdict.BeyondLevel(options, found)?.AppliedNanos is { } lossAt
                 && _disk.Try(() => workload.Check(check.Before(history, lossAt))) is { } before
                 && new PromiseCheck(before, options.Promises, null, "the run went on").Broken.Count > 0;

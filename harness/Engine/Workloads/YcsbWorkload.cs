@@ -12,18 +12,38 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
 {
     public WorkloadSpec Spec => spec;
 
+    /// <summary>Adds the order of the keys, which follows from their names, to a history with scans.</summary>
+    public static History WithKeyOrders(History history)
+    {
+        if (history.Scans is not { Setup: var setup } scans)
+        {
+            return history;
+        }
+
+        var inserts = history.DataSet is { } shared ? new OwnInserts(shared.Records, shared.Writer) : null;
+        var orders = KeyOrders.Of(setup.OrderedKeys, setup.ZeroPadding, inserts);
+        var maxKey = setup.OrderedKeys ? long.MaxValue : Fnv.MaxInvertible;
+        return history with { Scans = scans with { Orders = orders, MaxKey = maxKey } };
+    }
+
     public IOperationStream CreateStream(ulong seed) => new OperationStream(spec, seed);
 
     public virtual IOperationShape CreateShape(uint writer) =>
         new Shape(spec.CreateKeyFormat(), spec.FieldCount, writer, spec.DataSetWriter);
 
-    public HistoryCheck Check(History history) => HistoryCheck.Run(history);
+    public HistoryCheck Check(History history) => HistoryCheck.Run(WithKeyOrders(history));
 
     public Func<HistoryEvent, StreamingViolation?> CreateWatch(bool allowsMisses)
     {
         var checker = new StreamingChecker { AllowsMisses = allowsMisses };
         return e =>
         {
+            if (e.Kind == HistoryKind.Scan)
+            {
+                // Scans are checked only at the end of the run.
+                return null;
+            }
+
             if (e.Type != HistoryEventType.Invoke)
             {
                 return checker.Complete(e.Process, e.Value, e.Outcome, e.TimeNanos) ? null : checker.First;
@@ -51,9 +71,9 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
                     slot.Request(RequestKind.Get, HistoryKind.Read);
                     break;
                 case OperationType.Scan:
-                    // Scans are not checked for consistency, so they are left out of the history.
-                    slot.Request(RequestKind.Scan, recordedAs: null);
+                    slot.Request(RequestKind.Scan, HistoryKind.Scan);
                     slot.ScanLimit = slot.Work.ScanLength;
+                    slot.Scanned = null;
                     break;
                 case OperationType.Delete:
                     slot.Request(RequestKind.Delete, HistoryKind.Delete);
@@ -83,7 +103,7 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
             }
             else if (slot is { Kind: RequestKind.Scan, Entries: { } entries })
             {
-                slot.Check = Check(entries);
+                InspectScan(slot, entries);
             }
         }
 
@@ -121,20 +141,29 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
             slot.Value = value;
         }
 
-        private RecordCheck Check(IReadOnlyList<KvEntry> entries)
+        private void InspectScan(LoadSlot slot, IReadOnlyList<KvEntry> entries)
         {
-            var check = RecordCheck.Whole;
-            for (var i = 0; i < entries.Count && check == RecordCheck.Whole; i++)
+            var records = new ScanRecord[entries.Count];
+            for (var i = 0; i < entries.Count; i++)
             {
                 // A scan can reach keys that this run did not write. Their values may have any format.
-                var entry = entries[i];
-                if (keys.IsOwn(entry.Key.Span))
+                var name = entries[i].Key.Span;
+                if (!keys.IsOwn(name))
                 {
-                    check = RecordValue.Check(entry.Value.Span, RecordValue.HashKey(entry.Key.Span), out _);
+                    records[i] = ScanRecord.Foreign;
+                    continue;
                 }
+
+                slot.Check = RecordValue.Check(entries[i].Value.Span, RecordValue.HashKey(name), out var identity);
+                if (slot.Check != RecordCheck.Whole)
+                {
+                    return;
+                }
+
+                records[i] = keys.NumberOf(name) is { } key ? new ScanRecord(key, identity) : ScanRecord.Foreign;
             }
 
-            return check;
+            slot.Scanned = new ScanResult(slot.Work.ScanLength, records);
         }
     }
 }

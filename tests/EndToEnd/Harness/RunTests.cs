@@ -55,6 +55,7 @@ public sealed class RunTests
         var summary = run.ReadSummary()!;
         Assert.Equal(VerdictKind.Valid, summary.Verdict);
         Assert.True(summary.Complete);
+        Assert.Equal(workload == "e", summary.Check.Scans is { Reads: > 0 });
         Assert.Equal(0, summary.Check.LostWrites);
         Assert.Equal(kills, summary.Faults.Count(f => f.AppliedNs is not null && f.HealedNs is not null));
         Assert.All(summary.Faults,

@@ -92,9 +92,9 @@ internal static class Reactions
             reactions.Add(new(ReactionKind.ServedWrongData, served, kinds, "values that were never written"));
         }
         else if (reactions.Count == 0 && (found.Replicas?.State == ReplicaState.Differ || counts.SuspectWrites > 0
-            || (check.Verdict == VerdictKind.Invalid && found.Judge(options, check).Broken.Count > 0)))
+            || (check.HasViolations && found.Judge(options, check).Broken.Count > 0)))
         {
-            reactions.Add(new(ReactionKind.ServedWrongData, [], kinds, check.Verdict == VerdictKind.Invalid
+            reactions.Add(new(ReactionKind.ServedWrongData, [], kinds, check.HasViolations
                 ? found.Judge(options, check).Anomalies() : "replicas " + found.Replicas?.Describe()));
         }
 

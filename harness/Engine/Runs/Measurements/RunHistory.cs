@@ -24,6 +24,10 @@ internal static class RunHistory
         return history with { Phases = phases };
     }
 
+    /// <summary>Sets <see cref="ScanHistory.ClockErrorNanos"/> if the history has scans.</summary>
+    public static History WithClockError(this History history, long? nanos) =>
+        history.Scans is { } scans ? history with { Scans = scans with { ClockErrorNanos = nanos } } : history;
+
     /// <summary>Adds the phases, faults and key names from the files of a finished run.</summary>
     public static History InRun(this History history, RunDirectory run, Summary summary)
     {
@@ -35,6 +39,7 @@ internal static class RunHistory
         var inserts = history.DataSet is { } shared ? new OwnInserts(shared.Records, shared.Writer) : null;
         var keys = workload.Spec is { } spec && prefix.Length <= KeyFormat.MaxPrefixBytes
             ? new KeyFormat(spec.OrderedKeys, spec.ZeroPadding, prefix) { Inserts = inserts } : null;
+        history = history.WithClockError(summary.Check.Scans?.ClockErrorNs);
         return history.InRun(keys, summary.Phases, run.ReadFaults(), summary.Outages) with
         {
             AllowsMisses = summary.Check.AllowsMisses,

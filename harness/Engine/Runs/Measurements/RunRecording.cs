@@ -29,7 +29,10 @@ internal sealed class RunRecording : IDisposable
             KeepsOperations = plan.Faults.Count > 0 || options.UpgradeTo is not null,
             IsClosedLoop = options.RatePerSecond is null,
         };
-        History = new HistoryWriter(directory.HistoryPath, FailFast, workload.Spec.HasTransactions, dataSet);
+        var spec = workload.Spec;
+        var scans = spec.ScanProportion > 0
+            ? new ScanSetup(spec.OrderedKeys, spec.ZeroPadding, options.Generators) : null;
+        History = new HistoryWriter(directory.HistoryPath, FailFast, spec.HasTransactions, dataSet, scans);
         _nodes = new CsvAppender<NodeRow>(directory.NodesPath);
         Recorder.SetPhase(PhaseNames.Load, 0);
         Recorder.Start();

@@ -15,18 +15,22 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
 {
     private const int HistoryBytesPerOperation = 30;
     private const int ScratchBytesPerOperation = 15;
+    private const int HistoryBytesPerScannedRecord = 4;
+    private const int ScratchBytesPerScannedRecord = 25;
     private const int MemoryBytesPerTransaction = 200;
     private const int FailFastBytesPerKey = 120;
 
     /// <summary>The size of the scratch file needed to check a long history.</summary>
-    public double ScratchBytes => Workload.HasTransactions || Operations <= HistoryLimits.Default.OperationsInMemory
-        ? 0 : Operations * ScratchBytesPerOperation;
+    public double ScratchBytes =>
+        Workload.HasTransactions || Operations + ScannedRecords <= HistoryLimits.Default.OperationsInMemory
+            ? 0 : (Operations * ScratchBytesPerOperation) + (ScannedRecords * ScratchBytesPerScannedRecord);
 
     /// <summary>The records that the run adds to the store.</summary>
     public WritePlan Writes => new(
         Workload, (long)Records, Options.RatePerSecond is null && Workload.Weights[(int)OperationType.Insert] > 0);
 
-    public double DiskBytes => (Operations * HistoryBytesPerOperation) + ScratchBytes;
+    public double DiskBytes =>
+        (Operations * HistoryBytesPerOperation) + (ScannedRecords * HistoryBytesPerScannedRecord) + ScratchBytes;
 
     /// <summary>
     /// The memory needed by the transaction checker or by <c>--fail-fast</c>. Both grow with the run.
@@ -41,6 +45,17 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
             }
 
             return Options.FailFast ? Records * FailFastBytesPerKey : 0;
+        }
+    }
+
+    private double ScannedRecords
+    {
+        get
+        {
+            var scans = Math.Max(0, Operations - (2 * Records)) * Workload.ScanProportion / Workload.Weights.Sum();
+            var length = Workload.ScanLength;
+            var usual = length.Distribution == LengthDistribution.Uniform ? (length.Min + length.Max) / 2 : length.Min;
+            return scans * Math.Min(usual, Workload.RecordCount / 2);
         }
     }
 

@@ -25,8 +25,8 @@ internal static class ReplicaCheck
     /// </summary>
     public static bool MayChangeData(RunOptions options) =>
         options is { System: ExternalSystem { File.Client.Kind.NeedsProgram: true }, PinsClients: false }
-        && options.Promises.All.All(
-            promise => promise is Promise.Linearizable or Promise.Cache or >= Promise.ReadCommitted);
+        && options.Promises.All.All(promise =>
+            promise is Promise.Linearizable or Promise.LinearizableScans or Promise.Cache or >= Promise.ReadCommitted);
 
     /// <summary>Returns true if a run compared no replicas because at most one node answered reads.</summary>
     public static bool FoundOnlySilentFollowers(Summary run) =>

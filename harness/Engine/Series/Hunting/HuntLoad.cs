@@ -22,12 +22,21 @@ internal sealed record HuntLoad(string Workload, long? Records = null, string Mi
     /// <summary>Reads many earlier inserts, so that a node that lacks some shows it whenever it leads.</summary>
     public static HuntLoad RereadInserts { get; } = new("set", Mix: "insertproportion=0.35 readproportion=0.65");
 
+    /// <summary>Mixes short scans with updates and deletes, which YCSB's workload lacks.</summary>
+    public static HuntLoad Scans { get; } = new("e", 100,
+        "scanproportion=0.4 readproportion=0.1 updateproportion=0.3 deleteproportion=0.15 insertproportion=0.05 "
+        + "maxscanlength=30 requestdistribution=uniform writeallfields=true");
+
     /// <summary>
     /// The workload configurations designed to find bugs. Those with few keys cause contention. Those with many keys
     /// make it more likely that damaged data is read before it is overwritten.
     /// </summary>
     public static IReadOnlyList<HuntLoad> ForBugs { get; } =
-        [Contended, ReadMostly, new("cas", 300), Deletes, Inserts, RereadInserts, new("append")];
+        [Contended, ReadMostly, new("cas", 300), Deletes, Inserts, RereadInserts, new("append"), Scans];
+
+    /// <summary>The operation types that the workload's class or the mix may contain.</summary>
+    public IEnumerable<OperationType> Types => KnownWorkloads.Find(Workload)?.Types
+        ?? Enum.GetValues<OperationType>().Where(type => Parse(Mix).ContainsKey(PropertyOf(type)));
 
     /// <summary>Returns the workload properties, with unsupported operation types replaced by updates.</summary>
     public Dictionary<string, string> PropertiesWithout(IEnumerable<OperationType> lacked)

@@ -157,7 +157,7 @@ internal sealed class HuntOptions
     {
         var workload = trial.Load.Workload;
         var known = KnownWorkloads.Find(workload);
-        var lacked = _lacked.Intersect(known?.Types ?? []).ToList();
+        var lacked = _lacked.Intersect(trial.Load.Types).ToList();
 
         // If the user set any workload properties, skip the hunt's own mix, which could conflict with them.
         var properties = _spec.Has(Flags.Properties)

@@ -74,7 +74,7 @@ internal sealed class HuntOrder
         // Runs on a single node are short, and no replica can mask its data loss.
         var first = _scope.Clusters[0];
         var alone = _scope.Clusters.FirstOrDefault(each => each.Limits.Nodes == 1 && each.Level == first.Level);
-        Func<Trial?>[] cycle =
+        List<Func<Trial?>> cycle =
         [
             () => WithPair(first, known),
             () => WithPair(first, known),
@@ -89,7 +89,14 @@ internal sealed class HuntOrder
             () => WithDamage(first, known),
             () => WithLostData(NextCluster(), known),
         ];
-        var special = cycle[_searchRuns % cycle.Length]();
+        if (_scope.Loads.Contains(HuntLoad.Scans))
+        {
+            // A follower that has installed a snapshot has rebuilt the index that its scans use.
+            cycle.Insert(
+                5, () => WithLaggingFollower(first, known, HuntLoad.Scans) ?? Dense(first, known, HuntLoad.Scans));
+        }
+
+        var special = cycle[_searchRuns % cycle.Count]();
         _searchRuns++;
 
         // If --only excludes every fault kind that a mixed schedule uses, fall back to the data corruption and data
@@ -101,7 +108,7 @@ internal sealed class HuntOrder
     /// <summary>
     /// Creates a run with a dense mix of faults. Returns null if the cluster supports no data-preserving fault.
     /// </summary>
-    private Trial? Dense(HuntCluster cluster, StoreKnowledge known)
+    private Trial? Dense(HuntCluster cluster, StoreKnowledge known, HuntLoad? load = null)
     {
         var pace = Pace.Of(known, cluster);
         var schedule = NewSchedule(cluster, known, pace.RunNanos, cluster.SurvivesOutage);
@@ -111,7 +118,7 @@ internal sealed class HuntOrder
             return null;
         }
 
-        var trial = Loaded(cluster, known, schedule);
+        var trial = Loaded(cluster, known, schedule, load: load);
         return trial with { Mode = schedule.Any(_scope.ModesOf(trial.Load)) };
     }
 

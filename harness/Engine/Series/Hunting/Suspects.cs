@@ -53,6 +53,10 @@ internal static class Suspects
         { Kind: CauseKind.KeysUnanswered } => other.Node is not null,
         { Kind: CauseKind.PromiseBroken } when other.Kind == CauseKind.CorruptRead => true,
 
+        // Scans also see the lost or stale data that gets have revealed.
+        { Promise: Promise.LinearizableScans } =>
+            other is { Kind: CauseKind.PromiseBroken, Promise: Promise.Linearizable or Promise.NoLostWrites },
+
         // A violation of one isolation level also violates all stronger levels.
         { Promise: { } broken } when other.Promise is { } also => Promises.LevelOf(also) < Promises.LevelOf(broken),
         _ => false,

@@ -41,7 +41,7 @@ internal sealed class EccSystem : OwnNodeSystem
     public override SystemFacts Facts { get; } = new()
     {
         Title = "ECC", IsLinearizable = true, Redundancy = Redundancy.ErasureCoding, IsPredicted = true,
-        Promises = Promises.Linearizable.With(Promise.Converges),
+        Promises = Promises.Linearizable.With(Promise.Converges).With(Promise.LinearizableScans),
     };
 
     public override IReadOnlyList<SystemOption> Options { get; } = [Width, RebuildRate, Transport];

@@ -294,6 +294,12 @@ internal sealed record SystemFile : JsonSection
             merged.Remove("election_timeout");
         }
 
+        if (ExternalSystems.TextOf(parent) is not null)
+        {
+            // Files that extend a bundled description may be older than this promise, and must keep their verdicts.
+            merged["promises"]?.Items.RemoveAll(word => word.Text == PromiseText.Of(Promise.LinearizableScans));
+        }
+
         return whole.Over(merged);
     }
 

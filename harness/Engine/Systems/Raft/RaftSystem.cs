@@ -27,7 +27,7 @@ internal sealed class RaftSystem : OwnNodeSystem
     public override SystemFacts Facts { get; } = new()
     {
         Title = "Raft", IsLinearizable = true, HasLeader = true, IsPredicted = true,
-        Promises = Promises.Linearizable.With(Promise.Converges),
+        Promises = Promises.Linearizable.With(Promise.Converges).With(Promise.LinearizableScans),
         ElectionTimeout = "500 ms, or a closed connection",
     };
 

@@ -20,6 +20,29 @@ public sealed class CheckPromisesTests : IDisposable
     public void Dispose() => _cli.Dispose();
 
     [Theory]
+    [InlineData(2, "[[1,5],null]", 0)]
+    [InlineData(2, "[]", ExitCodes.Invalid)]
+    [InlineData(0, "[]", ExitCodes.Usage)]
+    [InlineData(2, "null", ExitCodes.Usage)]
+    [InlineData(2, "[[1]]", ExitCodes.Usage)]
+    [InlineData(2, "[[-1,5]]", ExitCodes.Usage)]
+    [InlineData(2, "[[1,5,6]]", ExitCodes.Usage)]
+    public async Task A_scan_in_a_file_is_checked_unless_it_is_malformed(int limit, string records, int exitCode)
+    {
+        await File.WriteAllTextAsync(Path.Combine(_cli.DirectoryPath, "h.jsonl"), $$"""
+            {"scans":{"ordered_keys":true,"zero_padding":1,"generators":0},"schema":"testbed.history/3"}
+            {"process":0,"type":"invoke","f":"write","key":1,"value":5}
+            {"process":0,"type":"ok"}
+            {"process":0,"type":"invoke","f":"read","key":1}
+            {"process":0,"type":"ok","value":5}
+            {"process":0,"type":"invoke","f":"scan","key":0}
+            {"process":0,"limit":{{limit}},"value":{{records}},"type":"ok"}
+            """, TestContext.Current.CancellationToken);
+        Assert.Equal(exitCode, await _cli.Run("check", "h.jsonl"));
+    }
+
+    [Theory]
+    [InlineData("linearizable-scans", "write", ExitCodes.Usage)]
     [InlineData("cache", "write", 0)]
     [InlineData("cache", "append", ExitCodes.Usage)]
     [InlineData("cache, linearizable", "write", ExitCodes.Usage)]

@@ -44,6 +44,23 @@ public sealed class GeneratorTrailTests
             });
 
     [Fact]
+    public void A_scan_arrives_with_its_records()
+    {
+        var scan = new ScanResult(5, [new(3, 4), ScanRecord.Foreign]);
+        var failed = new HistoryEvent(1, HistoryEventType.Fail, HistoryKind.Scan, 2, 0, 9);
+        var batch = new EventBatch();
+        batch.Add(failed with { Type = HistoryEventType.Ok, Scan = scan });
+        batch.Add(failed);
+
+        var taken = new Kept();
+        EventBatch.Read(batch.Written.Span, taken);
+        var arrived = Assert.IsType<HistoryEvent>(taken.All[0]).Scan!;
+        Assert.Equal(scan.Limit, arrived.Limit);
+        Assert.Equal(scan.Records, arrived.Records);
+        Assert.Equal(failed, taken.All[1]);
+    }
+
+    [Fact]
     public void Of_a_long_reason_as_much_arrives_as_there_is_room_for()
     {
         var batch = new EventBatch();

@@ -238,6 +238,21 @@ public sealed class HuntTests : IDisposable
         Assert.Matches(@"VOID.*a\s+partition\s+of\s+a\s+node\s+could\s+not", _out.ToString().ReplaceLineEndings(" "));
     }
 
+    [Theory]
+    [InlineData(true, "0.15")]
+    [InlineData(false, "0")]
+    public void An_early_run_mixes_scans_with_the_writes_that_the_store_supports(bool canDelete, string deletes)
+    {
+        var limits = canDelete ? new StoreLimits() : new StoreLimits { Operations = { [OperationType.Delete] = "no" } };
+        var options = new HuntOptions(RunSpec.Empty, Context).Within(limits);
+        var order = new HuntOrder(options.Scope, 7);
+
+        var trials = Enumerable.Range(0, 11).Select(_ => order.Next(new StoreKnowledge()));
+
+        var run = options.RunOf(trials.First(trial => trial.Load == HuntLoad.Scans));
+        Assert.Equal(deletes, run.Properties["deleteproportion"]);
+    }
+
     [Fact]
     public void Nothing_is_planned_that_failed_in_the_trial()
     {

@@ -89,6 +89,10 @@ internal sealed class MemoryClient : IKvClient
     /// <summary>Decides outcomes; null leaves it to the store.</summary>
     public Func<KvOperation, Outcome?>? Script { get; set; }
 
+    /// <summary>Answers a scan, given its start key, its limit and all records from that key.</summary>
+    public Func<string, int, IEnumerable<KvEntry>, IEnumerable<KvEntry>> Scan { get; set; } =
+        (_, limit, records) => records.Take(limit);
+
     public void Submit(KvOperation operation)
     {
         lock (_lock)
@@ -155,9 +159,13 @@ internal sealed class MemoryClient : IKvClient
 
         if (operation.Kind == RequestKind.Scan)
         {
-            operation.Entries = [.. Records.Where(r => string.CompareOrdinal(r.Key, key) >= 0)
-                .Take(operation.ScanLimit)
-                .Select(r => new KvEntry(Encoding.ASCII.GetBytes(r.Key), r.Value))];
+            lock (_lock)
+            {
+                var following = Records.Where(r => string.CompareOrdinal(r.Key, key) >= 0)
+                    .Select(r => new KvEntry(Encoding.ASCII.GetBytes(r.Key), r.Value));
+                operation.Entries = [.. Scan(key, operation.ScanLimit, following)];
+            }
+
             operation.Outcome = Outcome.Ok;
             operation.OnCompleted();
             return;

@@ -170,15 +170,16 @@ public sealed class OperationTests
     }
 
     [Fact]
-    public void A_scan_stays_out_of_the_history_but_its_values_are_checked()
+    public void A_scan_is_one_operation_of_the_history_and_its_values_are_checked()
     {
         var bench = Ready("e", ["insertproportion=0", "minscanlength=100"], out var entriesBefore);
         RunFor(bench, 1);
         Assert.Equal((OperationType.Scan, Outcome.Ok),
             (bench.Sink.Operations[^1].Type, bench.Sink.Operations[^1].Outcome));
-        Assert.Equal(entriesBefore, bench.Sink.Entries.Count);
+        Assert.Equal(HistoryKind.Scan, Assert.Single(bench.Sink.Entries[entriesBefore..]).Kind);
         bench.Client.Records.Values.Last()[40] ^= 4;
         RunFor(bench, 1);
+        Assert.True(bench.Sink.Events[^1] is { IsCorrupt: true, Scan: null });
         Assert.Equal(Outcome.Corrupt, bench.Sink.Operations[^1].Outcome);
     }
 

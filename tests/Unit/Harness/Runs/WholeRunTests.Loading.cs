@@ -38,15 +38,4 @@ public sealed partial class WholeRunTests
         Assert.Matches(@" [1-9]\d* of 500 records", string.Join('\n', _view.Statuses.Select(StatusLine.Of)));
         Assert.DoesNotContain(_view.Statuses, status => status is { Seconds: > 0 and < 1, Records: not null });
     }
-
-    [Fact]
-    public void The_verdict_of_a_run_with_scans_says_that_they_were_not_checked()
-    {
-        var (summary, directory) = Run(Options with { Workload = "e", DurationNanos = Second });
-
-        var scans = summary.Operations.Single(row => row is { Phase: PhaseNames.Measured, Operation: "scan" });
-        var caveat = $"{scans.Ok} scans were not checked for consistency";
-        Assert.EndsWith("reads and writes are linearizable; " + caveat, summary.VerdictReason, StringComparison.Ordinal);
-        Assert.Contains(caveat, SummaryLine.Of(RunData.Load(directory.FullPath)), StringComparison.Ordinal);
-    }
 }

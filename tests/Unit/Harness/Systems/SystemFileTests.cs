@@ -30,6 +30,13 @@ public sealed class SystemFileTests
     public static TheoryData<string> Shipped => [.. ExternalSystems.Names];
 
     [Fact]
+    public void The_promise_about_scans_is_not_inherited_from_a_bundled_description()
+    {
+        Assert.Contains("linearizable-scans", SystemFile.Read("etcd", ExternalSystems.TextOf("etcd")!).Promises, StringComparison.Ordinal);
+        Assert.DoesNotContain("scans", SystemFile.Read("mine.json", """{ "like": "etcd" }""").Promises, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_few_lines_are_enough()
     {
         var system = new ExternalSystem(Read(Min));
