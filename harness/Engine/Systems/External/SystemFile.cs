@@ -29,7 +29,7 @@ internal sealed record SystemFile : JsonSection
     public string? Install { get; init; }
 
     [Key("The consistency guarantees that the store claims. One or more of: linearizable, read-your-writes, monotonic-reads, staleness <= 500ms, no-lost-writes, "
-        + "converges, cache, nothing; for transactions read-committed, snapshot-isolation, serializable, "
+        + "converges, cache, linearizable-scans, nothing; for transactions read-committed, snapshot-isolation, serializable, "
         + "strict-serializable. Violating a claimed guarantee gives the verdict INVALID; other anomalies give FOUND.", TakesLines = true)]
     public string? Promises { get; init; }
 
