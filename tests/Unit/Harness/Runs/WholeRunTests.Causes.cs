@@ -161,7 +161,10 @@ public sealed partial class WholeRunTests
     private static void AssertAllIsJudged(Summary summary, Promises made)
     {
         var names = summary.Judgements.ToLookup(each => each.Subject, each => each.Name);
-        Assert.All(made.All, promise => Assert.Contains(PromiseText.Of(promise), names[JudgedSubject.Promise]));
+
+        // These runs have no scans, so they do not list the promise about scans.
+        var listed = made.All.Except([Promise.LinearizableScans]);
+        Assert.All(listed, promise => Assert.Contains(PromiseText.Of(promise), names[JudgedSubject.Promise]));
         Assert.Single(names[JudgedSubject.Fault]);
         Assert.Equal(Replicas, names[JudgedSubject.Replica].Count());
         Assert.All(summary.Judgements, each => Assert.Equal(each.Result == JudgedResult.Held, each.Because == ""));
