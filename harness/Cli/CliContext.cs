@@ -85,6 +85,7 @@ internal sealed record CliContext
         OptionVariables = [.. OptionSources.Variables((CliCommand)parse.CommandResult.Command).Select(v => v.Name)],
         Os = Os,
         Platforms = Platforms.Of,
+        UserContainers = new Clusters.Docker.Attached.UserContainers(),
     };
 
     /// <summary>Executes a command that starts runs, or prints its plan if <c>--dry-run</c> is set.</summary>

@@ -82,7 +82,6 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     private async Task<FaultEvidence> ThrottleAsync(
         ClusterNode node, PlannedFault fault, double cpus, CancellationToken cancel)
     {
-        var timeout = fault.EvidenceTimeout(EffectTimeout, minimum: TimeSpan.FromMicroseconds(2 * CpuPeriodMicros));
         var life = Up(node);
         if (cpus >= cluster.Options.NodeCpus)
         {
@@ -92,6 +91,22 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
 
         var before = _throttledBefore[node.Index] = life.ThrottledPeriods() ?? 0;
         await SetCpusAsync(node, cpus).ConfigureAwait(false);
+        try
+        {
+            return await AwaitThrottlingAsync(life, node.Name, fault, cpus, before, cancel).ConfigureAwait(false);
+        }
+        catch (NodeControlException)
+        {
+            await UnthrottleAsync(node).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Waits until the container has been throttled in more periods than before.</summary>
+    public static async Task<FaultEvidence> AwaitThrottlingAsync(
+        RunningContainer life, string name, PlannedFault fault, double cpus, long before, CancellationToken cancel)
+    {
+        var timeout = fault.EvidenceTimeout(EffectTimeout, minimum: TimeSpan.FromMicroseconds(2 * CpuPeriodMicros));
         for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < timeout;)
         {
             await Task.Delay(Poll, cancel).ConfigureAwait(false);
@@ -102,9 +117,8 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
             }
         }
 
-        await UnthrottleAsync(node).ConfigureAwait(false);
         throw new NodeControlException(Invariant(
-            $"{node.Name} was not throttled: it never needed more than {cpus} CPUs within {timeout.TotalSeconds} s"));
+            $"{name} was not throttled: it never needed more than {cpus} CPUs within {timeout.TotalSeconds} s"));
     }
 
     private async Task<FaultEvidence> UnthrottleAsync(ClusterNode node)

@@ -56,19 +56,27 @@ internal static class Removal
     public static async Task<IReadOnlyList<string>> OrphansAsync(Engine engine, CancellationToken cancel)
     {
         var parts = await PartsAsync(engine, null).WaitAsync(cancel).ConfigureAwait(false);
+        var isOrphan = await OrphanTestAsync(engine).ConfigureAwait(false);
+        var orphans = parts.SelectMany(kind => kind).Where(part => isOrphan(part.Labels));
+        return [.. orphans.Select(part => part.Cluster).Distinct()];
+    }
+
+    /// <summary>Returns a test of whether an object's labels name a harness that is no longer running.</summary>
+    public static async Task<Func<IDictionary<string, string>, bool>> OrphanTestAsync(Engine engine)
+    {
         var running = await Engine.CallAsync(c => engine.Client.Containers.ListContainersAsync(new(), c))
             .ConfigureAwait(false);
-        return [.. parts.SelectMany(kind => kind).Where(IsOrphan).Select(part => part.Cluster).Distinct()];
+        return IsOrphan;
 
-        bool IsOrphan(Part part)
+        bool IsOrphan(IDictionary<string, string> labels)
         {
             // A process id means nothing outside its container, so ask whether that container still runs.
-            if (HarnessContainerOf(part.Labels) is { } id && id != engine.OwnContainer)
+            if (HarnessContainerOf(labels) is { } id && id != engine.OwnContainer)
             {
                 return !running.Any(container => container.ID == id);
             }
 
-            return part.Labels.TryGetValue(ContainerLabels.Owner, out var owner) && !ContainerLabels.MayLive(owner);
+            return labels.TryGetValue(ContainerLabels.Owner, out var owner) && !ContainerLabels.MayLive(owner);
         }
     }
 

@@ -71,6 +71,10 @@ internal sealed class RunningContainer : IRunningNode
         return new RunningContainer(engine, started, oomKills);
     }
 
+    /// <summary>Watches a container that is already running.</summary>
+    public static RunningContainer Attach(Engine engine, ContainerInspectResponse running) =>
+        new(engine, running, oomKills: null);
+
     public Task SignalAsync(bool orderly, CancellationToken cancel)
     {
         _isSignalled = true;

@@ -84,6 +84,7 @@ internal static class Provenance
         string? At(Durability level, string text) =>
             If(m => m.Nodes > 0 && m.Durability == level.Word(), $"Durability {level.Word()}: {text}");
         static bool IsOn(Manifest m, ClusterKind kind) => m.Cluster == kind.Name();
+        static bool HasContainers(Manifest m) => m.ClusterFacts.ContainsKey("containers");
         string?[] lines =
         [
             At(Durability.Memory,
@@ -95,8 +96,9 @@ internal static class Provenance
             At(Durability.Fsync,
                 "a write is acknowledged once it is flushed. Whether the disk honors flushes was not tested."),
             .. FaultKinds.All.Where(kind => kinds.Contains(kind.Name) && kind.Untested is not null)
-                .Select(kind => If(m => !IsOn(m, ClusterKind.Attach), kind.Untested!)),
-            If(m => IsOn(m, ClusterKind.Attach) && kinds.Count > 0,
+                .Select(kind => If(m => !IsOn(m, ClusterKind.Attach) || (HasContainers(m) && kind.EndsNode),
+                    kind.Untested!)),
+            If(m => IsOn(m, ClusterKind.Attach) && kinds.Count > 0 && !HasContainers(m),
                 "Faults were injected by commands from the store description. Probes confirmed that they took effect; side effects were not checked."),
             kinds.Count > 0 || runs.Any(run => run.Summary.Outages is [_, ..]) ? null
                 : "No fault was applied, so availability under failures was not tested.",

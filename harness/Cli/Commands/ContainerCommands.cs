@@ -3,6 +3,7 @@ using System.Globalization;
 using Testbed.Harness.Cli.Kube;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Docker;
+using Testbed.Harness.Clusters.Docker.Attached;
 using Testbed.Harness.Clusters.Docker.Images;
 
 namespace Testbed.Harness.Cli.Commands;
@@ -19,7 +20,7 @@ internal static class ContainerCommands
         return new CliCommand(
             "prune",
             "Removes the Docker containers, networks and volumes, or the Kubernetes Pods, Services and volumes, "
-            + "that a killed harness left behind.",
+            + "that a killed harness left behind, and undoes its faults in your own containers.",
             "harness cluster prune",
             "harness cluster prune --all --images",
             "harness cluster prune --cluster kubernetes").With(all, images)
@@ -32,8 +33,11 @@ internal static class ContainerCommands
                 }
 
                 using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
+                var faults = await UndoLog.PruneAsync(engine, parse.GetValue(all), context.Out.WriteLine)
+                    .ConfigureAwait(false);
                 var removed = await Removal.LeftoversAsync(engine, parse.GetValue(all)).ConfigureAwait(false);
-                var text = removed is { Clusters: 0 } ? "nothing was left behind" : string.Create(
+                var nothing = faults == default ? "nothing was left behind" : "nothing else was left behind";
+                var text = removed is { Clusters: 0 } ? nothing : string.Create(
                     CultureInfo.InvariantCulture,
                     $"removed {removed.Clusters} clusters: {removed.Containers} containers, {removed.Networks} networks, {removed.Volumes} volumes");
                 context.Out.WriteLine(text);
@@ -44,9 +48,10 @@ internal static class ContainerCommands
                         string.Create(CultureInfo.InvariantCulture, $"removed {count} images"));
                 }
 
-                return removed.Left == 0 ? ExitCodes.Ok : throw new EngineException(string.Create(
+                var left = removed.Left + faults.Left;
+                return left == 0 ? ExitCodes.Ok : throw new EngineException(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"Docker failed to remove {removed.Left} objects; try again"));
+                    $"Docker failed to remove {left} objects; try again"));
             });
     }
 

@@ -17,6 +17,11 @@ internal static class ClusterFactory
             return await Cluster.StartAsync(options, host, cancel).ConfigureAwait(false);
         }
 
+        if (options.Containers is not null)
+        {
+            return await options.UserContainers!.AttachAsync(options, cancel).ConfigureAwait(false);
+        }
+
         return await WireCheck.MismatchAsync(
             options.System, options.AttachTo, options.Certificates, any: false, cancel).ConfigureAwait(false)
             is { } mismatch
@@ -33,7 +38,8 @@ internal static class ClusterFactory
             : CommandsOf(options)?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 
     private static CommandFaults? CommandsOf(ClusterOptions options) =>
-        options is { System: ExternalSystem system, Faults.Count: > 0 } ? new CommandFaults(system, options) : null;
+        options is { System: ExternalSystem system, Faults.Count: > 0, Containers: null }
+            ? new CommandFaults(system, options) : null;
 
     /// <summary>Returns the host factory, or null if the cluster is attached or the system has no nodes.</summary>
     private static Func<ClusterOptions, INodeHost>? HostOf(ClusterKind kind, ClusterOptions options) =>

@@ -21,6 +21,11 @@ internal sealed record ClusterOptions
     /// <summary>The addresses of an existing cluster, in node order. Empty if the harness starts the cluster.</summary>
     public IReadOnlyList<string> AttachTo { get; init; } = [];
 
+    /// <summary>The user's containers that run the attached store, or null if none were named.</summary>
+    public FoundContainers? Containers { get; init; }
+
+    public IUserContainers? UserContainers { get; init; }
+
     public int Nodes { get; init; } = 5;
 
     /// <summary>The number of nodes that bootstrap the cluster, or 0 for all. The rest join later.</summary>

@@ -65,7 +65,7 @@ internal sealed class ClusterWatch : IDisposable
         });
         Cpu = new CpuWatch(cluster.MeterCpu(), clock);
         var guard = options.AllowOutage ? null : new ToleranceGuard(
-            options.Tolerance, options.Level == Durability.Memory,
+            options.MaxDown, options.Level == Durability.Memory,
             id => CatchUp.CaughtUpNanos(id) is not null);
         Faults = new PhaseFaults(plan, cluster, () => clock.NowNanos, Tracker, guard, Healed, clock.Time);
         if (options.WaitsForFailovers)

@@ -70,6 +70,13 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public IReadOnlyList<string> AttachTo => Cluster.AttachTo;
 
+    /// <summary>The running containers that the user named, or null.</summary>
+    public ContainerChoice? Containers => Spec.Has(Flags.Compose) || Spec.Has(Flags.Containers)
+        ? new(Spec.Get(Flags.Compose), Spec.Get(Flags.Containers)?.Split(',') ?? []) : null;
+
+    /// <summary>True until the nodes are found among the containers. Until then, a fault plan is provisional.</summary>
+    public bool AwaitsContainers => Containers is not null && Cluster.Containers is null;
+
     public int Founders => Cluster.Founders;
 
     public string? NodeBuild => Cluster.NodeBuild;
@@ -252,6 +259,12 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
     public int Tolerance => System.Tolerates(Layout);
 
     /// <summary>
+    /// The number of nodes that faults may take down at once. Whether a user's containers fail over is for the run to
+    /// find out, so it may always take down one.
+    /// </summary>
+    public int MaxDown => Containers is null ? Tolerance : Math.Max(1, Tolerance);
+
+    /// <summary>
     /// True if the store may have existed before the run: it is attached, or its description has only a client.
     /// </summary>
     public bool MayHoldOthersKeys => Kind == ClusterKind.Attach || System.MaxNodes == 0;
@@ -262,15 +275,15 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
     public FaultLimits FaultLimits => new()
     {
         Strategy = Strategy,
-        HasLeader = System.Facts.HasLeader,
+        HasLeader = System.Facts.HasLeader || AwaitsContainers,
         LeaderAdvice = System.SourceFile is null ? "" : ", or add a 'leader' probe to the store description",
         Described = FaultSupport.DescribedOf(this),
         WhyNot = kind => FaultSupport.WhyNot(kind, this),
-        Nodes = Nodes,
-        Tolerance = Tolerance,
+        Nodes = AwaitsContainers ? NodeChoice.Max : Nodes,
+        Tolerance = MaxDown,
         DurationNanos = DurationNanos,
         WarmupNanos = WarmupNanos,
-        AllowOutage = AllowOutage,
+        AllowOutage = AllowOutage || AwaitsContainers,
         ClusterName = ClusterName,
     };
 
@@ -310,6 +323,8 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
         Strategy = Strategy,
         System = System,
         AttachTo = AttachTo,
+        Containers = Cluster.Containers,
+        UserContainers = Context.UserContainers,
         Nodes = Nodes,
         DataElements = DataElements,
         Settings = Settings,

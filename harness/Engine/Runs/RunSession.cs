@@ -50,7 +50,7 @@ internal sealed class RunSession(
             Schedule = plan.Faults,
             Interrupted = interruption.OfRun.IsCancellationRequested,
             StoppedBy = recording.FailFast?.Found,
-            LinkProxy = plan.Faults.Any(fault => fault.Kind.NeedsLinkProxy),
+            LinkProxy = options.Containers is null && plan.Faults.Any(fault => fault.Kind.NeedsLinkProxy),
         }, metrics.Corrupt);
         return RunSummary.Build(options, directory, Reactions.Add(options, found, _crashes.All), _disk);
     }

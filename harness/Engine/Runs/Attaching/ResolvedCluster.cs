@@ -1,4 +1,5 @@
 using Testbed.Clients;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
@@ -34,6 +35,9 @@ internal sealed record ResolvedCluster(
 
     /// <summary>The configuration that an attached external store reports, or null.</summary>
     public AttachedStore? Attached { get; init; }
+
+    /// <summary>The user's containers that run the nodes. There may then be fewer addresses than nodes.</summary>
+    public FoundContainers? Containers { get; init; }
 
     public static ResolvedCluster Of(RunSpec spec)
     {

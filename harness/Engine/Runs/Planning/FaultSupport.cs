@@ -28,11 +28,25 @@ internal static class FaultSupport
     // built-in nodes inject the faults in-process.
     private static readonly FaultKind[] OnSyncs = [FaultKinds.SlowDisk, FaultKinds.DiskError, FaultKinds.PowerOff];
 
+    private static readonly FaultKind[] InUserContainers =
+    [
+        FaultKinds.Kill, FaultKinds.Stop, FaultKinds.Restart, FaultKinds.Pause, FaultKinds.Throttle,
+        FaultKinds.Partition,
+    ];
+
     /// <summary>
     /// Returns why the fault type is unsupported for the run on this machine, or null if it is supported.
     /// </summary>
-    public static string? WhyNot(FaultKind kind, RunOptions run) =>
-        WhyNot(kind, run.System, run.Kind, run.Level) ?? OsSupport.WhyNot(kind, run) ?? WhyNotOnMachine(kind, run);
+    public static string? WhyNot(FaultKind kind, RunOptions run)
+    {
+        if (run.Containers is not null)
+        {
+            return WhyNotInUserContainers(kind);
+        }
+
+        return WhyNot(kind, run.System, run.Kind, run.Level) ?? OsSupport.WhyNot(kind, run)
+            ?? WhyNotOnMachine(kind, run);
+    }
 
     /// <summary>
     /// Returns true if the fault requires containers to keep their data in a bind mount instead of a volume.
@@ -139,12 +153,24 @@ internal static class FaultSupport
         _ => null,
     };
 
+    private static string? WhyNotInUserContainers(FaultKind kind)
+    {
+        if (InUserContainers.Contains(kind))
+        {
+            return null;
+        }
+
+        var changesData = kind.Empties || kind.Harm != DataHarm.None || kind == FaultKinds.DiskFull;
+        return $"{kind} {(changesData ? "would change the data of" : "is not supported in")} your own containers; "
+            + $"use one of {string.Join<FaultKind>(", ", InUserContainers)}";
+    }
+
     private static string? WhyNoCommand(FaultKind kind, SystemDescription system) =>
         system.FaultCommands.ContainsKey(kind.Name) ? null
         : system.UsesBundledNode ? "faults cannot be injected into an attached cluster; leave faults out"
         : system.FaultCommands.Count > 0
             ? $"the store description of {system.Name} has no commands for {kind}, only for {string.Join(", ", system.FaultCommands.Keys)}"
-        : $"faults in an attached cluster require custom commands; define them under \"faults\" in the store description of {system.Name}";
+        : $"faults in an attached cluster require --compose, --containers, or commands under \"faults\" in the store description of {system.Name}";
 
     private static bool NeedsRedirect(FaultKind kind, SystemDescription system) =>
         kind is { NeedsLinkProxy: true, Links.Clients: false } && !system.PeersUseProxy;

@@ -36,6 +36,7 @@ internal sealed record PreparedRun(
         if (options.Kind == ClusterKind.Attach)
         {
             options = await Attachment.ResolveAsync(options, cancel).ConfigureAwait(false);
+            options = await ContainerPlan.ResolveAsync(options, cancel).ConfigureAwait(false);
         }
         else if ((options.NodeImage ?? options.System.Image) is null && options.System.Missing is { } missing)
         {

@@ -26,6 +26,8 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
 
     public Func<ClusterKind, IPlatform?> Platforms { get; init; } = _ => null;
 
+    public IUserContainers? UserContainers { get; init; }
+
     /// <summary>True if this process is the harness itself rather than a program that uses the library.</summary>
     public bool OwnsProcess { get; init; }
 

@@ -62,7 +62,16 @@ internal static class RunResolver
         run = RunLength.Resolve(run.With(WithDefaults(run, workload)), workload);
         RunRules.CheckLoad(run, workload);
         DataSetRules.Check(run);
-        if (RandomFaults.LevelOf(spec.Get(Flags.Chaos)) is { } level)
+        RunRules.CheckLyingNode(run);
+
+        // Random faults can be drawn only once the nodes are known.
+        return run.AwaitsContainers && spec.Has(Flags.Chaos) ? run : ResolveFaults(run, workload);
+    }
+
+    /// <summary>Draws random faults, and validates the plan.</summary>
+    public static RunOptions ResolveFaults(RunOptions run, WorkloadSpec workload)
+    {
+        if (RandomFaults.LevelOf(run.Spec.Get(Flags.Chaos)) is { } level)
         {
             run = RandomFaults.Add(level, run);
         }
@@ -77,7 +86,6 @@ internal static class RunResolver
             run = run.With(run.Spec.Derive(Flags.NodeDisk, DiskToFillBytes));
         }
 
-        RunRules.CheckLyingNode(run);
         return run;
     }
 
@@ -91,7 +99,7 @@ internal static class RunResolver
         Flag[] others =
         [
             .. kind == ClusterKind.Kubernetes ? [] : Flags.In(Flags.OfKubernetes),
-            .. kind == ClusterKind.Attach ? [] : (Flag[])[Flags.Certificates],
+            .. kind == ClusterKind.Attach ? [] : (Flag[])[Flags.Certificates, Flags.Compose, Flags.Containers],
             .. system.MaxNodes > 0 ? [] : (Flag[])[Flags.BasePort],
             .. system.UsesBundledNode ? [] : Flags.OfStores
                 .Where(own => spec.Get(own.Flag) == own.Option.Default).Select(own => own.Flag),

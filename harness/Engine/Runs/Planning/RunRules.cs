@@ -28,6 +28,17 @@ internal static class RunRules
         ThrowIf(isAttached && run.AttachTo.Count == 0,
             "--cluster attach needs the addresses of all nodes: --nodes host:port,host:port,...",
             Flags.Nodes, Flags.Cluster);
+        if (!isAttached || system.UsesBundledNode)
+        {
+            Refuse(spec, "needs a running external store; give its URL in --nodes", Flags.Compose, Flags.Containers);
+        }
+
+        if (system.FaultCommands.Count > 0)
+        {
+            Refuse(spec, "cannot be combined with \"faults\" in the store description; use only one of them",
+                Flags.Compose, Flags.Containers);
+        }
+
         if (spec.Find(Flags.Code) is var (n, k))
         {
             ThrowIf(n != run.Nodes,
@@ -107,7 +118,8 @@ internal static class RunRules
 
         if (kind is not (ClusterKind.Docker or ClusterKind.Kubernetes))
         {
-            Refuse(run.NodeAccess == Flags.NodeAccess.Default ? spec.Without(Flags.NodeAccess) : spec,
+            var allowsAccess = run.NodeAccess == Flags.NodeAccess.Default || run.Containers is not null;
+            Refuse(allowsAccess ? spec.Without(Flags.NodeAccess) : spec,
                 "applies only to containers; add --cluster docker",
                 Flags.NodeCpus, Flags.NodeMemory, Flags.NodeDisk, Flags.NodeImage, Flags.NodeAccess);
             ThrowIf(kind == ClusterKind.Process && system is { MaxNodes: 0, NeedsNodes: true },

@@ -42,7 +42,7 @@ internal static class RunScope
         if (facts.HidesStored)
         {
             lacks[MetricSource.Store] = $"{facts.Title} does not report the bytes that it stores and sends";
-            if (options.Nodes == 0 || options.AttachTo.Count > 0)
+            if (options.Nodes == 0 || (options.AttachTo.Count > 0 && options.Containers is null))
             {
                 lacks[MetricSource.Host] = "this run starts no nodes";
             }

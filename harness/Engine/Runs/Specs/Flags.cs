@@ -90,6 +90,12 @@ internal static class Flags
         "Where the nodes run: child processes, containers, or Kubernetes Pods; attach uses a running cluster.")
     { Default = ClusterKind.Process, DefaultText = "process", Variable = "TESTBED_CLUSTER_KIND" });
 
+    public static readonly Flag<string?> Compose = Maybe(OfContainers, "--compose", Forms.Text("PROJECT"),
+        "Running Compose project of the store in --nodes. The containers of its nodes get the faults, and are measured.");
+
+    public static readonly Flag<string?> Containers = Maybe(OfContainers, "--containers", Forms.ContainerNames,
+        "Running containers of the store in --nodes, each as NAME or NAME:PORT. With --compose, also names of services.");
+
     public static readonly Flag<double> NodeCpus = Add(OfContainers, "--node-cpus", Forms.Real,
         "CPUs each container may use, such as 0.5.", text: "no limit");
 

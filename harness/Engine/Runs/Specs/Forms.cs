@@ -83,6 +83,10 @@ internal static class Forms
         Words = StoreNames,
     };
 
+    public static ValueForm<string> ContainerNames { get; } = Of("NAME,...", text =>
+        text.Split(',').All(IsContainerName) ? text
+            : throw Wrong(text, "is not valid; expected names of containers, such as db1,db2:5433"));
+
     public static IReadOnlyList<string> StoreNames => [.. KnownSystems.Names, .. ExternalSystems.Names];
 
     /// <summary>Creates a parser and formatter for a single value that does not depend on the base directory.</summary>
@@ -149,6 +153,10 @@ internal static class Forms
         && Uri.CheckHostName(text[..colon].Trim('[', ']')) != UriHostNameType.Unknown;
 
     public static FormatException Wrong(string text, string why) => new($"'{text}' {why}");
+
+    private static bool IsContainerName(string text) => text.Split(':', 2) is [[_, ..] name, .. var port]
+        && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '.' or '-')
+        && port.All(number => ushort.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out _));
 
     private static string Whole(string path, string directory) =>
         path.Contains('\0') ? throw Wrong(path, "is not a valid path") : Path.GetFullPath(path, directory);

@@ -43,6 +43,11 @@ internal static class ReplicaCheck
                 cluster.Count == 1 ? "the run knows only one node" : "the client cannot query individual nodes");
         }
 
+        if (options.Cluster.Containers?.Nodes.Select(node => node.Address).SequenceEqual(cluster.Addresses) == false)
+        {
+            return ReplicaComparison.NotCompared("--nodes does not have the address of each container");
+        }
+
         if (load.Own.Spec.DataSetWriter is not null && load.Own.WrittenKeyCount == 0)
         {
             return ReplicaComparison.NotCompared("the run wrote no record");

@@ -1,0 +1,224 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Testbed.Faults;
+using Testbed.Injectors;
+using static System.FormattableString;
+
+namespace Testbed.Harness.Clusters.Docker.Attached;
+
+/// <summary>Injects faults into a user's containers. Disposing it undoes those that are still active.</summary>
+internal sealed class AttachedFaults(
+    Engine engine, Toolbox toolbox, ClusterOptions options, IReadOnlyList<AttachedNode> nodes) : IAsyncDisposable
+{
+    /// <summary>Docker's default time between the stop signal and SIGKILL.</summary>
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly UndoLog _log = new(engine, toolbox, options.Owner);
+    private readonly ConcurrentDictionary<UndoEntry, int> _faultOf = new();
+    private readonly ConcurrentDictionary<int, Func<Task<FaultEvidence>>> _heals = new();
+
+    public async Task<FaultEvidence> InjectAsync(PlannedFault fault, int index, CancellationToken cancel)
+    {
+        try
+        {
+            // Undoing the fault would otherwise start or resume a container that the user has stopped.
+            if (index != FaultTarget.NoNode
+                && await nodes[index].RefreshAsync().ConfigureAwait(false) is { IsRunning: false } or { State.Paused: true })
+            {
+                throw new NodeControlException($"{nodes[index].First.Name} is not running");
+            }
+
+            if (fault.Kind == FaultKinds.Partition)
+            {
+                return await PartitionAsync(fault, index).ConfigureAwait(false);
+            }
+
+            if (fault.Kind == FaultKinds.Pause)
+            {
+                return await PauseAsync(fault, nodes[index], cancel).ConfigureAwait(false);
+            }
+
+            return fault.Kind.EndsNode ? await EndAsync(fault, nodes[index], cancel).ConfigureAwait(false)
+                : await ThrottleAsync(fault, nodes[index], cancel).ConfigureAwait(false);
+        }
+        catch (NodeControlException)
+        {
+            // If this fails too, the entries stay until the end of the run.
+            await UndoAsync(fault).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    public Task<FaultEvidence> HealAsync(PlannedFault fault) => _heals[fault.Id]();
+
+    public async ValueTask DisposeAsync() => await _log.UndoAllAsync(_faultOf.Keys, options.Warn).ConfigureAwait(false);
+
+    /// <summary>Kills or stops a container. Docker then suspends its restart policy until the next start.</summary>
+    private async Task<FaultEvidence> EndAsync(PlannedFault fault, AttachedNode node, CancellationToken cancel)
+    {
+        var running = node.Running;
+        var isOrderly = fault.Kind != FaultKinds.Kill;
+        await RecordAsync(fault, node.Container, UndoStep.Start).ConfigureAwait(false);
+        _heals[fault.Id] = () => StartAsync(fault, node);
+        node.IsHeldDown = true;
+        var begun = Stopwatch.GetTimestamp();
+        await running.SignalAsync(isOrderly, cancel).ConfigureAwait(false);
+        var grace = node.Container.Details.Config?.StopTimeout is { Ticks: >= 0 } own ? own : GracePeriod;
+        if (isOrderly && !await TimeProvider.System.EndsWithinAsync(grace, running.Exit, cancel).ConfigureAwait(false))
+        {
+            await running.SignalAsync(orderly: false, cancel).ConfigureAwait(false);
+        }
+
+        var exit = await TimeProvider.System.WithinAsync(ExitTimeout, running.Exit.WaitAsync, cancel)
+            .ConfigureAwait(false) ?? throw new NodeControlException($"{node.First.Name} did not stay down");
+        var took = Stopwatch.GetElapsedTime(begun);
+        await node.RefreshAsync().ConfigureAwait(false);
+        return Invariant($"{node.First.Name} ended with {exit} after {took.TotalMilliseconds:F0} ms");
+    }
+
+    private async Task<FaultEvidence> StartAsync(PlannedFault fault, AttachedNode node)
+    {
+        var before = await node.RefreshAsync().ConfigureAwait(false);
+        var endedEarly = before.IsRunning && node.IsHeldDown && !fault.Kind.EndsAtOnce;
+        await UndoAsync(fault).ConfigureAwait(false);
+        await node.RefreshAsync().ConfigureAwait(false);
+        node.IsHeldDown = false;
+        if (endedEarly)
+        {
+            return new Refuted($"another program started {before.Name} before the fault was over");
+        }
+
+        return "container started";
+    }
+
+    private async Task<FaultEvidence> PauseAsync(PlannedFault fault, AttachedNode node, CancellationToken cancel)
+    {
+        await RecordAsync(fault, node.Container, UndoStep.Unpause).ConfigureAwait(false);
+        _heals[fault.Id] = async () =>
+        {
+            var before = await node.RefreshAsync().ConfigureAwait(false);
+            await UndoAsync(fault).ConfigureAwait(false);
+            await node.RefreshAsync().ConfigureAwait(false);
+            return before.State.Paused ? (FaultEvidence)"container state running"
+                : new Refuted($"another program resumed {before.Name} before the fault was over");
+        };
+        var evidence = await node.Running.PauseAsync(cancel).ConfigureAwait(false);
+        await node.RefreshAsync().ConfigureAwait(false);
+        return evidence;
+    }
+
+    private async Task<FaultEvidence> ThrottleAsync(PlannedFault fault, AttachedNode node, CancellationToken cancel)
+    {
+        // Docker has two forms of the limit, and rejects a mix. An update ignores 0, so -1 stands for no quota.
+        var host = node.Container.Host;
+        var (step, former, perCpu) = (UndoStep.SetNanoCpus, host.NanoCPUs, 1_000_000_000L);
+        if (former == 0)
+        {
+            step = UndoStep.SetCpuQuota;
+            former = host.CPUQuota > 0 ? host.CPUQuota : -1;
+            perCpu = host.CPUPeriod > 0 ? host.CPUPeriod : ContainerFaults.CpuPeriodMicros;
+        }
+
+        var cpus = fault[FaultKinds.Cpus];
+        var limit = (long)(cpus * perCpu);
+        if (former > 0 && former <= limit)
+        {
+            throw new NodeControlException(Invariant($"{node.First.Name} is already limited to {(double)former / perCpu} CPUs"));
+        }
+
+        var running = node.Running;
+        var before = running.ThrottledPeriods() ?? 0;
+        await RecordAsync(fault, node.Container, step, former).ConfigureAwait(false);
+        _heals[fault.Id] = async () =>
+        {
+            await UndoAsync(fault).ConfigureAwait(false);
+            return Invariant($"former limit restored; throttled in {running.ThrottledPeriods() - before} periods");
+        };
+        await _log.ApplyAsync(node.Container, step, limit).ConfigureAwait(false);
+        return await ContainerFaults.AwaitThrottlingAsync(running, node.First.Name, fault, cpus, before, cancel)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Cuts the links between nodes at both ends. Links to coordinators are cut only at the node, which then can
+    /// neither ask nor answer them.
+    /// </summary>
+    private async Task<FaultEvidence> PartitionAsync(PlannedFault fault, int index)
+    {
+        var target = index == FaultTarget.NoNode ? fault.Target : FaultTarget.Apart(index, nodes.Count);
+        var away = index == FaultTarget.NoNode ? target.Away(nodes.Count) : [index];
+        var coordinators = await Task.WhenAll(
+            options.Containers!.Coordinators.Select(id => UserContainer.InspectAsync(engine, id))).ConfigureAwait(false);
+        await Task.WhenAll(nodes.Select(node => node.RefreshAsync())).ConfigureAwait(false);
+        List<Task<Cut>> cutting = [];
+        foreach (var (one, node) in nodes.Index())
+        {
+            var addresses = nodes.Where((_, other) => target.AreApart(one, other, nodes.Count))
+                .SelectMany(peer => peer.Addresses).ToList();
+            if (away.Contains(one))
+            {
+                addresses.AddRange(coordinators.SelectMany(each => each.Addresses));
+            }
+
+            if (addresses.Count > 0 && !node.IsDown)
+            {
+                cutting.Add(CutAsync(fault, node, addresses));
+            }
+        }
+
+        var cuts = await Task.WhenAll(cutting).ConfigureAwait(false);
+        _heals[fault.Id] = async () =>
+        {
+            var dropped = (await Task.WhenAll(cuts.Select(ReconnectAsync)).ConfigureAwait(false)).Sum();
+            return dropped > 0 ? (FaultEvidence)Invariant($"routes removed; the kernel had discarded {dropped} packets")
+                : new Refuted("no packet met the partition; the nodes were idle, or reach each other through other addresses");
+        };
+        return "blackhole routes in " + string.Join(", ", cuts.Select(cut => cut.Entry.Name))
+            + (coordinators.Length == 0 ? "" : "; also cut off from " + string.Join(", ", coordinators.Select(each => each.Name)));
+    }
+
+    private async Task<Cut> CutAsync(PlannedFault fault, AttachedNode node, List<string> addresses)
+    {
+        var container = node.Container;
+        var entry = await RecordAsync(fault, container, UndoStep.RemoveRoutes, fault.Id).ConfigureAwait(false);
+        var unrouted = await Blackholes.AddAsync(toolbox, container, fault.Id, addresses).ConfigureAwait(false);
+        return new Cut(node, container.State.Pid, entry, unrouted);
+    }
+
+    /// <summary>Returns the number of packets that the cut discarded.</summary>
+    private async Task<long> ReconnectAsync(Cut cut)
+    {
+        var container = await cut.Node.RefreshAsync().ConfigureAwait(false);
+        var unrouted = container.State.Pid != cut.Pid ? cut.UnroutedBefore
+            : await Blackholes.RemoveAsync(toolbox, container, cut.Entry.Value).ConfigureAwait(false);
+        await _log.ForgetAsync(cut.Entry).ConfigureAwait(false);
+        _faultOf.TryRemove(cut.Entry, out _);
+        return unrouted - cut.UnroutedBefore;
+    }
+
+    private async Task<UndoEntry> RecordAsync(PlannedFault fault, UserContainer target, UndoStep step, long value = 0)
+    {
+        var entry = await _log.AddAsync(target, step, value).ConfigureAwait(false);
+        _faultOf[entry] = fault.Id;
+        return entry;
+    }
+
+    private async Task UndoAsync(PlannedFault fault)
+    {
+        foreach (var (entry, _) in _faultOf.Where(each => each.Value == fault.Id))
+        {
+            await _log.UndoAsync(entry).ConfigureAwait(false);
+            _faultOf.TryRemove(entry, out _);
+        }
+    }
+
+    private sealed record Cut(AttachedNode Node, long Pid, UndoEntry Entry, long UnroutedBefore);
+
+    private sealed record Refuted(string Why) : FaultEvidence
+    {
+        public override string Refutation => Why;
+
+        protected override FormattableString Words => $"{Why}";
+    }
+}

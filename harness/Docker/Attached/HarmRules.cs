@@ -1,0 +1,104 @@
+using Testbed.Faults;
+using Testbed.Harness.Systems;
+using Testbed.Reports;
+
+namespace Testbed.Harness.Clusters.Docker.Attached;
+
+/// <summary>Refuses faults that could not be undone, or that would reach beyond the store's nodes.</summary>
+internal static class HarmRules
+{
+    private static readonly string[] ScratchDirectories = ["/tmp/", "/var/tmp/", "/run/", "/var/run/", "/dev/shm/"];
+
+    /// <summary>Checks every node, since a role may move to any of them. Throws <see cref="UsageException"/>.</summary>
+    public static async Task CheckAsync(Engine engine, ClusterOptions options)
+    {
+        var found = options.Containers!;
+        UsageException.ThrowIf(
+            options.Faults.Contains(FaultKinds.Partition) && found.Nodes.Count + found.Coordinators.Count == 1,
+            $"partition: {found.Nodes[0].Name} has no peer among the containers; use pause to cut it off from its clients");
+        var running = await Engine.CallAsync(c => engine.Client.Containers.ListContainersAsync(new(), c))
+            .ConfigureAwait(false);
+        foreach (var node in found.Nodes)
+        {
+            var container = await UserContainer.InspectAsync(engine, node.Id).ConfigureAwait(false);
+            var guest = running.FirstOrDefault(each => each.HostConfig?.NetworkMode?.Split(':') is ["container", var host]
+                && (host == node.Name || node.Id.StartsWith(host, StringComparison.Ordinal))
+                && each.Labels?.ContainsKey(Containers.ContainerLabels.Cluster) != true);
+            var inMemory = await MemoryMountsAsync(engine, container).ConfigureAwait(false);
+            foreach (var kind in options.Faults)
+            {
+                var why = WhyNot(kind, container, node, guest?.Names[0].TrimStart('/'), inMemory);
+                UsageException.ThrowIf(why is not null, TableLayout.Printable($"cannot {kind} {node.Name}: {why}"));
+            }
+        }
+    }
+
+    /// <param name="guest">Another container that uses this one's network namespace, or null.</param>
+    /// <param name="inMemory">The directories whose content is lost when the container stops.</param>
+    internal static string? WhyNot(
+        FaultKind kind, UserContainer container, FoundNode node, string? guest, IEnumerable<string> inMemory)
+    {
+        if (guest is not null && (kind.EndsNode || kind == FaultKinds.Partition))
+        {
+            return $"{guest} shares its network and would be cut off too; use pause";
+        }
+
+        if (kind == FaultKinds.Partition && container.Addresses.Count == 0)
+        {
+            return "it has no network of its own; remove its network_mode, or use pause";
+        }
+
+        if (!kind.EndsNode)
+        {
+            return null;
+        }
+
+        if (container.Host.AutoRemove)
+        {
+            return "Docker would delete it; start it without --rm, or use pause";
+        }
+
+        if ((container.Label("com.docker.swarm.task.id") ?? container.Label("io.kubernetes.pod.name")) is not null)
+        {
+            return "its orchestrator would replace it; use pause";
+        }
+
+        if (inMemory.FirstOrDefault(path => !IsScratch(path)) is { } directory)
+        {
+            return $"the files in its tmpfs {directory} would be lost; keep them on disk, or use pause";
+        }
+
+        return HasRandomPort(container, node)
+            ? "Docker would publish it on another port afterwards; give it a fixed host port, or use pause" : null;
+    }
+
+    private static bool IsScratch(string path) =>
+        Array.Exists(ScratchDirectories, scratch => (path + "/").StartsWith(scratch, StringComparison.Ordinal));
+
+    private static bool HasRandomPort(UserContainer container, FoundNode node)
+    {
+        if (node.Address is not { } address || container.Addresses.Contains(NodePlace.HostOf(address).Trim('[', ']')))
+        {
+            return false;
+        }
+
+        var asked = (container.Host.PortBindings?.Values ?? []).SelectMany(bindings => bindings ?? []);
+        return !asked.Any(binding => binding.HostPort == NodePlace.PortOf(address));
+    }
+
+    private static async Task<List<string>> MemoryMountsAsync(Engine engine, UserContainer container)
+    {
+        List<string> paths = [.. container.Host.Tmpfs?.Keys ?? []];
+        foreach (var mount in container.Details.Mounts ?? [])
+        {
+            var volume = mount.Type != "volume" ? null
+                : await Engine.CallAsync(c => engine.Client.Volumes.InspectAsync(mount.Name!, c)).ConfigureAwait(false);
+            if (mount.Type == "tmpfs" || volume?.Options?.Contains(new("type", "tmpfs")) == true)
+            {
+                paths.Add(mount.Destination);
+            }
+        }
+
+        return paths;
+    }
+}

@@ -1,0 +1,84 @@
+using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.External;
+
+namespace Testbed.Harness.Clusters.Docker.Attached;
+
+/// <summary>
+/// Finds a store's nodes among the user's containers. Their processes show which containers may be nodes, and only
+/// those are contacted.
+/// </summary>
+internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions options)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+
+    private readonly ExternalSystem _system = (ExternalSystem)options.System;
+
+    private IReadOnlyList<string> Programs => ServerIdentity.ProgramsOf(_system);
+
+    public async Task<FoundContainers> FindAsync(ContainerChoice choice, CancellationToken cancel)
+    {
+        var all = await NamedContainer.ListAsync(engine, choice).ConfigureAwait(false);
+        var areChosen = choice.Names.Count > 0;
+        var servers = all.Where(each => (each.IsChosen || !areChosen) && MayBeNode(each)).ToList();
+        UsageException.ThrowIf(servers.Count == 0,
+            $"none of the containers runs a known server of {_system.Facts.Title}; name the nodes with --containers NAME:PORT,...");
+
+        Dictionary<string, ServerIdentity> entries = [];
+        foreach (var address in options.AttachTo)
+        {
+            entries[address] = await ServerIdentity.AskAsync(_system, address, cancel).ConfigureAwait(false);
+        }
+
+        var candidates = await Task.WhenAll(servers.Select(each => AskAsync(each, cancel))).ConfigureAwait(false);
+        var members = Membership.Of([.. candidates], entries, areChosen);
+
+        // Separate servers that began as copies of one data directory may still share their group.
+        var leaders = members.FindAll(each => each.Leads);
+        UsageException.ThrowIf(!areChosen && leaders.Count > 1 && leaders.Exists(each => each.Node.Address is null),
+            $"{Membership.Names(leaders)} each accept writes, and may be separate stores; name the nodes with --containers");
+
+        // Nodes keep the numbers that their addresses have without containers.
+        var nodes = members.Select(each => each.Node)
+            .OrderBy(node => options.AttachTo.TakeWhile(address => address != node.Address).Count()).ToList();
+        var others = all.Where(each => !nodes.Exists(node => node.Id == each.Container.Id)).ToList();
+        return new FoundContainers(
+            nodes, leaders is [var only] ? nodes.IndexOf(only.Node) : null,
+            [.. others.Where(each => each.IsCoordinator).Select(each => each.Container.Id)],
+            [.. others.Select(each => each.Container.Name)]);
+    }
+
+    private bool MayBeNode(NamedContainer named) =>
+        named.Runs(Programs) || named.GivenPort is not null || (named.IsChosen && Programs.Count == 0);
+
+    private FoundNode NodeOf(NamedContainer named)
+    {
+        var container = named.Container;
+        int? PortBehind(string address) => container.PortBehind(address, engine.PublishedHost);
+        var port = named.GivenPort ?? named.ConfiguredPort(Programs) ?? options.AttachTo.Min(PortBehind)
+            ?? _system.File.DefaultPort
+            ?? throw new UsageException($"the port of {container.Name} is unknown; use --containers {container.Name}:PORT");
+        var own = options.AttachTo.FirstOrDefault(address => PortBehind(address) == port);
+        return new FoundNode(container.Id, container.Name, port, own);
+    }
+
+    private async Task<Candidate> AskAsync(NamedContainer named, CancellationToken cancel)
+    {
+        var node = NodeOf(named);
+        await using var tunnel = new NodeTunnel(engine, toolbox, options, node, () => named.Container);
+        await tunnel.PrepareAsync().ConfigureAwait(false);
+        var probe = _system.CreateProbe(NodePlace.Of([tunnel.Address]));
+        using var connections = probe as IDisposable;
+        var isReady = await TimeProvider.System
+            .WithinAsync(Timeout, token => probe.IsServingAsync(tunnel.Address, token), cancel).ConfigureAwait(false);
+        if (!isReady)
+        {
+            var failure = probe.FailureAt(tunnel.Address) ?? ProbeFailure.Late;
+            return new Candidate(node, new ServerIdentity(null, null), Leads: false, failure.Why);
+        }
+
+        var identity = await ServerIdentity.AskAsync(_system, tunnel.Address, cancel).ConfigureAwait(false);
+        var status = await NodeStatus.AskAsync(probe, tunnel.Address, Timeout, TimeProvider.System, cancel)
+            .ConfigureAwait(false);
+        return new Candidate(node, identity, status is { IsLeader: true });
+    }
+}

@@ -1,0 +1,118 @@
+using System.Net;
+using System.Net.Sockets;
+using Testbed.Harness.Clusters.Docker.Resources;
+using Testbed.Harness.Systems;
+
+namespace Testbed.Harness.Clusters.Docker.Attached;
+
+/// <summary>
+/// Gives probes a fixed address for a node. The container's own address may change at a restart, and on macOS and
+/// Windows the host cannot reach it at all. The load never passes through here.
+/// </summary>
+internal sealed class NodeTunnel(
+    Engine engine, Toolbox toolbox, ClusterOptions options, FoundNode node, Func<UserContainer> current)
+    : IAsyncDisposable
+{
+    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly CancellationTokenSource _end = new();
+
+    // A visible cgroup proves that the engine's socket is not forwarded from another machine.
+    private readonly bool _isDirect = options.NodeAccess == "direct" || (options.NodeAccess == "auto"
+        && engine.IsOnThisMachine && current().Addresses.Count > 0
+        && ControlGroup.TryOpen((int)current().State.Pid, node.Id) is not null);
+
+    private Task _accepting = Task.CompletedTask;
+
+    public string Address { get; private set; } = node.Address ?? "";
+
+    /// <summary>True if each connection starts a process, which takes a while.</summary>
+    public bool UsesToolbox => node.Address is null && Route(current()) is null;
+
+    public async Task PrepareAsync()
+    {
+        if (node.Address is not null)
+        {
+            return;
+        }
+
+        if (UsesToolbox)
+        {
+            await toolbox.BesideAsync(current()).ConfigureAwait(false);
+        }
+
+        // Keep the name for which the client verifies certificates.
+        var host = NodePlace.HostOf(options.AttachTo[0]) == "localhost" ? "localhost" : "127.0.0.1";
+        _listener.Start();
+        Address = $"{host}:{((IPEndPoint)_listener.LocalEndpoint).Port}";
+        _accepting = AcceptAsync(_end.Token);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync().ConfigureAwait(false);
+        await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _listener.Dispose();
+        _end.Dispose();
+    }
+
+    private DnsEndPoint? Route(UserContainer container)
+    {
+        if (_isDirect && container.Addresses is [var address, ..])
+        {
+            return new DnsEndPoint(address, node.Port);
+        }
+
+        foreach (var (inner, outer) in container.Published)
+        {
+            if (inner == node.Port && engine.OwnContainer is null
+                && UserContainer.HostOf(outer, engine.PublishedHost) is { } host)
+            {
+                return new DnsEndPoint(host, outer.Port);
+            }
+        }
+
+        return null;
+    }
+
+    private async Task AcceptAsync(CancellationToken end)
+    {
+        List<Task> open = [];
+        try
+        {
+            while (true)
+            {
+                open.Add(ServeAsync(await _listener.AcceptTcpClientAsync(end).ConfigureAwait(false), end));
+
+                // A connection that failed was closed, which is all that a probe needs to know.
+                open.RemoveAll(each => each.IsCompleted);
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(open).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task ServeAsync(TcpClient accepted, CancellationToken end)
+    {
+        using var client = accepted;
+        client.NoDelay = true;
+        var near = client.GetStream();
+        var container = current();
+        if (!container.IsRunning)
+        {
+            return;
+        }
+
+        if (Route(container) is not { } route)
+        {
+            await toolbox.RelayAsync(container, node.Port, near, end).ConfigureAwait(false);
+            return;
+        }
+
+        using var server = new TcpClient { NoDelay = true };
+        await server.ConnectAsync(route.Host, route.Port, end).ConfigureAwait(false);
+        var far = server.GetStream();
+        await Task.WhenAny(near.CopyToAsync(far, end), far.CopyToAsync(near, end)).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,117 @@
+using System.Collections.Concurrent;
+using Docker.DotNet;
+using Docker.DotNet.Models;
+using Testbed.Harness.Clusters.Docker.Images;
+using Testbed.Harness.Systems.External;
+using Testbed.Reports;
+
+namespace Testbed.Harness.Clusters.Docker.Attached;
+
+/// <summary>
+/// Runs BusyBox in the network namespace of a user's container, whose own image may have no tools. The helper shares
+/// neither files nor processes with it. Methods throw <see cref="EngineException"/>.
+/// </summary>
+internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDisposable
+{
+    private const string PublicImage = "busybox:1.37.0";
+
+    private readonly ClusterContainers _containers = new(engine, options);
+    private readonly Lazy<Task<NodeImage>> _image = new(() => ImageAsync(engine));
+
+    // A container gets a new namespace at each start, and so needs a new helper.
+    private readonly ConcurrentDictionary<(string Id, long Pid), Lazy<Task<string>>> _helpers = new();
+
+    /// <summary>Returns the id of the container's helper, and starts it if necessary.</summary>
+    public Task<string> BesideAsync(UserContainer container) =>
+        _helpers.GetOrAdd((container.Id, container.State.Pid), _ => new(() => StartAsync(container))).Value;
+
+    /// <summary>Runs BusyBox commands until one fails, and returns their output.</summary>
+    public async Task<string> RunAsync(UserContainer container, params IEnumerable<string> commands)
+    {
+        var script = string.Join(" && ", commands.Select(command => "busybox " + command));
+        using var stream = await ExecAsync(container, hasInput: false, "sh", "-c", script + " && echo done")
+            .ConfigureAwait(false);
+        var (output, errors) = await Engine.CallAsync(stream.ReadOutputToEndAsync).ConfigureAwait(false);
+        return output.EndsWith("done\n", StringComparison.Ordinal) ? output : throw new EngineException(
+            $"cannot change the routes of {container.Name}: {TableLayout.Printable(errors.Trim())}");
+    }
+
+    /// <summary>Connects a stream to a port of the container, until either side closes.</summary>
+    public async Task RelayAsync(UserContainer container, int port, Stream near, CancellationToken cancel)
+    {
+        // Servers often trust loopback. Using it would lend that trust to every user of this machine.
+        var host = container.Addresses is [var own, ..] ? own : "127.0.0.1";
+        using var far = await ExecAsync(container, hasInput: true, "nc", host, $"{port}").ConfigureAwait(false);
+        await Task.WhenAny(
+            far.CopyFromAsync(near, cancel), far.CopyOutputToAsync(Stream.Null, near, Stream.Null, cancel))
+            .ConfigureAwait(false);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            await Removal.ClusterAsync(engine, _containers.Id).ConfigureAwait(false);
+        }
+        catch (EngineException e)
+        {
+            options.Warn(e.Message);
+        }
+    }
+
+    private static async Task<NodeImage> ImageAsync(Engine engine)
+    {
+        try
+        {
+            if (NodeImage.CanBeMadeFor(engine) && ProgramSearch.Find("busybox", "/") is { } program)
+            {
+                return await NodeImage.EnsureAsync(engine, FilesOf(program), "testbed-busybox", CancellationToken.None)
+                    .ConfigureAwait(false);
+            }
+
+            return await NodeImage.GivenAsync(engine, PublicImage).ConfigureAwait(false);
+        }
+        catch (ClusterStartException e)
+        {
+            throw new EngineException("partitions and unpublished nodes need BusyBox: " + e.Message);
+        }
+    }
+
+    private static ProgramFiles FilesOf(string program)
+    {
+        try
+        {
+            return ProgramFiles.Of(program);
+        }
+        catch (ClusterStartException)
+        {
+            // Ubuntu's BusyBox is static, and the loader may refuse to list the libraries of such a program.
+            return new ProgramFiles([new ImageFile("busybox", program, Executable: true)], ["/busybox"], "");
+        }
+    }
+
+    private async Task<string> StartAsync(UserContainer container)
+    {
+        var image = await _image.Value.ConfigureAwait(false);
+        var plan = _containers.Plan($"{container.Name}-{container.State.Pid}", image.Name, ["sleep", $"{int.MaxValue}"]);
+        plan.Entrypoint = ["busybox"];
+        plan.User = "0:0";
+        plan.HostConfig!.NetworkMode = "container:" + container.Id;
+        plan.HostConfig.CapAdd = options.Faults.Contains(Faults.FaultKinds.Partition) ? ["NET_ADMIN"] : [];
+        var id = await _containers.CreateAsync(plan).ConfigureAwait(false);
+        await Engine.CallAsync(c => engine.Client.Containers.StartContainerAsync(id, new(), c)).ConfigureAwait(false);
+        return id;
+    }
+
+    private async Task<MultiplexedStream> ExecAsync(UserContainer container, bool hasInput, params string[] words)
+    {
+        var helper = await BesideAsync(container).ConfigureAwait(false);
+        var command = new ContainerExecCreateParameters
+        {
+            Cmd = ["busybox", .. words], AttachStdin = hasInput, AttachStdout = true, AttachStderr = true,
+        };
+        var api = engine.Client.Exec;
+        var made = await Engine.CallAsync(c => api.CreateContainerExecAsync(helper, command, c)).ConfigureAwait(false);
+        return await Engine.CallAsync(c => api.StartContainerExecAsync(made.ID, new(), c)).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,148 @@
+using System.Globalization;
+using System.Net;
+using Docker.DotNet.Models;
+using Testbed.Faults;
+using Testbed.Harness.Clusters.Containers;
+
+namespace Testbed.Harness.Clusters.Docker.Attached;
+
+/// <summary>The ways to undo a fault. Labels store their names.</summary>
+internal enum UndoStep
+{
+    Start,
+    Unpause,
+    SetCpuQuota,
+    SetNanoCpus,
+    RemoveRoutes,
+}
+
+/// <param name="Value">The limit to restore, or the fault whose routes to remove.</param>
+internal sealed record UndoEntry(string Volume, string Container, string Name, UndoStep Step, long Value);
+
+/// <summary>
+/// Records how to undo each fault before it is injected. An entry is an empty volume with labels, so it outlives a
+/// killed harness and is found wherever <c>cluster prune</c> runs. Methods throw <see cref="EngineException"/>.
+/// </summary>
+internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
+{
+    private const string Label = "io.testbed.undo";
+
+    /// <summary>Refuses containers that are under another run's fault, which would pass for their normal state.</summary>
+    public static async Task RequireNoneAsync(Engine engine, IReadOnlyList<string> containers)
+    {
+        var entries = await ReadAsync(engine, _ => true).ConfigureAwait(false);
+        if (entries.Find(each => containers.Contains(each.Container)) is { } entry)
+        {
+            throw new UsageException(
+                $"{entry.Name} is under a fault of another run; wait for that run, or if it was killed: harness cluster prune");
+        }
+    }
+
+    /// <summary>Undoes the faults of dead harnesses, or of all. Returns how many were undone and how many failed.</summary>
+    public static async Task<(int Undone, int Left)> PruneAsync(Engine engine, bool all, Action<string> tell)
+    {
+        var isOrphan = await Removal.OrphanTestAsync(engine).ConfigureAwait(false);
+        var entries = await ReadAsync(engine, labels => all || isOrphan(labels)).ConfigureAwait(false);
+        await using var toolbox = new Toolbox(engine, new ClusterOptions
+        {
+            Strategy = "", LogDirectory = "", DataDirectory = "", Seed = 0, Faults = [FaultKinds.Partition], Warn = tell,
+        });
+        var left = await new UndoLog(engine, toolbox, "").UndoAllAsync(entries, tell).ConfigureAwait(false);
+        return (entries.Count - left, left);
+    }
+
+    public async Task<UndoEntry> AddAsync(UserContainer container, UndoStep step, long value = 0)
+    {
+        var entry = new UndoEntry($"testbed-undo-{Guid.NewGuid():N}", container.Id, container.Name, step, value);
+        var labels = new Dictionary<string, string>
+        {
+            [Label] = FormattableString.Invariant($"{container.Id} {container.Name} {step} {value}"),
+            [ContainerLabels.Run] = run,
+            [ContainerLabels.Owner] = ContainerLabels.Me(),
+            [HarnessContainer.Label] = engine.OwnContainer ?? "",
+        };
+        await Engine.CallAsync(c => engine.Client.Volumes.CreateAsync(new() { Name = entry.Volume, Labels = labels }, c))
+            .ConfigureAwait(false);
+        return entry;
+    }
+
+    /// <summary>Undoes a fault if it is still active, and deletes its entry.</summary>
+    public async Task UndoAsync(UndoEntry entry)
+    {
+        UserContainer container;
+        try
+        {
+            container = await UserContainer.InspectAsync(engine, entry.Container).ConfigureAwait(false);
+        }
+        catch (EngineException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            // The user has removed the container.
+            await ForgetAsync(entry).ConfigureAwait(false);
+            return;
+        }
+
+        await ApplyAsync(container, entry.Step, entry.Value).ConfigureAwait(false);
+        await ForgetAsync(entry).ConfigureAwait(false);
+    }
+
+    /// <summary>Tries every entry, and returns the number of failures.</summary>
+    public async Task<int> UndoAllAsync(IEnumerable<UndoEntry> entries, Action<string> tell)
+    {
+        var left = 0;
+        foreach (var entry in entries)
+        {
+            try
+            {
+                await UndoAsync(entry).ConfigureAwait(false);
+                tell($"undid a fault of {entry.Name}");
+            }
+            catch (EngineException e)
+            {
+                left++;
+                tell($"{entry.Name} may still be under a fault: {e.Message}; to try again: harness cluster prune");
+            }
+        }
+
+        return left;
+    }
+
+    public Task ForgetAsync(UndoEntry entry) =>
+        Engine.CallAsync(c => engine.Client.Volumes.RemoveAsync(entry.Volume, force: true, c));
+
+    public Task ApplyAsync(UserContainer container, UndoStep step, long value)
+    {
+        var api = engine.Client.Containers;
+        return step switch
+        {
+            UndoStep.Start when !container.State.Running =>
+                Engine.CallAsync(c => api.StartContainerAsync(container.Id, new(), c)),
+            UndoStep.Unpause when container.State.Paused =>
+                Engine.CallAsync(c => api.UnpauseContainerAsync(container.Id, c)),
+            UndoStep.SetCpuQuota => UpdateAsync(new() { CPUQuota = value }),
+            UndoStep.SetNanoCpus => UpdateAsync(new() { NanoCPUs = value }),
+            UndoStep.RemoveRoutes when container.IsRunning => Blackholes.RemoveAsync(toolbox, container, value),
+            _ => Task.CompletedTask,
+        };
+
+        Task UpdateAsync(ContainerUpdateParameters limit) =>
+            Engine.CallAsync(c => api.UpdateContainerAsync(container.Id, limit, c));
+    }
+
+    private static async Task<List<UndoEntry>> ReadAsync(Engine engine, Func<IDictionary<string, string>, bool> matches)
+    {
+        var listed = await Engine.CallAsync(c =>
+            engine.Client.Volumes.ListAsync(new() { Filters = Engine.Filter(Label) }, c)).ConfigureAwait(false);
+        List<UndoEntry> entries = [];
+        foreach (var volume in (listed.Volumes ?? []).Where(volume => matches(volume.Labels)))
+        {
+            if (volume.Labels[Label].Split(' ') is [var id, var name, var word, var number]
+                && Enum.TryParse<UndoStep>(word, out var step)
+                && long.TryParse(number, CultureInfo.InvariantCulture, out var value))
+            {
+                entries.Add(new UndoEntry(volume.Name, id, name, step, value));
+            }
+        }
+
+        return entries;
+    }
+}

@@ -1,0 +1,80 @@
+using System.Globalization;
+using System.Net;
+using Docker.DotNet.Models;
+using Testbed.Harness.Systems;
+
+namespace Testbed.Harness.Clusters.Docker.Attached;
+
+/// <summary>A snapshot of a container that the harness did not create.</summary>
+internal sealed record UserContainer(ContainerInspectResponse Details)
+{
+    public string Id => Details.ID;
+
+    public string Name => Details.Name.TrimStart('/');
+
+    public HostConfig Host => Details.HostConfig!;
+
+    public State State => Details.State!;
+
+    /// <summary>True if the container has processes, even paused ones.</summary>
+    public bool IsRunning => State.Running && !State.Restarting;
+
+    /// <summary>The addresses in all networks, IPv4 first. Empty if it is down or has no network of its own.</summary>
+    public IReadOnlyList<string> Addresses =>
+    [
+        .. from network in Details.NetworkSettings?.Networks?.Values ?? []
+           from address in new[] { network.IPAddress, network.GlobalIPv6Address }
+           where !string.IsNullOrEmpty(address)
+           orderby address.Contains(':', StringComparison.Ordinal), address
+           select address,
+    ];
+
+    /// <summary>The published TCP ports.</summary>
+    public IEnumerable<(int Inner, IPEndPoint Outer)> Published =>
+        from port in Details.NetworkSettings?.Ports?.AsEnumerable() ?? []
+        where port.Key.EndsWith("/tcp", StringComparison.Ordinal)
+        from binding in port.Value ?? []
+        let host = IPAddress.TryParse(binding.HostIP, out var address) ? address : IPAddress.Any
+        select (Number(port.Key.Split('/')[0]), new IPEndPoint(host, Number(binding.HostPort)));
+
+    public static async Task<UserContainer> InspectAsync(Engine engine, string id) =>
+        new(await Engine.CallAsync(c => engine.Client.Containers.InspectContainerAsync(id, c)).ConfigureAwait(false));
+
+    public string? Label(string name) =>
+        Details.Config?.Labels is { } labels && labels.TryGetValue(name, out var value) ? value : null;
+
+    /// <summary>Returns the port inside this container that a client's address leads to, or null.</summary>
+    public int? PortBehind(string address, string publishedHost)
+    {
+        var host = NodePlace.HostOf(address).Trim('[', ']');
+        var port = Number(NodePlace.PortOf(address));
+        if (Addresses.Contains(host))
+        {
+            return port;
+        }
+
+        host = host == "localhost" ? "127.0.0.1" : host;
+        foreach (var (inner, outer) in Published)
+        {
+            if (outer.Port == port && HostOf(outer, publishedHost) == host)
+            {
+                return inner;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the host at which this machine reaches a published port, or null if it cannot.</summary>
+    public static string? HostOf(IPEndPoint outer, string publishedHost)
+    {
+        if (outer.Address.Equals(IPAddress.Any) || outer.Address.Equals(IPAddress.IPv6Any))
+        {
+            return publishedHost.Trim('[', ']');
+        }
+
+        return IPAddress.IsLoopback(outer.Address) && publishedHost != "127.0.0.1" ? null : outer.Address.ToString();
+    }
+
+    private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,32 @@
+namespace Testbed.Harness.Clusters.Docker.Attached;
+
+/// <summary>Implements <c>--compose</c> and <c>--containers</c> with a Docker engine.</summary>
+internal sealed class UserContainers : IUserContainers
+{
+    public async Task<FoundContainers> FindAsync(
+        ContainerChoice choice, ClusterOptions options, CancellationToken cancel)
+    {
+        using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
+        await using var toolbox = new Toolbox(engine, options);
+        return await new NodeSearch(engine, toolbox, options).FindAsync(choice, cancel).ConfigureAwait(false);
+    }
+
+    public async Task CheckAsync(ClusterOptions options, CancellationToken cancel)
+    {
+        using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
+        ContainerFaults.RequireLimits(engine.Info, options);
+        await HarmRules.CheckAsync(engine, options).ConfigureAwait(false);
+    }
+
+    public async Task<ICluster> AttachAsync(ClusterOptions options, CancellationToken cancel)
+    {
+        try
+        {
+            return await ContainerCluster.AttachAsync(options, cancel).ConfigureAwait(false);
+        }
+        catch (EngineException e)
+        {
+            throw new ClusterStartException(e.Message);
+        }
+    }
+}

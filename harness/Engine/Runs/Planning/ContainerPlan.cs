@@ -1,0 +1,58 @@
+using Testbed.Clients;
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems.External;
+
+namespace Testbed.Harness.Runs.Planning;
+
+/// <summary>Makes the user's containers the nodes of an attached run, and plans the faults for them.</summary>
+internal static class ContainerPlan
+{
+    // The bundled descriptions of MariaDB and Galera have no replicas, and therefore no leader probe.
+    private static readonly LeaderProbe MySqlPrimary =
+        new() { Query = "SHOW VARIABLES LIKE 'read_only'", Matches = new("OFF") };
+
+    public static async Task<RunOptions> ResolveAsync(RunOptions run, CancellationToken cancel)
+    {
+        if (!run.AwaitsContainers)
+        {
+            return run;
+        }
+
+        var platform = run.Context.UserContainers
+            ?? throw new UsageException("--compose and --containers need Docker, which the library lacks; use the command line");
+        var system = (ExternalSystem)run.System;
+        if (system.File.Client.Kind == ClientKind.MySql && system.File.Leader is null)
+        {
+            system = new ExternalSystem(system.File with { Leader = MySqlPrimary }) { RoundTrip = system.RoundTrip };
+        }
+
+        var found = await platform.FindAsync(run.Containers!, run.ForCluster() with { System = system }, cancel)
+            .ConfigureAwait(false);
+        List<string> notes = [found.Describe()];
+        if (run.Cluster.Attached?.Members is { } members && members > found.Nodes.Count)
+        {
+            notes.Add($"WARNING: the store has {members} members, but faults reach only these containers; "
+                + "a partition does not separate them from the others");
+        }
+
+        var cluster = run.Cluster with
+        {
+            System = found.Primary is null ? run.System : system,
+            Containers = found,
+            Nodes = found.Nodes.Count,
+            Notes = [.. run.Cluster.Notes, .. notes],
+        };
+        run = run.With(run.Context with { RunningCluster = cluster });
+        var workload = WorkloadChoice.Resolve(run, run.Context.DirectoryPath).Spec;
+        run = RunResolver.ResolveFaults(run.With(run.Spec.WithNotes([.. run.Notes, .. notes])), workload);
+        var plan = run.CompilePlan();
+        var needsRoles = plan.Faults.Any(fault => fault.Target.Kind is TargetKind.Leader or TargetKind.Follower);
+        UsageException.ThrowIf(needsRoles && found.Primary is null,
+            $"no single node says that it is the primary; name a node, as in --fault kill:n0@10s ({found.Describe()})",
+            Flags.Schedule);
+        await platform.CheckAsync(run.ForCluster(plan), cancel).ConfigureAwait(false);
+        return run;
+    }
+}
