@@ -114,7 +114,7 @@ internal static class DocsCommand
             ## Support matrix
 
             Each cell names the kinds of cluster in which the fault works on Linux. An attached cluster needs
-            [your own commands](../guides/running-clusters.md). Faults on the
+            [its containers](../guides/your-containers.md) or [your own commands](../guides/running-clusters.md). Faults on the
             links of an external store in Docker need `{reach}` or `{peers}` in its [description](description.md).
 
             """;

@@ -64,6 +64,8 @@ internal sealed class AttachedCluster : ICluster
     /// <summary>Injects faults by running commands from the store description. Null if no faults are planned.</summary>
     public CommandFaults? Commands { get; init; }
 
+    public IReadOnlyList<string> Notes => Commands?.Notes ?? [];
+
     public IReadOnlyList<Cause> Flaws =>
         [.. (Commands?.Flaws ?? []).Select(flaw => new Cause(CauseKind.FaultNotAsPlanned, flaw))];
 

@@ -87,6 +87,9 @@ internal sealed class CommandFaults : IAsyncDisposable
     /// <summary>See <see cref="ICluster.Flaws"/>.</summary>
     public IReadOnlyList<string> Flaws => [.. _flaws.OrderBy(flaw => flaw.Key).Select(flaw => flaw.Value)];
 
+    public IReadOnlyList<string> Notes => _options.Faults.Any(kind => kind.Name == FaultKinds.Partition.Name)
+        ? ["the partition was a command from the store description; whether clients still reached the node was not checked"] : [];
+
     public async Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var (section, name) = (_system.FaultCommands[fault.Kind.Name], LinkPlan.NodeName(node));

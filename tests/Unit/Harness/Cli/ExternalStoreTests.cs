@@ -25,6 +25,7 @@ public sealed class ExternalStoreTests : IDisposable
         ["--node-cpus"] = ("1", Docker), ["--node-memory"] = ("1GiB", Docker), ["--node-disk"] = ("1GiB", Docker),
         ["--node-access"] = ("published", Docker), ["--node-image"] = ("i", Docker),
         ["--certificates"] = ("tls", "--cluster attach --nodes a:1"), ["--context"] = ("c", Kubernetes),
+        ["--compose"] = ("shop", "--cluster attach --nodes a:1"), ["--containers"] = ("db", "--cluster attach --nodes a:1"),
         ["--namespace"] = ("n", Kubernetes), ["--harness-image"] = ("h", Kubernetes),
         ["--machine-wait"] = ("1s", Kubernetes), ["--node-selector"] = ("a=b", Kubernetes), ["--workload"] = ("a", ""),
         ["--property"] = ("zeropadding=9", ""), ["--data-set"] = ("d", "--cluster attach --nodes a:1"),
@@ -86,7 +87,7 @@ public sealed class ExternalStoreTests : IDisposable
 
             // The run that is made again has a fault, and no store is upgraded or attached beside one.
             foreach (var option in subcommand.Options.Where(o => o.Name is not ("--strategy" or "--strategies")
-                && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--data-set")
+                && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--data-set" or "--compose" or "--containers")
                 && (subcommand.Name, o.Name) is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted")))
             {
                 var (value, beside) = SampleOf(option);

@@ -1,0 +1,84 @@
+using Testbed.Tests.EndToEnd.Docker;
+using Testbed.Tests.EndToEnd.Harness;
+
+namespace Testbed.Tests.EndToEnd.Compose;
+
+[DockerLane]
+public sealed class UserContainerTests
+{
+    private const string Routes = "cat /proc/net/route";
+
+    [Fact]
+    public async Task A_primary_behind_a_balancer_is_found_and_its_faults_are_undone_even_after_the_harness_is_killed()
+    {
+        await using var project = new UserProject("postgres.yml");
+        await project.UpAsync("postgres", "haproxy");
+        await project.AwaitAsync("a-standby", "pg_isready -h analytics && psql -p 5433 -c 'TABLE pg_stat_wal_receiver' | grep streaming");
+        var url = $"postgres://app:shop-secret@localhost:{project.Port}/app";
+        var primary = await project.ContainerAsync("primary");
+        var before = await StateAsync();
+
+        // As on macOS, the harness may not dial the containers' addresses.
+        using var results = new ResultsDirectory();
+        await using var whole = Start(project, url, results,
+            "--node-access", "published", "--duration", "4s", "--fault", "kill:leader@1s for 2s");
+        Assert.True(await whole.WaitAsync() == 0, whole.Out + whole.Error);
+        var summary = results.Run.ReadSummary()!;
+        Assert.Contains(summary.Notes, note => note.Contains($"n1 is {primary} (primary); left", StringComparison.Ordinal));
+        Assert.Equal([0, 1], summary.Nodes.Select(node => node.Restarts));
+        Assert.All(summary.Nodes, node => Assert.True(node is { CpuSeconds: > 0, MaxRssBytes: > 0 }, $"{node}"));
+        Assert.Empty(await DockerEngine.LeftOfAsync(results.Run.RunId));
+
+        using var abandoned = new ResultsDirectory();
+        await using var killed = Start(project, url, abandoned, "--allow-outage", "--duration", "120s",
+            "--fault", "throttle:n0@0s to 0.01", "--fault", "partition:n0|n1@1s", "--fault", "stop:n1@3s");
+        await killed.WaitForAsync("throttled after");
+        await killed.WaitForAsync("blackhole routes");
+        await killed.WaitForAsync("ended with exit code");
+        await killed.SignalAsync("KILL");
+        await killed.WaitAsync();
+        Assert.Equal(3, (await StateAsync()).Except(before).Count());
+
+        Assert.Equal(0, (await HarnessProcess.RunAsync("cluster", "prune")).ExitCode);
+        Assert.Equal(before, await StateAsync());
+        Assert.Empty(await DockerEngine.LeftOfAsync(abandoned.Run.RunId));
+
+        Task<string[]> StateAsync() => Task.WhenAll(
+            project.InspectAsync("primary", "{{.State.Status}} {{json .HostConfig.RestartPolicy}} {{json .Mounts}}"),
+            project.InspectAsync("a-standby", "{{.HostConfig.NanoCpus}} {{.HostConfig.CpuQuota}}"),
+            project.ShellAsync("a-standby", Routes), project.InspectAsync("app", "{{json .State}}"),
+            project.InspectAsync("analytics", "{{json .State}}"), project.InspectAsync("balancer", "{{json .State}}"));
+    }
+
+    [Fact]
+    public async Task A_partitioned_Redis_primary_serves_clients_while_Sentinels_replace_it_and_Ctrl_C_undoes_that()
+    {
+        await using var project = new UserProject("redis.yml");
+        await project.UpAsync("redis");
+        foreach (var sentinel in (string[])["sentinel1", "sentinel2", "sentinel3"])
+        {
+            await project.AwaitAsync(sentinel, "redis-cli -p 26379 info sentinel | grep slaves=1,sentinels=3");
+        }
+
+        var routes = await project.ShellAsync("first", Routes);
+        var address = await project.InspectAsync("first", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}");
+        using var results = new ResultsDirectory();
+        await using var harness = Start(project, $"redis://127.0.0.1:{project.Port}", results,
+            "--duration", "120s", "--fault", "partition:leader@1s");
+        await harness.WaitForAsync("blackhole routes");
+        await project.AwaitAsync("second", "redis-cli info replication | grep role:master");
+        Assert.Equal("OK\n", await Tool.MustAsync("redis-cli", ["-h", address, "set", "apart", "1"]));
+        await harness.SignalAsync("INT");
+        await harness.WaitAsync();
+
+        Assert.Contains("the kernel had discarded", harness.Out + harness.Error, StringComparison.Ordinal);
+        Assert.Equal(routes, await project.ShellAsync("first", Routes));
+        Assert.Equal("PONG\n", await project.ShellAsync("second", "redis-cli -h first ping"));
+        Assert.Empty(await DockerEngine.LeftOfAsync(results.Run.RunId));
+    }
+
+    private static HarnessProcess Start(UserProject project, string url, ResultsDirectory results, params string[] more) =>
+        HarnessProcess.Start([
+            "run", "--nodes", url, "--compose", project.Name, "--workload", "a", "--records", "50", "--rate", "50",
+            "--warmup", "0s", "--max-lag", "10s", "--no-report", "--results", results.Root, .. more]);
+}
