@@ -57,7 +57,11 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
     /// <summary>
     /// Connects to the engine. On failure, throws <see cref="EngineException"/> with the cause and a suggested fix.
     /// </summary>
-    public static async Task<Engine> ConnectAsync(CancellationToken cancel)
+    public static Task<Engine> ConnectAsync(CancellationToken cancel) =>
+        ConnectAsync("to run the nodes as processes, omit --cluster docker", cancel);
+
+    /// <param name="otherwise">Advice on how to do without an engine.</param>
+    public static async Task<Engine> ConnectAsync(string otherwise, CancellationToken cancel)
     {
         DockerClient? first = null;
         try
@@ -86,7 +90,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
         {
             var endpoint = first?.Options.Endpoint.ToString() ?? "the address in DOCKER_HOST";
             first?.Dispose();
-            throw new EngineException(Explain(e, endpoint));
+            throw new EngineException(Explain(e, endpoint, otherwise));
         }
         catch
         {
@@ -158,9 +162,8 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
         return newest < NewestApi ? newest : NewestApi;
     }
 
-    private static string Explain(Exception e, string endpoint)
+    private static string Explain(Exception e, string endpoint, string otherwise)
     {
-        const string otherwise = "to run the nodes as processes, omit --cluster docker";
         return e.GetBaseException() switch
         {
             SocketException { SocketErrorCode: SocketError.AccessDenied } or UnauthorizedAccessException =>

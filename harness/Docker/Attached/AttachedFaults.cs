@@ -23,10 +23,10 @@ internal sealed class AttachedFaults(
         try
         {
             // Undoing the fault would otherwise start or resume a container that the user has stopped.
-            if (index != FaultTarget.NoNode
-                && await nodes[index].RefreshAsync().ConfigureAwait(false) is { IsRunning: false } or { State.Paused: true })
+            var target = index == FaultTarget.NoNode ? null : await nodes[index].RefreshAsync().ConfigureAwait(false);
+            if (target is { IsRunning: false } or { State.Paused: true })
             {
-                throw new NodeControlException($"{nodes[index].First.Name} is not running");
+                throw new NodeControlException($"{target.Name} is not running");
             }
 
             if (fault.Kind == FaultKinds.Partition)
@@ -46,6 +46,11 @@ internal sealed class AttachedFaults(
         {
             // If this fails too, the entries stay until the end of the run.
             await UndoAsync(fault).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (fault.Kind.EndsNode)
+            {
+                nodes[index].IsHeldDown = false;
+            }
+
             throw;
         }
     }
@@ -148,8 +153,8 @@ internal sealed class AttachedFaults(
     {
         var target = index == FaultTarget.NoNode ? fault.Target : FaultTarget.Apart(index, nodes.Count);
         var away = index == FaultTarget.NoNode ? target.Away(nodes.Count) : [index];
-        var coordinators = await Task.WhenAll(
-            options.Containers!.Coordinators.Select(id => UserContainer.InspectAsync(engine, id))).ConfigureAwait(false);
+        var inspecting = options.Containers!.Coordinators.Select(id => UserContainer.InspectAsync(engine, id));
+        var coordinators = await Task.WhenAll(inspecting).ConfigureAwait(false);
         await Task.WhenAll(nodes.Select(node => node.RefreshAsync())).ConfigureAwait(false);
         List<Task<Cut>> cutting = [];
         foreach (var (one, node) in nodes.Index())

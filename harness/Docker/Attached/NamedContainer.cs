@@ -26,7 +26,8 @@ internal sealed partial record NamedContainer(
     {
         var listed = await Engine.CallAsync(c => engine.Client.Containers.ListContainersAsync(new() { All = true }, c))
             .ConfigureAwait(false);
-        var meant = listed.Where(each => IsInProject(each) || choice.Names.Any(name => IsCalled(each, name.Split(':')[0])));
+        var meant = listed.Where(each =>
+            IsInProject(each) || choice.Names.Any(name => IsCalled(each, name.Split(':')[0])));
         await UndoLog.RequireNoneAsync(engine, [.. meant.Select(each => each.ID)]).ConfigureAwait(false);
         var running = listed.Where(each => each.State is "running" or "paused").ToList();
         var project = running.FindAll(IsInProject);

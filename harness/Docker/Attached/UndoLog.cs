@@ -27,7 +27,7 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
 {
     private const string Label = "io.testbed.undo";
 
-    /// <summary>Refuses containers that are under another run's fault, which would pass for their normal state.</summary>
+    /// <summary>Refuses containers under another run's fault, which would pass for their normal state.</summary>
     public static async Task RequireNoneAsync(Engine engine, IReadOnlyList<string> containers)
     {
         var entries = await ReadAsync(engine, _ => true).ConfigureAwait(false);
@@ -38,7 +38,7 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
         }
     }
 
-    /// <summary>Undoes the faults of dead harnesses, or of all. Returns how many were undone and how many failed.</summary>
+    /// <summary>Undoes the faults of dead harnesses, or of all. Counts the successes and the failures.</summary>
     public static async Task<(int Undone, int Left)> PruneAsync(Engine engine, bool all, Action<string> tell)
     {
         var isOrphan = await Removal.OrphanTestAsync(engine).ConfigureAwait(false);
@@ -61,8 +61,8 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
             [ContainerLabels.Owner] = ContainerLabels.Me(),
             [HarnessContainer.Label] = engine.OwnContainer ?? "",
         };
-        await Engine.CallAsync(c => engine.Client.Volumes.CreateAsync(new() { Name = entry.Volume, Labels = labels }, c))
-            .ConfigureAwait(false);
+        var volume = new VolumesCreateParameters { Name = entry.Volume, Labels = labels };
+        await Engine.CallAsync(c => engine.Client.Volumes.CreateAsync(volume, c)).ConfigureAwait(false);
         return entry;
     }
 

@@ -6,7 +6,7 @@ internal sealed class UserContainers : IUserContainers
     public async Task<FoundContainers> FindAsync(
         ContainerChoice choice, ClusterOptions options, CancellationToken cancel)
     {
-        using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
+        using var engine = await Engine.ConnectAsync("or omit --compose and --containers", cancel).ConfigureAwait(false);
         await using var toolbox = new Toolbox(engine, options);
         return await new NodeSearch(engine, toolbox, options).FindAsync(choice, cancel).ConfigureAwait(false);
     }

@@ -77,7 +77,8 @@ public sealed class UserContainerTests
         Assert.Empty(await DockerEngine.LeftOfAsync(results.Run.RunId));
     }
 
-    private static HarnessProcess Start(UserProject project, string url, ResultsDirectory results, params string[] more) =>
+    private static HarnessProcess Start(
+        UserProject project, string url, ResultsDirectory results, params string[] more) =>
         HarnessProcess.Start([
             "run", "--nodes", url, "--compose", project.Name, "--workload", "a", "--records", "50", "--rate", "50",
             "--warmup", "0s", "--max-lag", "10s", "--no-report", "--results", results.Root, .. more]);
