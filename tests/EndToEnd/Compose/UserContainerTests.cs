@@ -6,8 +6,6 @@ namespace Testbed.Tests.EndToEnd.Compose;
 [DockerLane]
 public sealed class UserContainerTests
 {
-    private const string Routes = "cat /proc/net/route";
-
     [Fact]
     public async Task A_primary_behind_a_balancer_is_found_and_its_faults_are_undone_even_after_the_harness_is_killed()
     {
@@ -21,7 +19,7 @@ public sealed class UserContainerTests
         // As on macOS, the harness may not dial the containers' addresses.
         using var results = new ResultsDirectory();
         await using var whole = Start(project, url, results,
-            "--node-access", "published", "--duration", "4s", "--fault", "kill:leader@1s for 2s");
+            "--node-access", "published", "--duration", "6s", "--fault", "kill:leader@2s for 2s");
         Assert.True(await whole.WaitAsync() == 0, whole.Out + whole.Error);
         var summary = results.Run.ReadSummary()!;
         Assert.Contains(summary.Notes, note => note.Contains($"n1 is {primary} (primary); left", StringComparison.Ordinal));
@@ -31,7 +29,7 @@ public sealed class UserContainerTests
 
         using var abandoned = new ResultsDirectory();
         await using var killed = Start(project, url, abandoned, "--allow-outage", "--duration", "120s",
-            "--fault", "throttle:n0@0s to 0.01", "--fault", "partition:n0|n1@1s", "--fault", "stop:n1@3s");
+            "--fault", "throttle:n0@0s to 0.01", "--fault", "partition:n0|n1@1s", "--fault", "kill:n1@5s");
         await killed.WaitForAsync("throttled after");
         await killed.WaitForAsync("blackhole routes");
         await killed.WaitForAsync("ended with exit code");
@@ -46,7 +44,7 @@ public sealed class UserContainerTests
         Task<string[]> StateAsync() => Task.WhenAll(
             project.InspectAsync("primary", "{{.State.Status}} {{json .HostConfig.RestartPolicy}} {{json .Mounts}}"),
             project.InspectAsync("a-standby", "{{.HostConfig.NanoCpus}} {{.HostConfig.CpuQuota}}"),
-            project.ShellAsync("a-standby", Routes), project.InspectAsync("app", "{{json .State}}"),
+            project.RoutesAsync("a-standby"), project.InspectAsync("app", "{{json .State}}"),
             project.InspectAsync("analytics", "{{json .State}}"), project.InspectAsync("balancer", "{{json .State}}"));
     }
 
@@ -60,7 +58,7 @@ public sealed class UserContainerTests
             await project.AwaitAsync(sentinel, "redis-cli -p 26379 info sentinel | grep slaves=1,sentinels=3");
         }
 
-        var routes = await project.ShellAsync("first", Routes);
+        var routes = await project.RoutesAsync("first");
         var address = await project.InspectAsync("first", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}");
         using var results = new ResultsDirectory();
         await using var harness = Start(project, $"redis://127.0.0.1:{project.Port}", results,
@@ -72,7 +70,7 @@ public sealed class UserContainerTests
         await harness.WaitAsync();
 
         Assert.Contains("the kernel had discarded", harness.Out + harness.Error, StringComparison.Ordinal);
-        Assert.Equal(routes, await project.ShellAsync("first", Routes));
+        Assert.Equal(routes, await project.RoutesAsync("first"));
         Assert.Equal("PONG\n", await project.ShellAsync("second", "redis-cli -h first ping"));
         Assert.Empty(await DockerEngine.LeftOfAsync(results.Run.RunId));
     }

@@ -35,6 +35,9 @@ internal sealed class UserProject(string file) : IAsyncDisposable
     public async Task<string> ShellAsync(string service, string script) =>
         await Tool.MustAsync("docker", ["exec", await ContainerAsync(service), "sh", "-c", script]);
 
+    public async Task<string> RoutesAsync(string service) => await File.ReadAllTextAsync(
+        $"/proc/{await InspectAsync(service, "{{.State.Pid}}")}/net/route", TestContext.Current.CancellationToken);
+
     public Task AwaitAsync(string service, string condition) =>
         ShellAsync(service, $"until {condition}; do sleep 0.2; done");
 
