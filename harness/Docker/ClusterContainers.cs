@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Security.Cryptography;
+using System.Text;
 using Docker.DotNet.Models;
 using Testbed.Harness.Clusters.Containers;
 
@@ -115,6 +116,19 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
         {
             await Removal.ContainerAsync(engine.Client.Containers, id).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Creates a node's data directory in a container, with the given files in it.</summary>
+    public Task PutFilesAsync(string container, IReadOnlyDictionary<string, string> files, int owner)
+    {
+        var data = ContainerLayout.DataDirectory[1..] + "/";
+        var directories = files.Keys.Select(name => data + name).Prepend(data)
+            .SelectMany(path => path.Index().Where(c => c.Item == '/').Select(slash => path[..(slash.Index + 1)]));
+        return PutAsync(container, "/",
+        [
+            .. directories.Distinct().Select(directory => Entry(directory, Anybody, owner: owner)),
+            .. files.Select(file => Entry(data + file.Key, Anybody, Encoding.UTF8.GetBytes(file.Value), owner)),
+        ]);
     }
 
     /// <summary>Extracts files into a directory of a container. The container need not be running.</summary>

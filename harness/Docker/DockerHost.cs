@@ -84,8 +84,14 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     /// True if each node gets a sandbox container. When the link proxy is used, every node of an external store needs a
     /// sandbox, because the harness lists the node's open sockets from inside it.
     /// </summary>
-    private bool HasSandboxes =>
-        !options.System.UsesBundledNode && (!options.System.IsOneProgram || _cluster!.Launch.LinkProxy);
+    private bool HasSandboxes => !options.System.UsesBundledNode && (!FitsOneContainer || _cluster!.Launch.LinkProxy);
+
+    /// <summary>An official image may lack the <c>cat</c> that a sandbox runs, so files alone get it none.</summary>
+    private bool FitsOneContainer =>
+        options.System.IsOfficialImage ? !options.System.HasHelperPrograms : options.System.IsOneProgram;
+
+    /// <summary>The name of the nodes' image, or null if the harness builds it.</summary>
+    private string? GivenImage => options.NodeImage ?? options.System.Image;
 
     public IEnumerable<FaultProvider> Faults(Cluster cluster) => new ContainerFaults(this, cluster).Providers;
 
@@ -108,9 +114,17 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
         ContainerFaults.RequireLimits(engine.Info, options);
         LocalData.Require(engine, options, launch);
-        return (options.NodeImage ?? options.System.Image) is { } given
-            ? await NodeImage.GivenAsync(engine, given).ConfigureAwait(false)
-            : (object)NodeImage.RunnableIn(engine, Files);
+        RequireLoopback(engine);
+        if (GivenImage is null)
+        {
+            NodeImage.RunnableIn(engine, Files);
+        }
+        else if (!options.System.PullsImage)
+        {
+            await NodeImage.GivenAsync(engine, GivenImage).ConfigureAwait(false);
+        }
+
+        return true;
     });
 
     public Task<ClusterSite> OpenAsync(Cluster cluster, Launch launch, CancellationToken cancel) =>
@@ -121,6 +135,12 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             var containers = _containers = new ClusterContainers(
                 await Engine.ConnectAsync(cancel).ConfigureAwait(false), options);
             ContainerFaults.RequireLimits(Engine.Info, options);
+            RequireLoopback(Engine);
+            if (options.System.PullsImage)
+            {
+                await new ImagePull(GivenImage!, options.Progress).EnsureAsync(Engine, cancel).ConfigureAwait(false);
+            }
+
             _network = await DockerNetwork.CreateAsync(Engine, containers.Name, containers.Labels, cancel)
                 .ConfigureAwait(false);
             if (_network.HidesRoute)
@@ -177,7 +197,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
                     ClientAddress = doors[node], DataHere = _local?.DirectoryOf(node), Places = inside,
                 })])
             {
-                Places = _access.Publishes ? [.. inside.Select(Published)] : inside,
+                Places = [.. inside.Select(SeenFromHarness)],
                 Links = _links,
                 Packets = !launch.PacketQueue ? null : await ContainerQueue.CreateAsync(
                     containers,
@@ -251,8 +271,19 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         }
     }
 
+    /// <summary>Keeps official images off the network, because some of their peer ports take no password.</summary>
+    private void RequireLoopback(Engine engine)
+    {
+        var publishes = options.NodeAccess != "direct" && engine.OwnContainer is null;
+        if (options.System.IsOfficialImage && publishes && EngineAddress.Listen(engine.PublishedHost).Length == 0)
+        {
+            throw new ClusterStartException(
+                $"a remote Docker engine would publish {options.System.Name} on all its interfaces; run the harness on the engine's machine");
+        }
+    }
+
     private Task<NodeImage> FindImageAsync(CancellationToken cancel) =>
-        (options.NodeImage ?? options.System.Image) is { } given
+        GivenImage is { } given
             ? NodeImage.GivenAsync(Engine, given)
             : NodeImage.EnsureAsync(
                 Engine, Files, options.System.UsesBundledNode ? NodeImage.Repository : "testbed-" + options.System.Name,
@@ -279,7 +310,12 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         plan.Entrypoint = [File.Exists(words[0]) ? Path.GetFileName(words[0]) : words[0], .. words.Skip(1)];
 
         // Images built by the harness have no named users and run under a fixed unprivileged user id.
-        plan.User = (options.NodeImage ?? options.System.Image) is null ? plan.User : options.System.User ?? plan.User;
+        plan.User = GivenImage is null ? plan.User : options.System.User ?? plan.User;
+        if (options.System.IsOfficialImage)
+        {
+            plan.WorkingDir = DataDirectory;
+        }
+
         _local?.Share(plan, node.Node);
         if (!options.System.UsesBundledNode)
         {
@@ -292,16 +328,21 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         return plan;
     }
 
-    private NodePlace Published(NodePlace place, int node)
+    private NodePlace SeenFromHarness(NodePlace place, int node)
     {
         var inside = place with { RunInContainer = command => RunBesideAsync(_launches[node]!, command) };
-        return inside.Through(_access!.WayTo, ContainerAccess.DialTime);
+        var seen = _access!.Publishes ? inside.Through(_access.WayTo, ContainerAccess.DialTime) : place;
+        return options.System.IsOfficialImage
+            ? seen with { RunInContainer = inside.RunInContainer, DataDirectory = DataDirectory } : seen;
     }
 
     private Task<ProgramResult> RunBesideAsync(NodeLaunch node, IReadOnlyList<string> command)
     {
         var plan = PlanOf(node, node.Name + "-setup", command);
         plan.HostConfig!.NetworkMode = "container:" + ContainerOf(node.Node);
+
+        // A sandbox also shares the node's data, and keeps its network while the node is down.
+        _sandboxes[node.Node]?.Join(plan);
         return StartingAsync(() => _containers!.RunAsync(plan, options.System.StartTimeout));
     }
 
@@ -333,11 +374,10 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         }
 
         var id = await CreateServerAsync(node, plan).ConfigureAwait(false);
-        if (command.Program is not null && _local is null)
+        if (command.Program is not null && (_local is null || node.Recipe.Files.Count > 0))
         {
             // In the store's own image, the data directory may be missing or belong to another user.
-            var data = ClusterContainers.Entry(DataDirectory[1..] + "/", ClusterContainers.Anybody);
-            await _containers!.PutAsync(id, "/", [data]).ConfigureAwait(false);
+            await _containers!.PutFilesAsync(id, node.Recipe.Files, _local?.Owner ?? UserId).ConfigureAwait(false);
         }
 
         return id;

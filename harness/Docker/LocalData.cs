@@ -32,6 +32,9 @@ internal sealed class LocalData : IDisposable
     private readonly string _launchers = Directory.CreateTempSubdirectory("testbed-").FullName;
     private readonly Reaper? _reaper;
 
+    // Replaces /etc/passwd in an official image, because initdb refuses a user without a name.
+    private readonly string? _users;
+
     public LocalData(Engine engine, ClusterOptions options, Launch launch)
     {
         (_engine, _watches, _data) = (engine, launch.Watches, Path.GetFullPath(options.DataDirectory));
@@ -39,6 +42,11 @@ internal sealed class LocalData : IDisposable
         DataDirectories.Make(_launchers);
         Linux.SetMode(_data, OwnerOnly);
         _reaper = Reaper.Start(_data, ownDirectory: _launchers);
+        if (options.System.IsOfficialImage && Linux.Stat(_data) is { } own)
+        {
+            _users = Path.Combine(_launchers, "passwd");
+            File.WriteAllText(_users, FormattableString.Invariant($"testbed:x:{own.User}:{own.Group}::/tmp:/bin/sh\n"));
+        }
     }
 
     /// <param name="network">The cluster's network, or null if it does not exist yet.</param>
@@ -71,6 +79,10 @@ internal sealed class LocalData : IDisposable
         if (Linux.Stat(_data) is { User: not 0 } own)
         {
             plan.User = FormattableString.Invariant($"{own.User}:{own.Group}");
+            if (_users is not null)
+            {
+                plan.HostConfig.Mounts.Add(new() { Type = "bind", Source = _users, Target = "/etc/passwd", ReadOnly = true });
+            }
         }
     }
 

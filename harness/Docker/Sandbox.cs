@@ -1,8 +1,5 @@
-using System.Text;
 using Docker.DotNet.Models;
-using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Links;
-using static Testbed.Harness.Clusters.Docker.ClusterContainers;
 
 namespace Testbed.Harness.Clusters.Docker;
 
@@ -32,15 +29,7 @@ internal sealed class Sandbox(
     /// </summary>
     public async Task PrepareAsync(int owner)
     {
-        var data = ContainerLayout.DataDirectory[1..] + "/";
-        var directories = node.Recipe.Files.Keys.Select(name => data + name).Prepend(data)
-            .SelectMany(path => path.Index().Where(c => c.Item == '/').Select(slash => path[..(slash.Index + 1)]));
-        await containers.PutAsync(holder.Id, "/",
-        [
-            .. directories.Distinct().Select(directory => Entry(directory, Anybody, owner: owner)),
-            .. node.Recipe.Files.Select(file =>
-                Entry(data + file.Key, Anybody, Encoding.UTF8.GetBytes(file.Value), owner)),
-        ]).ConfigureAwait(false);
+        await containers.PutFilesAsync(holder.Id, node.Recipe.Files, owner).ConfigureAwait(false);
         foreach (var command in node.Recipe.Prepare)
         {
             var step = await containers.RunAsync(Join(plan(node.Name, command)), options.System.StartTimeout)

@@ -39,7 +39,7 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
         foreach (IGrouping<string, RunData> store in all.GroupBy(r => r.Manifest.Strategy))
         {
             Differ(cautions, [.. store], $"program of {store.First().Manifest.SystemFacts.Title}", r =>
-                $"{r.Manifest.ClusterFacts.GetValueOrDefault("program")} "
+                $"{ProgramOf(r)} "
                 + $"({RunWords.Version(r.Manifest) ?? "version not known"})");
         }
 
@@ -88,5 +88,12 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
             cautions.Add($"{baseline.Count} baseline and {candidate.Count} candidate runs: only the first "
                 + $"{Math.Min(baseline.Count, candidate.Count)} are paired");
         }
+    }
+
+    /// <summary>Returns the path of an external store's program, or the name of its image.</summary>
+    private static string? ProgramOf(RunData run)
+    {
+        bool isImage = run.Manifest.SystemFacts.HidesStored && run.Manifest.ClusterFacts.ContainsKey("image");
+        return run.Manifest.ClusterFacts.GetValueOrDefault(isImage ? "image" : "program");
     }
 }

@@ -37,6 +37,7 @@ internal static class CompareCommand
                 ("--systems A,B", "Stores to compare; the first is the baseline."),
                 ("--side \"ecc code=5,1\"", "Another store or URL, with its own options."),
                 ("--node-programs OLD,NEW", "Two builds of one store."),
+                ("--image-tags 16,17", "Two versions of one store's image."),
                 ("--vary rate=500,1000", "Repeats the comparison for each value."),
                 ("--workload b", "YCSB workload a to f, or a property file."),
                 ("--kill N", "Also compares what killing N nodes does."),

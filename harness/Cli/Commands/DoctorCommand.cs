@@ -19,7 +19,10 @@ internal static class DoctorCommand
     private const long EnoughMemory = 2L << 30;
 
     private static readonly Flag[] OfStore =
-        [Flags.Nodes, Flags.ClientSetting, Flags.Level, Flags.BasePort, Flags.NodeProgram, Flags.NodeImage];
+        [
+            Flags.Nodes, Flags.ClientSetting, Flags.Level, Flags.BasePort, Flags.NodeProgram, Flags.NodeImage,
+            Flags.ImageTag,
+        ];
 
     public static CliCommand Create(CliContext context) => new CliCommand(
         "doctor",

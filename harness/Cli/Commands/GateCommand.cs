@@ -16,6 +16,7 @@ internal static class GateCommand
             + "Runs both until the result is conclusive or the budget ends. Exit code 1 means a regression or a missed threshold.",
             "harness gate --system mystore.json --baseline git:origin/main",
             "harness gate --system etcd --nodes 3 --baseline old/etcd --candidate new/etcd",
+            "harness gate --system postgres --baseline postgres:16 --candidate postgres:17",
             "harness gate --baseline git:origin/main",
             "harness gate --baseline main/testbed-node --candidate pr/testbed-node --system raft")
         {

@@ -68,6 +68,6 @@ internal static class SystemsCommand
 
     private static async Task<string> StandingAsync(SystemDescription system, CancellationToken cancel) =>
         system.UsesBundledNode ? "built in"
-        : system.Missing is { } missing ? "no: " + missing
+        : system.Missing is { } missing ? "no: " + OfficialImages.Offer(system, missing)
         : await system.VersionAsync(cancel).ConfigureAwait(false) is { Length: > 0 } version ? version : "yes";
 }

@@ -62,20 +62,17 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
         await FindAsync(engine, name).ConfigureAwait(false)
             ?? throw new ClusterStartException($"Docker image '{name}' not found; build or pull it first");
 
-    /// <summary>
-    /// Appends <c>:latest</c> if the name has no tag. A colon before the last slash belongs to the registry's port.
-    /// </summary>
-    public static string Whole(string name) =>
-        name.LastIndexOf(':') > name.LastIndexOf('/') ? name : name + ":latest";
+    /// <summary>Appends <c>:latest</c> if the name has no tag.</summary>
+    public static string Whole(string name) => ImageName.Split(name).Tag is null ? name + ":latest" : name;
 
     public Task TagAsync(Engine engine, string further)
     {
-        var (tag, colon) = (Whole(further), Whole(further).LastIndexOf(':'));
+        var (repository, tag) = ImageName.Split(Whole(further));
         return Engine.CallAsync(c => engine.Client.Images.TagImageAsync(
-            Name, new ImageTagParameters { RepositoryName = tag[..colon], Tag = tag[(colon + 1)..] }, c));
+            Name, new ImageTagParameters { RepositoryName = repository, Tag = tag! }, c));
     }
 
-    private static async Task<NodeImage?> FindAsync(Engine engine, string name)
+    public static async Task<NodeImage?> FindAsync(Engine engine, string name)
     {
         try
         {

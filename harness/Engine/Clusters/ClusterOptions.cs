@@ -113,6 +113,9 @@ internal sealed record ClusterOptions
     /// <summary>Receives progress messages while the cluster starts.</summary>
     public Action<string> Tell { get; init; } = _ => { };
 
+    /// <summary>Receives the progress of long steps, such as a download, which is shown by default.</summary>
+    public Action<string> Progress { get; init; } = _ => { };
+
     /// <summary>Receives warnings that do not affect the result, such as leftover containers.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 }

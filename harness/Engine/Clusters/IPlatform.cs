@@ -7,4 +7,7 @@ namespace Testbed.Harness.Clusters;
 internal interface IPlatform
 {
     internal INodeHost CreateHost(ClusterOptions options);
+
+    /// <summary>Downloads an image unless it is present. Throws <see cref="ClusterStartException"/>.</summary>
+    internal Task PullAsync(string image, Action<string> progress, CancellationToken cancel) => Task.CompletedTask;
 }

@@ -4,6 +4,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.External;
 using Testbed.Injectors;
 using Testbed.Operations;
 
@@ -45,6 +46,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         {
             LogDirectory = Path.Combine(directory, "logs"), DataDirectory = Path.Combine(directory, "data"),
             Certificates = run.Certificates, Owner = "doctor", Warn = text => _crash ??= text,
+            Progress = text => Say(Severity.Info, text),
         };
         try
         {
@@ -133,7 +135,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         }
 
         var isImage = image is not null && run.Kind != ClusterKind.Process;
-        Require(isImage ? null : Store.Missing);
+        Require(!isImage && Store.Missing is { } missing ? OfficialImages.Offer(Store, missing) : null);
         Say(Severity.Ok, isImage ? "in the image " + image
             : Store.Program is not { Length: > 0 } program ? "found"
             : program + (await Store.VersionAsync(cancel).ConfigureAwait(false) is { } version ? $" ({version})" : ""));

@@ -6,6 +6,7 @@ using Testbed.Harness.Load;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Slices;
 using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.External;
 using Testbed.Results;
 using Testbed.Workloads;
 
@@ -177,7 +178,10 @@ internal class LoadSource : IAsyncDisposable
         Settings = KnownSystems.Options.Where(option => options.Settings.Said(option) is not null)
             .ToDictionary(option => option.Key, option => options.Settings.Said(option)!),
         Client = client,
-        ClientSettings = options.ClientSettings,
+
+        // A generator cannot know the password that this process has generated.
+        ClientSettings = options.System is ExternalSystem { IsOfficialImage: true } store
+            ? store.CommonClientSettings : options.ClientSettings,
         Further = cluster.FurtherAddresses,
         Workload = workload,
         Load = load,

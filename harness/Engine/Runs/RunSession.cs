@@ -166,6 +166,7 @@ internal sealed class RunSession(
             DataDirectory = directory.In("data"),
             Owner = directory.RunId,
             Tell = view.Detail,
+            Progress = view.Note,
             Warn = view.Note,
             Time = clock.Time,
             Host = host,

@@ -62,6 +62,18 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
     /// <summary>Continues in the directory of an earlier series.</summary>
     public void Resume(string directory) => _directory = directory;
 
+    /// <summary>Pulls the runs' images ahead, so that no download spends the budget or disturbs a run.</summary>
+    public async Task PullImagesAsync(IEnumerable<RunOptions> runs)
+    {
+        foreach (var run in runs)
+        {
+            if (run.System.PullsImage && run.Platform is { } platform)
+            {
+                await platform.PullAsync(run.NodeImage ?? run.System.Image!, View.Note, Cancel).ConfigureAwait(false);
+            }
+        }
+    }
+
     /// <summary>
     /// Sets the time budget and restarts the clock, so that builds and other preparation do not count.
     /// </summary>

@@ -37,7 +37,7 @@ internal sealed record NodePlace
     /// <summary>The node's extra ports, keyed by their names in the store description.</summary>
     public IReadOnlyDictionary<string, int> Ports { get; init; } = new Dictionary<string, int>();
 
-    /// <summary>The node's data directory. Empty if it is not on this machine.</summary>
+    /// <summary>The node's data directory. Empty if probe commands cannot reach it.</summary>
     public string DataDirectory { get; init; } = "";
 
     /// <summary>

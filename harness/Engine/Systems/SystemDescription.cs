@@ -166,6 +166,18 @@ internal abstract class SystemDescription
     /// <summary>The container image for nodes. If null, an image is built from the program.</summary>
     public virtual string? Image => null;
 
+    /// <summary>True if Docker pulls the image when it does not have it.</summary>
+    public virtual bool PullsImage => false;
+
+    /// <summary>
+    /// True if the store runs from its official image. It then needs no program on this machine, has a generated
+    /// password, and is published only on loopback.
+    /// </summary>
+    public virtual bool IsOfficialImage => false;
+
+    /// <summary>True if a node needs prepare steps, sidecars or a shell.</summary>
+    public virtual bool HasHelperPrograms => false;
+
     /// <summary>
     /// Removes the store description's secrets from text. Apply this to everything that is displayed or saved.
     /// </summary>

@@ -36,16 +36,6 @@ public sealed class SurroundingsTests : IDisposable
         Assert.Empty(creators.Intersect(postmasters));
     }
 
-    [Fact]
-    public async Task PostgreSQL_in_containers_is_refused_before_anything_starts()
-    {
-        StoreContractTests.Require("postgres");
-        var (exitCode, _, error) = await HarnessProcess.RunAsync([.. Run, "--system", "postgres", "--cluster", "docker"]);
-
-        Assert.Equal(64, exitCode);
-        Assert.Contains("only loopback clients", error, StringComparison.Ordinal);
-    }
-
     /// <summary>Older versions refuse nobody their status, so the probe asks for a page that none has.</summary>
     [Fact]
     public async Task The_leader_of_an_etcd_that_refuses_its_status_is_found_by_the_fallback()

@@ -42,7 +42,7 @@ internal sealed record ResolvedCluster(
     public static ResolvedCluster Of(RunSpec spec)
     {
         var program = spec.Get(Flags.NodeProgram) ?? spec.Get(Flags.UpgradeFrom);
-        var system = spec.Get(Flags.Strategy).WithProgram(program).WithClient(spec.Get(Flags.ClientSetting));
+        var system = ImageChoice.SystemOf(spec).WithProgram(program).WithClient(spec.Get(Flags.ClientSetting));
         PasswordFilter.Learn((system as ExternalSystem)?.File.Secrets.Certain ?? []);
         var named = spec.Get(Flags.Nodes);
         var code = spec.Find(Flags.Code);

@@ -3,6 +3,7 @@ using Testbed.Faults;
 using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Runs.Upgrades;
+using Testbed.Harness.Systems.External;
 using Testbed.Results;
 using Testbed.Workloads;
 
@@ -40,7 +41,7 @@ internal sealed record PreparedRun(
         }
         else if ((options.NodeImage ?? options.System.Image) is null && options.System.Missing is { } missing)
         {
-            throw new Clusters.ClusterStartException(missing);
+            throw new Clusters.ClusterStartException(OfficialImages.Offer(options.System, missing));
         }
 
         await BuildFormats.RequireAsync(options, cancel).ConfigureAwait(false);

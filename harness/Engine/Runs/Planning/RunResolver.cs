@@ -92,6 +92,11 @@ internal static class RunResolver
     /// <summary>Resolves and validates only the options needed to start the cluster.</summary>
     public static RunOptions ResolveCluster(RunSpec spec, RunContext context)
     {
+        if (spec.Has(Flags.ImageTag) && !spec.Has(Flags.Cluster))
+        {
+            spec = spec.Derive(Flags.Cluster, ClusterKind.Docker);
+        }
+
         var system = spec.Get(Flags.Strategy);
         var kind = spec.Get(Flags.Cluster);
 

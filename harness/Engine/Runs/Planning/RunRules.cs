@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
@@ -132,10 +133,7 @@ internal static class RunRules
         ThrowIf(run.NodeCpus is < 0.01 or > 1024, "--node-cpus must be between 0.01 and 1024", Flags.NodeCpus);
         ThrowIf(system.MaxNodes == 0,
             $"the store description of {name} has no \"start\", so it cannot run in a container; omit --cluster", Flags.Cluster);
-
-        // The bundled postgres configuration has no superuser password, so it must not be exposed to a network. It does
-        // not set "containers" to false, because existing store descriptions would inherit that.
-        ThrowIf(system is { Name: "postgres", SourceFile: null } or { RunsInContainers: false },
+        ThrowIf(!system.RunsInContainers && !OfficialImages.Has(system),
             $"the configuration of {name} accepts only loopback clients, so it cannot run in a container; omit --cluster",
             Flags.Cluster);
         ThrowIf(kind == ClusterKind.Kubernetes && !system.IsOneProgram,

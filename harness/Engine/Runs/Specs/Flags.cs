@@ -113,6 +113,9 @@ internal static class Flags
     public static readonly Flag<string?> NodeImage = Maybe(OfContainers, "--node-image", Forms.Text("IMAGE"),
         "Container image for the nodes.", text: "built from the node program");
 
+    public static readonly Flag<string?> ImageTag = Maybe(OfContainers, "--image-tag", ImageChoice.Form,
+        "Pulls and runs this version of the store's image, such as 16 or postgres:16. Implies --cluster docker.");
+
     public static readonly Flag<string?> Certificates = Maybe(OfContainers, "--certificates",
         Forms.AbsolutePath("DIR"),
         "Certificate directory for connecting to a running cluster over TLS (built-in stores only). "

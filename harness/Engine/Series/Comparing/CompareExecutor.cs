@@ -38,6 +38,7 @@ internal static class CompareExecutor
                 summary => Held(summary, options.Run.Thresholds), rules, view.Painter));
         }
 
+        await series.PullImagesAsync(options.Cells.SelectMany(cell => cell)).ConfigureAwait(false);
         await using var records = new SeriesRecords([.. options.Cells.SelectMany(cell => cell)], series);
         options = options.WithEachRun(records.Supply);
         if (options.Rounds is { } rounds)

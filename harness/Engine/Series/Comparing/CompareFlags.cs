@@ -52,6 +52,10 @@ internal static class CompareFlags
         "Runs these two builds of the node program, interleaved.")
     { Default = [] };
 
+    public static readonly Flag<IReadOnlyList<string>> ImageTags = new(
+        "--image-tags", ImageChoice.Form.List("A,B"), "Runs these versions of one store's image in Docker, such as 16,17.")
+    { Default = [] };
+
     public static readonly Flag<int> Repeat = new(
         "--repeat", Forms.Number(1, 100),
         "Full runs per store, instead of short rounds; use 4 for verdicts. Sweeps default to 1.")
@@ -82,7 +86,7 @@ internal static class CompareFlags
         + $"against what the design predicts; with {Sweep.Defaults} by default.")
     { Default = [], Section = Flags.OfWorkload };
 
-    public static Flag[] All => [Systems, Sides, Vary, Programs, Repeat, Budget, Soak, FailOn, Force];
+    public static Flag[] All => [Systems, Sides, Vary, Programs, ImageTags, Repeat, Budget, Soak, FailOn, Force];
 
     private static VariedOption MainOptionOf(string side) =>
         new(StoreUrl.IsConnectionString(side.Trim().Split(' ')[0]) ? Flags.Nodes : Flags.Strategy);

@@ -79,7 +79,8 @@ internal sealed record CompareOptions
 
     /// <summary>Returns true if the spec asks for new runs.</summary>
     public static bool MakesRuns(RunSpec spec) =>
-        new Flag[] { CompareFlags.Systems, CompareFlags.Sides, CompareFlags.Programs, CompareFlags.Vary }.Any(spec.Has);
+        new Flag[] { CompareFlags.Systems, CompareFlags.Sides, CompareFlags.Programs, CompareFlags.Vary }.Any(spec.Has)
+        || spec.Has(CompareFlags.ImageTags);
 
     /// <summary>
     /// Creates the options for comparing finished runs. --label, --fail-fast and --no-report have no effect here, but
@@ -201,6 +202,14 @@ internal sealed record CompareOptions
             : spec.Get(CompareFlags.Systems);
         List<Variant> sides =
             [.. systems.Select(system => Variant.Of(Flags.Strategy, system)), .. spec.Get(CompareFlags.Sides)];
+        if (spec.Get(CompareFlags.ImageTags) is { Count: > 0 } tags)
+        {
+            ThrowIf(sides.Count != 1 || tags.Count < 2,
+                "--image-tags needs one store and two tags, as in: --systems postgres --image-tags 16,17", CompareFlags.ImageTags);
+            ThrowIf(spec.IsMeant(Flags.ImageTag), "--image-tags names both images; omit --image-tag", Flags.ImageTag);
+            return [.. tags.Select(sides[0].WithImageTag)];
+        }
+
         return spec.Has(CompareFlags.Programs) && sides is [var one] ? [one, one] : sides;
     }
 

@@ -110,6 +110,14 @@ internal sealed partial record Variant(
         return new Variant(text, [(new VariedOption(flag), text)], RunSpec.Empty.With(flag, value, null), null);
     }
 
+    /// <summary>Returns this side with a version of its store's image, after which it is named.</summary>
+    public Variant WithImageTag(string tag) => this with
+    {
+        Settings = [.. Settings, (new VariedOption(Flags.ImageTag), tag)],
+        Spec = Spec.With(Flags.ImageTag, tag, null),
+        Name = ImageChoice.IsTaggedName(tag) ? tag.Split('/')[^1] : $"{Spec.Get(Flags.Strategy).Name}:{tag}",
+    };
+
     /// <summary>Applies this variant's options, except <c>--strategy</c>, on top of a run spec.</summary>
     public RunSpec Over(RunSpec lower) => Spec.Without(Flags.Strategy).Over(lower.Without(
         [.. Settings.Select(setting => setting.Option.Flag).Where(flag => !flag.AddsUp)]));

@@ -24,7 +24,10 @@ internal static class GateExecutor
         var view = host.View;
         var directory = series.DirectoryPath;
         await using Builds builds = options.Run.System is ExternalSystem store
-            ? new StoreBuilds(store, Environment.CurrentDirectory, directory, view.Note) { Force = options.Force }
+            ? new StoreBuilds(store, Environment.CurrentDirectory, directory, view.Note)
+            {
+                Force = options.Force, AreImages = options.ComparesImages,
+            }
             : new NodeBuilds(Environment.CurrentDirectory, Path.Combine(UserDirectories.Cache, "nodes"), view.Note);
         var findings = !options.AsksForRuns && await builds
             .FindSameAsync(options.Baseline, options.Candidate, host.Cancel).ConfigureAwait(false) is { } same
@@ -99,6 +102,7 @@ internal static class GateExecutor
             NodeBuild.RequireSameKind(baseline.Program, candidate.Program);
         }
 
+        await series.PullImagesAsync([options.RunOf(baseline), options.RunOf(candidate)]).ConfigureAwait(false);
         series.StartBudget(options.BudgetNanos);
         var findings = Begin(options, baseline, candidate);
         findings = isBuiltIn ? await CountAsync(findings, options, series).ConfigureAwait(false)

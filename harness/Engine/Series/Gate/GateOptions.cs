@@ -14,10 +14,10 @@ internal sealed record GateOptions
     /// <summary>The idle time before the final read. It is short because nothing is measured then.</summary>
     private const long QuietNanos = 200_000_000;
 
-    /// <summary>Path of a node program, or <c>git:REF</c>.</summary>
+    /// <summary>Path of a node program, an image, or <c>git:REF</c>.</summary>
     public required string Baseline { get; init; }
 
-    /// <summary>Path of a node program, <c>git:REF</c>, or null for the current work tree.</summary>
+    /// <summary>Path of a node program, an image, <c>git:REF</c>, or null for the current work tree.</summary>
     public string? Candidate { get; init; }
 
     /// <summary>The time budget for comparing cost counters and executing runs. It excludes build time.</summary>
@@ -36,6 +36,8 @@ internal sealed record GateOptions
 
     /// <summary>The template for each run. The gate sets the program, seed and directory.</summary>
     public required RunOptions Run { get; init; }
+
+    public bool ComparesImages => Run.Spec.Has(Flags.ImageTag);
 
     /// <summary>An optional file to which the result is appended as Markdown.</summary>
     public string? SummaryFile { get; init; }
@@ -77,18 +79,13 @@ internal sealed record GateOptions
         {
             UsageException.ThrowIf(store.MaxNodes == 0,
                 $"gate compares two node programs, but the description of {store.Name} has no start command", Flags.Strategy);
-            CheckSide(store, baseline, GateFlags.Baseline, context);
-            CheckSide(store, spec.Get(GateFlags.Candidate), GateFlags.Candidate, context);
+            spec = WithSides(spec, store, baseline, context);
             var counter = spec.Get(GateFlags.Allow).Select(rise => rise.Name)
                 .FirstOrDefault(CostComparison.Names.Contains);
             UsageException.ThrowIf(counter is not null,
                 $"--allow {counter}: only the built-in stores have counters; use runs=N%", GateFlags.Allow);
             UsageException.ThrowIf(spec.Has(GateFlags.Slow) || spec.Has(GateFlags.Chatter),
                 "--test-slow and --test-chatter are for the built-in stores");
-
-            // The program in the store description need not exist, because each run uses the baseline or candidate
-            // build.
-            spec = spec.Derive(Flags.NodeProgram, "{baseline or candidate}");
         }
 
         var defaults = Defaults;
@@ -125,6 +122,10 @@ internal sealed record GateOptions
         };
     }
 
+    /// <summary>Returns the template for the runs of the side with this program or image.</summary>
+    public RunOptions RunOf(GateBuild side) =>
+        Run.With(Run.Spec.With(ComparesImages ? Flags.ImageTag : Flags.NodeProgram, side.Program));
+
     public RoundPlan RoundsOf(RunOptions baseline, RunOptions candidate) =>
         new([baseline, candidate], ["the baseline", "the candidate"])
         {
@@ -149,6 +150,27 @@ internal sealed record GateOptions
         return Run.System is ExternalSystem { File.Client.Program.Length: > 0 } ? 4 : 16;
     }
 
+    /// <summary>Validates the sides of an external store, and sets the option in which their runs differ.</summary>
+    private static RunSpec WithSides(RunSpec spec, ExternalSystem store, string baseline, RunContext context)
+    {
+        var candidate = spec.Get(GateFlags.Candidate);
+        UsageException.ThrowIf(IsImage(baseline, context) != IsImage(candidate, context),
+            "an image can be compared only with another image; give both --baseline and --candidate as NAME:TAG");
+        if (IsImage(baseline, context))
+        {
+            return spec.With(Flags.ImageTag, baseline);
+        }
+
+        CheckSide(store, baseline, GateFlags.Baseline, context);
+        CheckSide(store, candidate, GateFlags.Candidate, context);
+
+        // The program in the store description need not exist, because each run uses the baseline or candidate build.
+        return spec.Derive(Flags.NodeProgram, "{baseline or candidate}");
+    }
+
+    private static bool IsImage(string? side, RunContext context) => !Builds.IsToBeBuilt(side)
+        && ImageChoice.IsTaggedName(side!) && !Path.Exists(Path.Combine(context.DirectoryPath, side!));
+
     private static void CheckSide(ExternalSystem store, string? side, Flag flag, RunContext context)
     {
         UsageException.ThrowIf(Builds.IsToBeBuilt(side) && store.File.Build is null,
@@ -165,11 +187,11 @@ internal static class GateFlags
     private const string Off = "off";
 
     public static readonly Flag<string?> Baseline = new(
-        "--baseline", Forms.Text("PATH|git:REF")!,
-        "Node program to compare against, or a commit to build; an external store needs \"build\" in its description.");
+        "--baseline", Forms.Text("PATH|git:REF|IMAGE:TAG")!,
+        "Node program or Docker image to compare against, or a commit to build, for which an external store needs \"build\" in its description.");
 
     public static readonly Flag<string?> Candidate =
-        new("--candidate", Baseline.Typed, "Node program to test.") { DefaultText = "built from the work tree" };
+        new("--candidate", Baseline.Typed, "Node program or image to test.") { DefaultText = "built from the work tree" };
 
     public static readonly Flag<bool> Force =
         new("--force", Forms.Switch, "Compares builds even if they were compiled differently, or share a changed file through {here}.");

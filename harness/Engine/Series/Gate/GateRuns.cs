@@ -115,8 +115,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
 
     private RunOptions RunOf(int side, int round)
     {
-        var program = side == 0 ? gate.Baseline.Program : gate.Candidate.Program;
-        var spec = options.Run.Spec.With(Flags.NodeProgram, program)
+        var spec = options.RunOf(side == 0 ? gate.Baseline : gate.Candidate).Spec
             .With(Flags.MaxLag, _lag.Nanos, options.Run.Spec.OriginOf(Flags.MaxLag));
         var context = options.Run.Context with { TestArguments = side == 0 ? [] : options.TestCandidate };
         return new RunOptions(spec, context)

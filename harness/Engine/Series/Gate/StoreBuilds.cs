@@ -20,6 +20,9 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
     /// <summary>Whether to proceed even if a file shared by both builds differs between the two commits.</summary>
     public bool Force { get; init; }
 
+    /// <summary>True if both sides are the names of images.</summary>
+    public bool AreImages { get; init; }
+
     /// <summary>
     /// Returns the paths under <c>{here}</c> that are used to start the nodes, excluding the node program.
     /// </summary>
@@ -61,7 +64,8 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
     protected override Task<SourceTree> TreeAsync(CancellationToken cancel) =>
         SourceTree.OfStoreAsync([system.File.Here, directory], cancel);
 
-    protected override GateBuild Existing(string text) => new(text, ProgramAt(system, text, directory), "");
+    protected override GateBuild Existing(string text) =>
+        new(text, AreImages ? text : ProgramAt(system, text, directory), "");
 
     protected override async Task<IReadOnlyList<GateBuild>> BuildAsync(
         SourceTree tree, IReadOnlyList<Source> sources, GateBuild? given, CancellationToken cancel)

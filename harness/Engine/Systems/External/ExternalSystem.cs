@@ -71,7 +71,9 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override long? MaxFailoverNanos => file.MaxFailover * 1_000_000_000L;
 
-    public override bool RunsInContainers => file.Containers;
+    // The bundled postgres trusts its clients. Its file does not set "containers", because users' would inherit that.
+    public override bool RunsInContainers =>
+        file.Containers && file is not { Name: "postgres", Path: null, IsOfficialImage: false };
 
     public override bool NeedsBootstrap => Start.Bootstrap is not null;
 
@@ -84,9 +86,10 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         _ => 1,
     };
 
-    public override bool IsOneProgram =>
-        Start.Sections.Sum(each => each.Files.Count + each.Prepare.Count) + Start.Sidecars.Count == 0
-        && Start.Shell is null;
+    public override bool IsOneProgram => !HasHelperPrograms && Start.Sections.All(each => each.Files.Count == 0);
+
+    public override bool HasHelperPrograms =>
+        Start.Sections.Any(each => each.Prepare.Count > 0) || Start.Sidecars.Count > 0 || Start.Shell is not null;
 
     public override bool IsEmbedded => file.Client.IsEmbedded;
 
@@ -110,6 +113,15 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         : new NodeValues(file, "", []).Command([file.Start.Program])[0];
 
     public override string? Image => file.Image;
+
+    public override bool PullsImage => file.PullsImage;
+
+    public override bool IsOfficialImage => file.IsOfficialImage;
+
+    /// <summary>The client's settings that do not depend on the nodes, such as its login.</summary>
+    public IReadOnlyDictionary<string, string> CommonClientSettings => file.Client.Settings
+        .Where(each => Values([]).Covers([each.Value]))
+        .ToDictionary(each => each.Key, each => Values([]).Expand(each.Value));
 
     public override IReadOnlyList<string> MorePorts => Placeholders.Ports(file.Texts);
 

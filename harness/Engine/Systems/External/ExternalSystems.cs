@@ -44,6 +44,9 @@ internal static class ExternalSystems
     /// </summary>
     public static string? TextOf(string name) => Read(Prefix + name);
 
+    /// <summary>Returns the keys that differ in a store's official image, or null if it has none.</summary>
+    public static string? ImageTextOf(string name) => Read("image." + name);
+
     /// <summary>Returns the contents of an example file, or null if there is none with this name.</summary>
     public static string? ExampleOf(string name) => Read(ExamplePrefix + name);
 

@@ -10,6 +10,8 @@ namespace Testbed.Harness.Systems.External;
 internal sealed class NodeValues
 {
     private readonly SystemFile _file;
+    private readonly IReadOnlyList<NodePlace> _places;
+    private readonly int _node;
     private readonly Dictionary<string, string> _values;
     private readonly Dictionary<string, string[]> _lists;
 
@@ -18,6 +20,8 @@ internal sealed class NodeValues
         ulong seed = 0)
     {
         _file = file;
+        _places = places;
+        _node = node;
         if (places.ElementAtOrDefault(node) is { IsAddressOnly: false })
         {
             UnsetVariables = [.. file.Start.Environment.Where(each => each.Value is null).Select(each => each.Key)];
@@ -118,8 +122,28 @@ internal sealed class NodeValues
     ];
 
     /// <summary>Expands a command and resolves its program to a full path if possible.</summary>
-    public IReadOnlyList<string> Command(IEnumerable<string> words) =>
-        Expand(words) is [var name, ..] all ? [_file.Find(name, this["program"]) ?? name, .. all.Skip(1)] : [];
+    public IReadOnlyList<string> Command(IEnumerable<string> words)
+    {
+        if (_file.IsOfficialImage)
+        {
+            return SeenFromContainer().Expand(words);
+        }
+
+        return Expand(words) is [var name, ..] all ? [_file.Find(name, this["program"]) ?? name, .. all.Skip(1)] : [];
+    }
+
+    /// <summary>Returns these values with the nodes' own addresses in place of published ports.</summary>
+    private NodeValues SeenFromContainer()
+    {
+        NodePlace[] places = [.. _places.Select(place => place.Forwarding?.Inside ?? place)];
+        var inside = new NodeValues(_file, this["program"], places, _node, this["data"]);
+        foreach (var (name, value) in _values)
+        {
+            inside._values.TryAdd(name, value);
+        }
+
+        return inside;
+    }
 
     private static string Text(IFormattable number) => number.ToString(null, CultureInfo.InvariantCulture);
 

@@ -83,9 +83,10 @@ internal static partial class Placeholders
     /// Returns the environment variables that a store description uses, keyed by placeholder name. Throws
     /// <see cref="UsageException"/> for an unset variable or an unknown placeholder.
     /// </summary>
-    public static Dictionary<string, string> Variables(JsonPart description)
+    /// <param name="given">The values of further placeholders, which are returned with the variables.</param>
+    public static Dictionary<string, string> Variables(JsonPart description, IReadOnlyDictionary<string, string>? given)
     {
-        var variables = new Dictionary<string, string>();
+        var variables = given?.ToDictionary() ?? [];
 
         // Settings and HTTP requests have their own placeholders, which they validate themselves.
         var checkedElsewhere = JsonSection.KeysOf(typeof(HttpSection))
@@ -107,7 +108,7 @@ internal static partial class Placeholders
                     $"uses {{{name}}}, but no node listens on {{{port}{PortEnding}}}; pass that port to the node");
             }
             else if (!Known.Contains(OfMember(name).TrimEnd('.')) && PortReachedBy(OfMember(name)) is null
-                && !name.EndsWith(PortEnding, StringComparison.Ordinal)
+                && !name.EndsWith(PortEnding, StringComparison.Ordinal) && !variables.ContainsKey(name)
                 && !name.StartsWith(All, StringComparison.Ordinal) && !checkedElsewhere.Contains(part))
             {
                 throw part.Wrong($"has an unknown placeholder {{{name}}}"

@@ -108,6 +108,12 @@ internal sealed record SystemFile : JsonSection
     [Key("A built-in store description, or a .json file in the same directory, to inherit from. This file overrides only the keys that it sets.")]
     public string? Like { get; init; }
 
+    /// <inheritdoc cref="SystemDescription.IsOfficialImage"/>
+    public bool IsOfficialImage { get; init; }
+
+    /// <inheritdoc cref="SystemDescription.PullsImage"/>
+    public bool PullsImage { get; init; }
+
     /// <summary>The text of the file, with secrets redacted.</summary>
     public string Text { get; private init; } = "";
 
@@ -150,9 +156,14 @@ internal sealed record SystemFile : JsonSection
     /// Parses a store description from text. <paramref name="file"/> is the name used in error messages.
     /// </summary>
     /// <param name="directory">The directory of the files that the text may inherit from.</param>
-    public static SystemFile Read(string file, string text, ClientKind? client = null, string? directory = null)
+    /// <param name="overlay">Keys that override those of the text.</param>
+    /// <param name="values">The values of further placeholders.</param>
+    public static SystemFile Read(
+        string file, string text, ClientKind? client = null, string? directory = null, JsonPart? overlay = null,
+        IReadOnlyDictionary<string, string>? values = null)
     {
         var whole = Inheriting(file, text, directory, depth: 0);
+        whole = overlay?.Over(whole) ?? whole;
         var includesFiles = whole["like"] is { } like && ExternalSystems.TextOf(like.Text) is null;
         if (includesFiles)
         {
@@ -173,7 +184,7 @@ internal sealed record SystemFile : JsonSection
             read = read.AsEmbedded(whole);
         }
 
-        var variables = Placeholders.Variables(whole);
+        var variables = Placeholders.Variables(whole, values);
         var secrets = new Secrets(whole, variables);
         var stem = System.IO.Path.GetFileNameWithoutExtension(file);
         return read with

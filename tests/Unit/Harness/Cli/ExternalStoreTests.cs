@@ -24,6 +24,7 @@ public sealed class ExternalStoreTests : IDisposable
         ["--base-port"] = ("9000", ""), ["--node-program"] = ("new", ""), ["--cluster"] = ("docker", ""),
         ["--node-cpus"] = ("1", Docker), ["--node-memory"] = ("1GiB", Docker), ["--node-disk"] = ("1GiB", Docker),
         ["--node-access"] = ("published", Docker), ["--node-image"] = ("i", Docker),
+        ["--image-tag"] = ("i", Docker),
         ["--certificates"] = ("tls", "--cluster attach --nodes a:1"), ["--context"] = ("c", Kubernetes),
         ["--compose"] = ("shop", "--cluster attach --nodes a:1"), ["--containers"] = ("db", "--cluster attach --nodes a:1"),
         ["--namespace"] = ("n", Kubernetes), ["--harness-image"] = ("h", Kubernetes),

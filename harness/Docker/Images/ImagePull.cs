@@ -1,0 +1,72 @@
+using System.Diagnostics;
+using Docker.DotNet.Models;
+using Testbed.Harness.Clusters.Containers;
+
+namespace Testbed.Harness.Clusters.Docker.Images;
+
+/// <summary>Pulls an image, and reports the progress of all its layers together.</summary>
+internal sealed class ImagePull(string name, Action<string> progress) : IProgress<JSONMessage>
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    private readonly Dictionary<string, (long Received, long Total)> _layers = [];
+    private readonly Stopwatch _sinceReport = new();
+    private string? _error;
+
+    /// <summary>Pulls the image unless the engine has it. Throws <see cref="ClusterStartException"/>.</summary>
+    public async Task EnsureAsync(Engine engine, CancellationToken cancel)
+    {
+        if (await NodeImage.FindAsync(engine, name).ConfigureAwait(false) is not null)
+        {
+            return;
+        }
+
+        progress($"pulling {name}");
+        var elapsed = Stopwatch.StartNew();
+        var (repository, tag) = ImageName.Split(name);
+        try
+        {
+            // Without a tag, the engine would pull every tag of the repository.
+            var wanted = new ImagesCreateParameters { FromImage = repository, Tag = tag ?? "latest" };
+            await engine.Client.Images.CreateImageAsync(wanted, new AuthConfig(), this, cancel).ConfigureAwait(false);
+        }
+        catch (Exception e) when (Engine.IsRefusal(e))
+        {
+            _error = Engine.Reason(e);
+        }
+
+        cancel.ThrowIfCancellationRequested();
+        if (_error is not null)
+        {
+            throw new ClusterStartException(
+                $"cannot pull {name}: {_error.ReplaceLineEndings(" ")}; check the tag and the network, or run 'docker pull' if the registry needs a login");
+        }
+
+        progress(FormattableString.Invariant($"pulled {name} in {elapsed.Elapsed.TotalSeconds:F1} s"));
+    }
+
+    public void Report(JSONMessage value)
+    {
+        _error ??= value.Error?.Message;
+        if (value is { Status: "Downloading", ID: { } id, Progress: { Current: long received, Total: long total } })
+        {
+            _layers[id] = (received, total);
+        }
+        else if (value is { Status: "Download complete", ID: { } done } && _layers.TryGetValue(done, out var layer))
+        {
+            _layers[done] = (layer.Total, layer.Total);
+        }
+
+        if (_layers.Count == 0 || (_sinceReport.IsRunning && _sinceReport.Elapsed < Interval))
+        {
+            return;
+        }
+
+        // The engine reports a layer's size only when its download begins, so the total may grow.
+        _sinceReport.Restart();
+        var receivedBytes = _layers.Values.Sum(each => each.Received);
+        var totalBytes = _layers.Values.Sum(each => each.Total);
+        var step = receivedBytes == totalBytes ? ", unpacking" : "";
+        progress(FormattableString.Invariant($"pulling {name}: {receivedBytes / 1e6:F0} of {totalBytes / 1e6:F0} MB{step}"));
+    }
+}
