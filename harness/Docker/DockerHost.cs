@@ -114,7 +114,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
         ContainerFaults.RequireLimits(engine.Info, options);
         LocalData.Require(engine, options, launch);
-        RequireLoopback(engine);
+        ContainerAccess.RequireLoopback(engine.PublishedHost, options);
         if (GivenImage is null)
         {
             NodeImage.RunnableIn(engine, Files);
@@ -135,7 +135,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             var containers = _containers = new ClusterContainers(
                 await Engine.ConnectAsync(cancel).ConfigureAwait(false), options);
             ContainerFaults.RequireLimits(Engine.Info, options);
-            RequireLoopback(Engine);
+            ContainerAccess.RequireLoopback(Engine.PublishedHost, options);
             if (options.System.PullsImage)
             {
                 await new ImagePull(GivenImage!, options.Progress).EnsureAsync(Engine, cancel).ConfigureAwait(false);
@@ -268,17 +268,6 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             _links?.Dispose();
             _local?.Dispose();
             Engine.Dispose();
-        }
-    }
-
-    /// <summary>Keeps official images off the network, because some of their peer ports take no password.</summary>
-    private void RequireLoopback(Engine engine)
-    {
-        var publishes = options.NodeAccess != "direct" && engine.OwnContainer is null;
-        if (options.System.IsOfficialImage && publishes && EngineAddress.Listen(engine.PublishedHost).Length == 0)
-        {
-            throw new ClusterStartException(
-                $"a remote Docker engine would publish {options.System.Name} on all its interfaces; run the harness on the engine's machine");
         }
     }
 

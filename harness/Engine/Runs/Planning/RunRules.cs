@@ -133,7 +133,9 @@ internal static class RunRules
         ThrowIf(run.NodeCpus is < 0.01 or > 1024, "--node-cpus must be between 0.01 and 1024", Flags.NodeCpus);
         ThrowIf(system.MaxNodes == 0,
             $"the store description of {name} has no \"start\", so it cannot run in a container; omit --cluster", Flags.Cluster);
-        ThrowIf(!system.RunsInContainers && !OfficialImages.Has(system),
+        ThrowIf(!system.RunsInContainers && OfficialImages.Has(system),
+            $"{name} is not supported on Kubernetes; use --cluster docker", Flags.Cluster);
+        ThrowIf(!system.RunsInContainers,
             $"the configuration of {name} accepts only loopback clients, so it cannot run in a container; omit --cluster",
             Flags.Cluster);
         ThrowIf(kind == ClusterKind.Kubernetes && !system.IsOneProgram,
