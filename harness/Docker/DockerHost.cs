@@ -210,6 +210,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         async Task<IRunningNode> () =>
         {
             cancel.ThrowIfCancellationRequested();
+            await RemoveOutdatedAsync(node).ConfigureAwait(false);
             var id = _ids[node.Node] ??= await CreateAsync(node).ConfigureAwait(false);
             var life = await (_local?.StartAsync(node.Node, id) ?? RunningContainer.StartAsync(Engine, id))
                 .ConfigureAwait(false);
@@ -335,6 +336,24 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         return StartingAsync(() => _containers!.RunAsync(plan, options.System.StartTimeout));
     }
 
+    /// <summary>
+    /// Removes a node's container if its arguments have changed; the sandbox keeps the data. With the arguments of its
+    /// first start, a Galera node would found a second cluster.
+    /// </summary>
+    private async Task RemoveOutdatedAsync(NodeLaunch node)
+    {
+        var index = node.Node;
+        if (_sandboxes[index] is null || _launches[index]?.Arguments.SequenceEqual(node.Arguments) != false)
+        {
+            return;
+        }
+
+        // If the removal fails, the engine refuses the new container's name.
+        await RemoveAsync(_lives[index], node.Name).ConfigureAwait(false);
+        _lives[index] = null;
+        _ids[index] = null;
+    }
+
     private async Task<string> CreateAsync(NodeLaunch node)
     {
         var command = ContainerCommand.Of(options, node);
@@ -358,7 +377,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         await (_local?.FitAsync(plan, node.Node) ?? Task.CompletedTask).ConfigureAwait(false);
         if (HasSandboxes)
         {
-            var sandbox = await OpenSandboxAsync(node).ConfigureAwait(false);
+            var sandbox = _sandboxes[node.Node] ?? await OpenSandboxAsync(node).ConfigureAwait(false);
             return await _containers!.CreateAsync(sandbox.Join(plan)).ConfigureAwait(false);
         }
 
