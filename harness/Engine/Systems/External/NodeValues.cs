@@ -42,7 +42,12 @@ internal sealed class NodeValues
         foreach (var (name, value) in all.FirstOrDefault() ?? [])
         {
             _values[Placeholders.First + name] = value;
-            _values["cluster"] = "testbed-" + all[0]["port"];
+        }
+
+        if (places is [var first, ..])
+        {
+            // Setup steps must use the same name as the nodes, which do not see forwarded ports.
+            _values["cluster"] = "testbed-" + NodePlace.PortOf((first.Forwarding?.Inside ?? first).Address);
         }
 
         // Define {peers} and {others} only if their template can be expanded. It may refer to an extra port, which is
