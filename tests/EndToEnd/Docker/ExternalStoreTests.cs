@@ -36,6 +36,28 @@ public sealed class ExternalStoreTests
         Assert.Contains("dials the client port {port} of n0 directly", summary.VerdictReason, StringComparison.Ordinal);
     }
 
+    [Fact, DockerLane]
+    public async Task A_restarted_node_in_a_sandbox_omits_its_initial_arguments()
+    {
+        DockerEngine.Require();
+        Installed.Program("redis-server");
+        using var results = new ResultsDirectory();
+        var description = Path.Combine(results.Root, "initial.json");
+        File.WriteAllText(description, """
+            { "promises": "nothing", "client": "resp", "nodes": 1,
+              "start": { "program": "redis-server", "files": { "a.conf": "protected-mode no" },
+                "arguments": "{data}/a.conf --port {port}", "initial_arguments": "--logfile {data}/first.log" } }
+            """);
+
+        await HarnessProcess.RunAsync(
+            "run", "--cluster", "docker", "--system", description, "--records", "20", "--rate", "30", "--warmup", "0s",
+            "--duration", "1s", "--max-lag", "10s", "--allow-outage", "--fault", "kill:n0@0s for 200ms", "--no-report",
+            "--results", results.Root);
+
+        var log = File.ReadLines(Path.Combine(results.Run.LogDirectory, "n0.log"));
+        Assert.Single(log, line => line.Contains("Ready to accept", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_store_may_exit_with_any_code_when_its_disk_is_full()
     {
