@@ -39,10 +39,22 @@ internal static class ProgramSearch
             .EnumerateDirectories(parent, Path.GetFileName(pattern), new EnumerationOptions())
             .OrderByDescending(path => Regex.Replace(path, @"\d+", n => n.Value.PadLeft(9, '0')), StringComparer.Ordinal));
 
-    private static string? Runnable(string path) =>
-        OperatingSystem.IsWindows()
-            ? new[] { path, path + ".exe", path + ".cmd" }.FirstOrDefault(File.Exists)
-            : File.Exists(path) && (File.GetUnixFileMode(path)
-                & (UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute)) != 0
-                ? path : null;
+    private static string? Runnable(string path)
+    {
+        const UnixFileMode Execute = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
+        if (OperatingSystem.IsWindows())
+        {
+            return new[] { path, path + ".exe", path + ".cmd" }.FirstOrDefault(File.Exists);
+        }
+
+        try
+        {
+            return File.Exists(path) && (File.GetUnixFileMode(path) & Execute) != 0 ? path : null;
+        }
+        catch (IOException)
+        {
+            // The path is a link to a program that has been removed.
+            return null;
+        }
+    }
 }

@@ -88,6 +88,7 @@ public sealed class ExternalStoreTests : IDisposable
 
             // The run that is made again has a fault, and no store is upgraded or attached beside one.
             foreach (var option in subcommand.Options.Where(o => o.Name is not ("--strategy" or "--strategies")
+                && o.Name != "--image-tags" // It needs a single store; see ImageChoiceTests.
                 && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--data-set" or "--compose" or "--containers")
                 && (subcommand.Name, o.Name) is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted")))
             {
@@ -177,7 +178,7 @@ public sealed class ExternalStoreTests : IDisposable
             .. typeof(RunOptions).GetProperties()
                 .Where(p => p.Name is not ("Spec" or "Argv" or "Arguments" or "Notes" or "Settings"))
                 .Select(property => property.GetValue(run)),
-            run.System.Program, run.CompilePlan().ToJson(), run.Thresholds.All, shown,
+            run.System.Program, run.System.Image, run.CompilePlan().ToJson(), run.Thresholds.All, shown,
             subcommand == "compare" ? (_cli.Comparison!.Repeat, _cli.Comparison.Force, _cli.Comparison.FailOn.Count,
                 _cli.Comparison.Strategies.Count, _cli.Comparison.BudgetNanos, _cli.Comparison.Rounds?.Soak)
                 : null,
