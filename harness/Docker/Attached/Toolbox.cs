@@ -16,7 +16,7 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
     private const string PublicImage = "busybox:1.37.0";
 
     private readonly ClusterContainers _containers = new(engine, options);
-    private readonly Lazy<Task<NodeImage>> _image = new(() => ImageAsync(engine));
+    private readonly Lazy<Task<NodeImage>> _image = new(() => ImageAsync(engine, options.Warn));
 
     // A container gets a new namespace at each start, and so needs a new helper.
     private readonly ConcurrentDictionary<(string Id, long Pid), Lazy<Task<string>>> _helpers = new();
@@ -59,7 +59,7 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
         }
     }
 
-    private static async Task<NodeImage> ImageAsync(Engine engine)
+    private static async Task<NodeImage> ImageAsync(Engine engine, Action<string> progress)
     {
         try
         {
@@ -69,6 +69,8 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
                     .ConfigureAwait(false);
             }
 
+            await new ImagePull(PublicImage, progress).EnsureAsync(engine, CancellationToken.None)
+                .ConfigureAwait(false);
             return await NodeImage.GivenAsync(engine, PublicImage).ConfigureAwait(false);
         }
         catch (ClusterStartException e)
