@@ -123,6 +123,11 @@ internal sealed class Explain(HistoryTexts? texts)
             return text + ", so it covered all later keys.";
         }
 
+        if (scan.HasLeftPrefix)
+        {
+            return text + ", and went on into other people's keys.";
+        }
+
         var last = Array.FindLastIndex(scan.Records, record => !record.IsForeign);
         return last < 0 ? text + "." : $"{text}, up to key {Key(scan.Records[last].Key)}.";
     }

@@ -396,7 +396,8 @@ internal static class RunDocument
                 + $" on {Units.Count(check.Keys, "key")} in {Units.Seconds(check.CheckSeconds)}: "
                 + (summary.Isolation is { } found ? IsolationText.Strongest(found)
                     : summary.Promises is [{ Held: false, IsPromised: false }, ..]
-                    || summary is { Promises: [], Verdict: VerdictKind.Found } ? "not linearizable" : check.Result)),
+                    || summary is { Promises: [], Verdict: VerdictKind.Found } ? "not linearizable" : check.Result)
+                + (check.Scans is null ? "" : ", not counting the scans")),
             new Labelled("scans", ScanPromise.Clause(summary.Promises, check.Scans) is { } scans ? [scans] : []),
             new Labelled("writes", [.. writes.OfType<string>()]),
             new Labelled("syncs", summary.Syncs is { } syncs ? [Sentence(syncs)] : []),

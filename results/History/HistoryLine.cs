@@ -166,9 +166,13 @@ internal static class HistoryLine
         {
             var record = scan.Records[i];
             rest = rest.Add(i == 0 ? [] : ","u8);
-            rest = record.IsForeign
-                ? rest.Add("null"u8)
-                : rest.Add("["u8).Add(record.Key).Add(","u8).AddValue(record.Value).Add("]"u8);
+            if (record.IsForeign)
+            {
+                rest = rest.Add(record == ScanRecord.OtherPrefix ? "\"other-prefix\""u8 : "null"u8);
+                continue;
+            }
+
+            rest = rest.Add("["u8).Add(record.Key).Add(","u8).AddValue(record.Value).Add("]"u8);
         }
 
         return rest.Add("]"u8);

@@ -124,7 +124,7 @@ internal sealed class ScanChecker(History history, ScanHistory scans, CheckOptio
     private ScanCheck CheckIn(Func<long, UInt128> order, ScanCheck blank)
     {
         using var operations = new OperationStore(history.Limits);
-        var reads = new ScanReads(_loaded, _firstWriteNanos, order);
+        var reads = new ScanReads(_loaded, _firstWriteNanos, order) { IsByteOrder = order == scans.Orders[0] };
         var flaws = new List<Counterexample>();
         long readCount = 0, malformed = 0;
         foreach (var logged in Log())

@@ -28,6 +28,12 @@ internal static class ScanFields
                 continue;
             }
 
+            if (reader.TokenType == JsonTokenType.String && reader.ValueTextEquals("other-prefix"u8))
+            {
+                records.Add(ScanRecord.OtherPrefix);
+                continue;
+            }
+
             Require(reader.TokenType == JsonTokenType.StartArray);
             Require(reader.Read() && reader.TokenType == JsonTokenType.Number);
             Require(reader.TryGetInt64(out var key) && key >= 0);

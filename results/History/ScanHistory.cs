@@ -12,7 +12,7 @@ public sealed record ScanSetup(bool OrderedKeys, int ZeroPadding, int Generators
 /// <param name="Log">All operations, including the scans, in order of completion.</param>
 public sealed record ScanHistory(ScanSetup Setup, IEnumerable<LoggedOperation> Log)
 {
-    /// <summary>The orders in which a correct store may keep the keys, as ranks. The most usual comes first.</summary>
+    /// <summary>The orders in which a correct store may keep the keys, as ranks. Byte order comes first.</summary>
     public IReadOnlyList<Func<long, UInt128>> Orders { get; init; } = [];
 
     /// <summary>The highest key that the load could recognize in a response.</summary>

@@ -5,12 +5,13 @@ namespace Testbed.Checker;
 /// scan need not be a snapshot.
 /// </summary>
 /// <remarks>
-/// A scan that returned fewer records than its limit covered all keys from its start. Any other scan covered the keys
-/// up to the last one that is not foreign, because the place of a foreign key depends on the store's collation.
+/// A scan covered all keys from its start if it returned fewer records than its limit, or if it left the run's prefix
+/// in byte order. Any other scan covered the keys up to the last one that is not foreign, because the place of a
+/// foreign key is unknown.
 /// </remarks>
 public sealed class ScanReads
 {
-    public const int BytesPerKey = 24;
+    public const int BytesPerKey = 32;
 
     // A store that has lost its data would otherwise cause a read of half of all keys for each scan.
     private const long InitialAbsences = 1_000_000;
@@ -20,6 +21,9 @@ public sealed class ScanReads
     private readonly Func<long, UInt128> _rankOf;
     private readonly long[] _keys;
     private readonly UInt128[] _ranks;
+
+    // For each place, the first write of any key from there on. It keeps a scan from walking over all future inserts.
+    private readonly long[] _earliestWriteFrom;
     private readonly List<HistoryOperation> _reads = [];
     private long _absencesLeft = InitialAbsences;
 
@@ -44,7 +48,17 @@ public sealed class ScanReads
 
         _ranks = Array.ConvertAll(_keys, key => rankOf(key));
         Array.Sort(_ranks, _keys);
+        _earliestWriteFrom = new long[_keys.Length];
+        var earliest = long.MaxValue;
+        for (var place = _keys.Length - 1; place >= 0; place--)
+        {
+            earliest = Math.Min(earliest, firstWriteNanos.GetValueOrDefault(_keys[place], long.MinValue));
+            _earliestWriteFrom[place] = earliest;
+        }
     }
+
+    /// <summary>True if keys are sorted by their bytes, so that no key with another prefix lies among ours.</summary>
+    public bool IsByteOrder { get; init; }
 
     /// <summary>False if reads of absent keys were left out because there were too many.</summary>
     public bool IsComplete { get; private set; } = true;
@@ -77,7 +91,7 @@ public sealed class ScanReads
             }
         }
 
-        if (result.Records.Length < result.Limit)
+        if (result.Records.Length < result.Limit || (IsByteOrder && result.HasLeftPrefix))
         {
             AddAbsences(read, next, _keys.Length);
         }
@@ -95,7 +109,7 @@ public sealed class ScanReads
 
     private void AddAbsences(in HistoryOperation read, int from, int until)
     {
-        for (var place = from; place < until; place++)
+        for (var place = from; place < until && _earliestWriteFrom[place] <= read.CompleteNanos; place++)
         {
             // Before its first write a key is rightly absent, so such a read would prove nothing.
             var key = _keys[place];

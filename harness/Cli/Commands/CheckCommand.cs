@@ -144,7 +144,9 @@ internal static class CheckCommand
 
         // Corrupt reads are not in the history, because their values match no write. The run's summary counts them.
         var summary = run?.ReadSummary();
-        var history = summary is null ? read : read.InRun(run!, summary);
+        var beside = summary ?? SummaryBeside(path);
+        var history = summary is null
+            ? read.WithClockError(beside?.Check.Scans?.ClockErrorNs) : read.InRun(run!, summary);
         history = history with { AllowsMisses = named?.AllowsMisses ?? history.AllowsMisses };
         UsageException.ThrowIf(history.AllowsMisses && history.Operations.Any(each => each.Kind == HistoryKind.Append),
             "--promises: cannot check 'cache' on a history that contains appends; choose another guarantee");
@@ -156,7 +158,7 @@ internal static class CheckCommand
         // Use the summary to check that operations succeeded during the measurement phase. The history alone is not
         // enough, because the writes of the initial load also appear in it as successful updates.
         var noProof = history.WhyNoProof();
-        if ((summary ?? SummaryBeside(path)) is { Complete: true } measured
+        if (beside is { Complete: true } measured
             && SuccessRule.WhyNoProof(measured.Operations) is { } why)
         {
             noProof ??= $"during the measurement, {why}";

@@ -150,7 +150,7 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
                 var name = entries[i].Key.Span;
                 if (!keys.IsOwn(name))
                 {
-                    records[i] = ScanRecord.Foreign;
+                    records[i] = ScanRecord.OtherPrefix;
                     continue;
                 }
 

@@ -72,6 +72,19 @@ public sealed class ScanCheckTests
         Assert.False(With(Loaded(0), ScanRecord.Foreign, Loaded(2)));
     }
 
+    [Theory]
+    [InlineData(10, 2, true, false)]
+    [InlineData(10, 2, false, true)]
+    [InlineData(2, 10, true, true)]
+    public void A_scan_that_goes_on_into_another_prefix_has_passed_all_keys_only_in_byte_order(
+        long first, long second, bool isOtherPrefix, bool held)
+    {
+        var foreign = isOtherPrefix ? ScanRecord.OtherPrefix : ScanRecord.Foreign;
+        var scan = Scan(first, 3, new ScanRecord(first, 1), new ScanRecord(second, 2), foreign);
+
+        Assert.Equal(held, Held(Of([Write(first, 1), Write(second, 2), Write(300, 3), scan])));
+    }
+
     [Fact]
     public void Scans_that_prove_nothing_are_not_judged()
     {
