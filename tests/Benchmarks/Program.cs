@@ -11,7 +11,6 @@ using Testbed.Benchmarks.Study;
 using Testbed.Benchmarks.Support;
 using Testbed.Erasure;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Injectors;
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Operations;
 using Testbed.Reports;

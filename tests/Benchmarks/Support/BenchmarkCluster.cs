@@ -3,7 +3,6 @@ using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Operations;

@@ -1,5 +1,4 @@
 using Testbed.Client;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Results;

@@ -1,6 +1,5 @@
 using Testbed.Clients;
 using Testbed.Faults;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
 

@@ -1,5 +1,4 @@
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 

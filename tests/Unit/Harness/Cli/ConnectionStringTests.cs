@@ -5,7 +5,6 @@ using CsCheck;
 using Testbed.Clients;
 using Testbed.Clients.Urls;
 using Testbed.Harness.Cli;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
 using Testbed.Results;

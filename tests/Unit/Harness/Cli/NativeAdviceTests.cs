@@ -1,5 +1,4 @@
 using Testbed.Harness.Cli;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Tests.Unit.Cli;

@@ -1,6 +1,5 @@
 using Testbed.Faults;
 using Testbed.Harness;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Hunting;

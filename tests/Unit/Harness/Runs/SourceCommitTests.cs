@@ -1,4 +1,3 @@
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Tests.Unit.Architecture;
 using Testbed.Tests.Unit.Results;

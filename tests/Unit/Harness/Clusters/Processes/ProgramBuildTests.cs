@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Testbed.Harness;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Tests.Unit.Clusters;
