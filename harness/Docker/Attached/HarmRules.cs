@@ -7,7 +7,8 @@ namespace Testbed.Harness.Clusters.Docker.Attached;
 /// <summary>Refuses faults that could not be undone, or that would reach beyond the store's nodes.</summary>
 internal static class HarmRules
 {
-    private static readonly string[] ScratchDirectories = ["/tmp/", "/var/tmp/", "/run/", "/var/run/", "/dev/shm/"];
+    // People keep a test database's files in /tmp and /dev/shm too, so those are not among these.
+    private static readonly string[] ScratchDirectories = ["/run/", "/var/run/"];
 
     /// <summary>Checks every node, since a role may move to any of them. Throws <see cref="UsageException"/>.</summary>
     public static async Task CheckAsync(Engine engine, ClusterOptions options)

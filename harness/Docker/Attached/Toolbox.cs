@@ -20,10 +20,11 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
 
     // A container gets a new namespace at each start, and so needs a new helper.
     private readonly ConcurrentDictionary<(string Id, long Pid), Lazy<Task<string>>> _helpers = new();
+    private int _started;
 
     /// <summary>Returns the id of the container's helper, and starts it if necessary.</summary>
     public Task<string> BesideAsync(UserContainer container) =>
-        _helpers.GetOrAdd((container.Id, container.State.Pid), _ => new(() => StartAsync(container))).Value;
+        _helpers.GetOrAdd((container.Id, container.State.Pid), _ => new(() => StartInAsync("container:" + container.Id))).Value;
 
     /// <summary>Runs BusyBox commands until one fails, and returns their output.</summary>
     public async Task<string> RunAsync(UserContainer container, params IEnumerable<string> commands)
@@ -92,13 +93,14 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
         }
     }
 
-    private async Task<string> StartAsync(UserContainer container)
+    /// <summary>Starts a helper in a network, or in a container's namespace, and returns its id.</summary>
+    public async Task<string> StartInAsync(string networkMode)
     {
         var image = await _image.Value.ConfigureAwait(false);
-        var plan = _containers.Plan($"{container.Name}-{container.State.Pid}", image.Name, ["sleep", $"{int.MaxValue}"]);
+        var plan = _containers.Plan($"helper-{Interlocked.Increment(ref _started)}", image.Name, ["sleep", $"{int.MaxValue}"]);
         plan.Entrypoint = ["busybox"];
         plan.User = "0:0";
-        plan.HostConfig!.NetworkMode = "container:" + container.Id;
+        plan.HostConfig!.NetworkMode = networkMode;
         plan.HostConfig.CapAdd = options.Faults.Contains(Faults.FaultKinds.Partition) ? ["NET_ADMIN"] : [];
         var id = await _containers.CreateAsync(plan).ConfigureAwait(false);
         await Engine.CallAsync(c => engine.Client.Containers.StartContainerAsync(id, new(), c)).ConfigureAwait(false);

@@ -17,7 +17,9 @@ internal enum UndoStep
 }
 
 /// <param name="Value">The limit to restore, or the fault whose routes to remove.</param>
-internal sealed record UndoEntry(string Volume, string Container, string Name, UndoStep Step, long Value);
+/// <param name="Addresses">The addresses at which to start the container again.</param>
+internal sealed record UndoEntry(
+    string Volume, string Container, string Name, UndoStep Step, long Value, string Addresses);
 
 /// <summary>
 /// Records how to undo each fault before it is injected. An entry is an empty volume with labels, so it outlives a
@@ -26,6 +28,8 @@ internal sealed record UndoEntry(string Volume, string Container, string Name, U
 internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
 {
     private const string Label = "io.testbed.undo";
+
+    private readonly AddressKeeper _addresses = new(engine, toolbox);
 
     /// <summary>Refuses containers under another run's fault, which would pass for their normal state.</summary>
     public static async Task RequireNoneAsync(Engine engine, IReadOnlyList<string> containers)
@@ -53,10 +57,11 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
 
     public async Task<UndoEntry> AddAsync(UserContainer container, UndoStep step, long value = 0)
     {
-        var entry = new UndoEntry($"testbed-undo-{Guid.NewGuid():N}", container.Id, container.Name, step, value);
+        var addresses = AddressKeeper.AddressesOf(container);
+        var entry = new UndoEntry($"testbed-undo-{Guid.NewGuid():N}", container.Id, container.Name, step, value, addresses);
         var labels = new Dictionary<string, string>
         {
-            [Label] = FormattableString.Invariant($"{container.Id} {container.Name} {step} {value}"),
+            [Label] = FormattableString.Invariant($"{container.Id} {container.Name} {step} {value} {addresses}"),
             [ContainerLabels.Run] = run,
             [ContainerLabels.Owner] = ContainerLabels.Me(),
             [HarnessContainer.Label] = engine.OwnContainer ?? "",
@@ -81,7 +86,7 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
             return;
         }
 
-        await ApplyAsync(container, entry.Step, entry.Value).ConfigureAwait(false);
+        await ApplyAsync(container, entry.Step, entry.Value, entry.Addresses).ConfigureAwait(false);
         await ForgetAsync(entry).ConfigureAwait(false);
     }
 
@@ -109,13 +114,12 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
     public Task ForgetAsync(UndoEntry entry) =>
         Engine.CallAsync(c => engine.Client.Volumes.RemoveAsync(entry.Volume, force: true, c));
 
-    public Task ApplyAsync(UserContainer container, UndoStep step, long value)
+    public Task ApplyAsync(UserContainer container, UndoStep step, long value, string addresses = "")
     {
         var api = engine.Client.Containers;
         return step switch
         {
-            UndoStep.Start when !container.State.Running =>
-                Engine.CallAsync(c => api.StartContainerAsync(container.Id, new(), c)),
+            UndoStep.Start when !container.State.Running => _addresses.StartAsync(container.Id, addresses),
             UndoStep.Unpause when container.State.Paused =>
                 Engine.CallAsync(c => api.UnpauseContainerAsync(container.Id, c)),
             UndoStep.SetCpuQuota => UpdateAsync(new() { CPUQuota = value }),
@@ -135,11 +139,11 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
         List<UndoEntry> entries = [];
         foreach (var volume in (listed.Volumes ?? []).Where(volume => matches(volume.Labels)))
         {
-            if (volume.Labels[Label].Split(' ') is [var id, var name, var word, var number]
+            if (volume.Labels[Label].Split(' ', 5) is [var id, var name, var word, var number, var addresses]
                 && Enum.TryParse<UndoStep>(word, out var step)
                 && long.TryParse(number, CultureInfo.InvariantCulture, out var value))
             {
-                entries.Add(new UndoEntry(volume.Name, id, name, step, value));
+                entries.Add(new UndoEntry(volume.Name, id, name, step, value, addresses));
             }
         }
 

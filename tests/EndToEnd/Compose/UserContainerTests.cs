@@ -6,6 +6,8 @@ namespace Testbed.Tests.EndToEnd.Compose;
 [DockerLane]
 public sealed class UserContainerTests
 {
+    private const string Address = "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}";
+
     [Fact]
     public async Task A_primary_behind_a_balancer_is_found_and_its_faults_are_undone_even_after_the_harness_is_killed()
     {
@@ -41,6 +43,21 @@ public sealed class UserContainerTests
         Assert.Equal(before, await StateAsync());
         Assert.Empty(await DockerEngine.LeftOfAsync(abandoned.Run.RunId));
 
+        // Without care, Docker would give the second node to stop the address of the first.
+        var addresses = await AddressesAsync();
+        var lower = Version.Parse(addresses[0]) < Version.Parse(addresses[1]) ? 0 : 1;
+        await project.AwaitAsync("a-standby", "psql -p 5433 -c 'TABLE pg_stat_wal_receiver' | grep streaming");
+        using var crossed = new ResultsDirectory();
+        await using var both = Start(project, url, crossed, "--allow-outage", "--duration", "120s",
+            "--fault", $"kill:n{lower}@0s", "--fault", $"kill:n{1 - lower}@2s for 1s");
+        await both.WaitForAsync("container started");
+        await both.SignalAsync("INT");
+        await both.WaitAsync();
+        Assert.Equal(addresses, await AddressesAsync());
+
+        Task<string[]> AddressesAsync() =>
+            Task.WhenAll(project.InspectAsync("a-standby", Address), project.InspectAsync("primary", Address));
+
         Task<string[]> StateAsync() => Task.WhenAll(
             project.InspectAsync("primary", "{{.State.Status}} {{json .HostConfig.RestartPolicy}} {{json .Mounts}}"),
             project.InspectAsync("a-standby", "{{.HostConfig.NanoCpus}} {{.HostConfig.CpuQuota}}"),
@@ -59,7 +76,7 @@ public sealed class UserContainerTests
         }
 
         var routes = await project.RoutesAsync("first");
-        var address = await project.InspectAsync("first", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}");
+        var address = await project.InspectAsync("first", Address);
         using var results = new ResultsDirectory();
         await using var harness = Start(project, $"redis://127.0.0.1:{project.Port}", results,
             "--duration", "120s", "--fault", "partition:leader@1s");

@@ -25,7 +25,14 @@ internal static class ExternalAttachment
         using var connections = probe as IDisposable;
         foreach (var address in options.AttachTo)
         {
-            await AwaitReadyAsync(store, probe, address, cancel).ConfigureAwait(false);
+            try
+            {
+                await AwaitReadyAsync(store, probe, address, cancel).ConfigureAwait(false);
+            }
+            catch (AttachException e) when (options.AwaitsContainers && probe.FailureAt(address)?.IsDenied != true)
+            {
+                throw new AttachException(e.Message + "; if a killed run left a fault behind: harness cluster prune");
+            }
         }
 
         var cluster = options.Cluster with { Level = options.Spec.Find(Flags.Level) };

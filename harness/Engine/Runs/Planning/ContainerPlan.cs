@@ -2,6 +2,7 @@ using Testbed.Clients;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Runs.Planning;
 
@@ -52,6 +53,9 @@ internal static class ContainerPlan
             $"no single node says that it is the primary; name a node, as in --fault kill:n0@10s ({found.Describe()})",
             Flags.Schedule);
         await platform.CheckAsync(run.ForCluster(plan), cancel).ConfigureAwait(false);
+        var isInMemory = run.Cluster.Attached?.Durability == Durability.Memory.Word();
+        UsageException.ThrowIf(isInMemory && !run.AllowOutage && plan.Faults.Any(fault => fault.Kind.EndsNode),
+            "this store keeps writes only in memory, so ending a node can erase your own data; use pause, or accept that with --allow-outage");
         return run;
     }
 }

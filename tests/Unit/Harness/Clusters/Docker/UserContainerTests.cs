@@ -52,11 +52,12 @@ public sealed class UserContainerTests
             [
                 HarmRules.WhyNot(kind, Container(new() { AutoRemove = true }), Node, null, []),
                 HarmRules.WhyNot(kind, plain, Node, "app", []),
-                HarmRules.WhyNot(kind, plain, Node, null, ["/tmpdata"]),
+                HarmRules.WhyNot(kind, plain, Node, null, ["/rundata"]),
+                HarmRules.WhyNot(kind, plain, Node, null, ["/tmp"]),
                 HarmRules.WhyNot(kind, plain, Node with { Address = "localhost:32768" }, null, []),
             ];
             Assert.All(refusals, why => Assert.Equal(kind == FaultKinds.Pause, why is null));
-            Assert.Null(HarmRules.WhyNot(kind, plain, Node, null, ["/tmp", "/run/postgresql"]));
+            Assert.Null(HarmRules.WhyNot(kind, plain, Node, null, ["/var/run", "/run/postgresql"]));
         }
     }
 
