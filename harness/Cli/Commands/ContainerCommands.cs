@@ -19,8 +19,7 @@ internal static class ContainerCommands
         var kube = new KubeOptions();
         return new CliCommand(
             "prune",
-            "Removes the Docker containers, networks and volumes, or the Kubernetes Pods, Services and volumes, "
-            + "that a killed harness left behind, and undoes its faults in your own containers.",
+            "Removes what a killed harness left in Docker or Kubernetes, and undoes its faults in your own containers.",
             "harness cluster prune",
             "harness cluster prune --all --images",
             "harness cluster prune --cluster kubernetes").With(all, images)
