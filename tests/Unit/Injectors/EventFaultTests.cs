@@ -1,8 +1,11 @@
 using Testbed.Faults;
 using Testbed.Injectors;
+using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Faults;
 
+// An event continues on the thread pool. If other tests keep the pool busy, the manual clock overtakes it.
+[Collection(nameof(VirtualTime))]
 public sealed class EventFaultTests
 {
     private const long Second = 1_000_000_000;

@@ -134,7 +134,8 @@ public sealed class DataSetTests : IDisposable
         _store.Read = (key, value) =>
             Interlocked.Increment(ref reads) > 150 ? snapshot.GetValueOrDefault(key) ?? value : value;
 
-        var summary = await RunAsync(VerdictKind.Invalid, "--workload c --property requestdistribution=uniform");
+        // With several clients, a delayed read of the newer value could overlap all reads after the rollback.
+        var summary = await RunAsync(VerdictKind.Invalid, "--workload c --clients 1 --property requestdistribution=uniform");
 
         Assert.Equal(5, summary.LostWrites);
     }

@@ -10,6 +10,7 @@ using Testbed.Tests.Unit.Runs;
 namespace Testbed.Tests.Unit.Series;
 
 /// <summary>Which rounds a comparison makes, and when it stops. A fake round takes 20 s.</summary>
+[Slow]
 public sealed class RoundTests : IDisposable
 {
     private readonly FakeRuns _runs = new();

@@ -31,6 +31,9 @@ public sealed partial class SchemaTests
         var files = ((string[])["harness/Engine/Systems/External", "docs", "examples"])
             .SelectMany(directory => Directory.EnumerateFiles(InRepository(directory), "*", SearchOption.AllDirectories))
             .Where(file => !SourceText.IsBuilt(file) && !file.EndsWith(".schema.json", StringComparison.Ordinal));
+
+        // The files for the official images are only overlays, which are not valid by themselves.
+        files = files.Where(file => Path.GetFileName(Path.GetDirectoryName(file)) != "Images");
         var descriptions = (
             from file in files
             from text in Path.GetExtension(file) switch

@@ -8,6 +8,7 @@ namespace Testbed.Tests.Unit.Reports;
 /// Each test changes one thing in the files of a run. Its node n1 is killed at 17 s and restarted at 27 s. The cluster
 /// has recovered at 28 s, and the load ends at 37 s.
 /// </summary>
+[Slow]
 public sealed class RecoveryCheckTests
 {
     private const long Second = 1_000_000_000;

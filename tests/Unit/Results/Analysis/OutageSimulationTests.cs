@@ -11,6 +11,7 @@ namespace Testbed.Tests.Unit.Results;
 /// Holds the analysis of outages and lost writes to the truth of a simulated store. Times are in seconds. A run has two
 /// slots for incidents, which leave calm time between them. The first may begin in the warm-up.
 /// </summary>
+[Slow]
 public sealed class OutageSimulationTests
 {
     private const double WarmUp = 5;
