@@ -49,7 +49,7 @@ public sealed class UserContainerTests
         await project.AwaitAsync("a-standby", "psql -p 5433 -c 'TABLE pg_stat_wal_receiver' | grep streaming");
         using var crossed = new ResultsDirectory();
         await using var both = Start(project, url, crossed, "--allow-outage", "--duration", "120s",
-            "--fault", $"kill:n{lower}@0s", "--fault", $"kill:n{1 - lower}@2s for 1s");
+            "--fault", $"kill:n{lower}@0s for 8s", "--fault", $"kill:n{1 - lower}@2s for 1s");
         await both.WaitForAsync("container started");
         await both.SignalAsync("INT");
         await both.WaitAsync();
