@@ -64,7 +64,7 @@ build_harness() {
     echo ready
     return
   fi
-  progress "restoring packages and building the harness; a first build takes 2 to 5 minutes on two CPUs"
+  progress "restoring packages and building the harness; a first build takes about 75 s on two idle CPUs"
   mkdir -p "$root/artifacts"
   touch "$unfinished"
   total=$(cd "$root" && find $sources \( -name Library -o -path results/runs \) -prune -o -name '*.csproj' -print | wc -l)
