@@ -4,31 +4,32 @@ using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Faults;
 
-// An event continues on the thread pool. If other tests keep the pool busy, the manual clock overtakes it.
+// An event continues on the thread pool. So the clock must wait for the pool, which ManualTime does not.
 [Collection(nameof(VirtualTime))]
 public sealed class EventFaultTests
 {
     private const long Second = 1_000_000_000;
 
-    private readonly ManualTime _time = new();
+    private readonly VirtualClock _time = new();
     private readonly FakeNodes _nodes;
 
-    public EventFaultTests() => _nodes = new FakeNodes(5, _time) { HasLeader = true };
+    public EventFaultTests() => _nodes = new FakeNodes(5, NowNanos) { HasLeader = true };
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_nth_matching_call_is_held_until_its_node_is_killed()
+    public void The_nth_matching_call_is_held_until_its_node_is_killed()
     {
         var executor = Executor("kill:same@0s on rename *.tmp nth 2 for 1s");
-        var run = executor.RunAsync(Cancel);
 
-        Assert.True(Raise(1, "snapshot.tmp").IsCompleted);
-        Assert.True(Raise(2, "snapshot").IsCompleted);
-        await Raise(3, "log.tmp").WaitAsync(Cancel);
+        Run(executor, async () =>
+        {
+            Assert.True(Raise(1, "snapshot.tmp").IsCompleted);
+            Assert.True(Raise(2, "snapshot").IsCompleted);
+            await Raise(3, "log.tmp").WaitAsync(Cancel);
+            Assert.Equal("down", _nodes.States[3]);
+        });
 
-        Assert.Equal("down", _nodes.States[3]);
-        await EndAsync(run);
         Assert.StartsWith("when n3 was about to rename log.tmp: ", executor.Records[0].Evidence, StringComparison.Ordinal);
         Assert.Equal("up", _nodes.States[3]);
 
@@ -36,21 +37,21 @@ public sealed class EventFaultTests
     }
 
     [Fact]
-    public async Task A_fault_at_a_new_leader_meets_the_successor()
+    public void A_fault_at_a_new_leader_meets_the_successor()
     {
         var executor = Executor("kill:leader@1s for 8s", "pause:same@0s on new-leader for 1s");
 
-        await EndAsync(executor.RunAsync(Cancel));
+        Run(executor);
 
         Assert.Equal(1, executor.Records.Single(record => record.Fault.Kind == FaultKinds.Pause).Node);
     }
 
     [Fact]
-    public async Task A_fault_follows_the_end_of_another_on_the_same_node()
+    public void A_fault_follows_the_end_of_another_on_the_same_node()
     {
         var executor = Executor("kill:n4@1s for 1s", "pause:same@0s on end-of kill for 1s");
 
-        await EndAsync(executor.RunAsync(Cancel));
+        Run(executor);
 
         Assert.Equal(["kill n4", "start n4", "pause n4", "resume n4"], _nodes.Actions.Select(each => each.Split(' ', 2)[1]));
     }
@@ -59,16 +60,17 @@ public sealed class EventFaultTests
     [InlineData(0, "", "its event did not occur (sync wal)")]
     [InlineData(2, "", "the trigger event occurred only 2 of the required 3 times (sync wal)")]
     [InlineData(2, " within 1s", "the trigger event occurred only 2 of the required 3 times before the deadline (sync wal)")]
-    public async Task A_fault_whose_event_did_not_come_is_not_applied_and_says_so(int syncs, string limit, string why)
+    public void A_fault_whose_event_did_not_come_is_not_applied_and_says_so(int syncs, string limit, string why)
     {
         var executor = Executor($"kill:same@0s on sync wal nth 3{limit} for 1s");
-        var run = executor.RunAsync(Cancel);
-        for (var i = 0; i < syncs; i++)
-        {
-            await _nodes.Events.Raise(new ClusterEvent(EventKind.Sync, 0, "wal"));
-        }
 
-        await EndAsync(run);
+        Run(executor, async () =>
+        {
+            for (var i = 0; i < syncs; i++)
+            {
+                await _nodes.Events.Raise(new ClusterEvent(EventKind.Sync, 0, "wal"));
+            }
+        });
 
         var record = Assert.Single(executor.Records);
         Assert.Equal((FaultState.NotApplied, why), (record.State, record.Evidence));
@@ -82,12 +84,14 @@ public sealed class EventFaultTests
             Strategy = "fake", ClusterName = "fake", HasLeader = true, Nodes = 5, Tolerance = 2, DurationNanos = 60 * Second,
         };
         var plan = FaultPlanCompiler.Compile(new FaultRequest { Faults = faults }, limits, 1);
-        return new FaultExecutor(plan, _nodes, () => _time.Nanos, _nodes, 0, _time) { EndNanos = limits.DurationNanos };
+        return new FaultExecutor(plan, _nodes, NowNanos, _nodes, 0, _time) { EndNanos = limits.DurationNanos };
     }
 
-    private async Task EndAsync(Task run)
+    private long NowNanos() => (long)(_time.GetUtcNow() - _time.Start).TotalNanoseconds;
+
+    private void Run(FaultExecutor executor, Func<Task>? raiseEvents = null) => _time.Run(async () =>
     {
-        await _time.RunAsync(run, 100 * Second);
-        await run.WaitAsync(TimeSpan.FromSeconds(10), Cancel);
-    }
+        await Task.WhenAll(executor.RunAsync(Cancel), raiseEvents?.Invoke() ?? Task.CompletedTask);
+        return true;
+    });
 }

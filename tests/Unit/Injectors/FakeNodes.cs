@@ -7,12 +7,17 @@ namespace Testbed.Tests.Unit.Faults;
 /// <summary>A cluster that only remembers what was done to it, with the time.</summary>
 internal sealed class FakeNodes : INodeControl, IFaultLog
 {
-    private readonly ManualTime _time;
+    private readonly Func<long> _nowNanos;
     private readonly string[] _states;
 
     public FakeNodes(int count, ManualTime time)
+        : this(count, () => time.Nanos)
     {
-        _time = time;
+    }
+
+    public FakeNodes(int count, Func<long> nowNanos)
+    {
+        _nowNanos = nowNanos;
         _states = [.. Enumerable.Repeat("up", count)];
     }
 
@@ -74,7 +79,7 @@ internal sealed class FakeNodes : INodeControl, IFaultLog
 
         _states[node] = to;
         Actions.Add(string.Create(
-            CultureInfo.InvariantCulture, $"{DurationText.Format(_time.Nanos)} {what} n{node}"));
+            CultureInfo.InvariantCulture, $"{DurationText.Format(_nowNanos())} {what} n{node}"));
         return Task.FromResult<FaultEvidence>("evidence of " + what);
     }
 }

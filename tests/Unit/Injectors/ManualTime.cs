@@ -18,11 +18,13 @@ internal sealed class ManualTime : TimeProvider
     }
 
     /// <summary>
-    /// Moves to the next timer, again and again, until the task has ended or the limit is reached. Between
-    /// steps it yields, so that what a timer woke can ask for the next one.
+    /// Moves to the next timer, again and again, until the task has ended or the limit is reached. It does not wait for
+    /// work on the thread pool, so a test with such work needs <see cref="Support.VirtualTime"/> or a tight limit.
     /// </summary>
     public async Task RunAsync(Task task, long timeoutNanos)
     {
+        // Without a synchronization context, a timer runs its continuations before the clock moves on.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         for (var idle = 0; !task.IsCompleted && Nanos < timeoutNanos && idle < 10_000;)
         {
             Timer? next;

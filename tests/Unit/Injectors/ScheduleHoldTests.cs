@@ -45,9 +45,7 @@ public sealed class ScheduleHoldTests
         };
 
         var run = executor.RunAsync(TestContext.Current.CancellationToken);
-
-        // Without a synchronization context, a timer runs its continuations before the clock moves on.
-        await Task.Run(() => _time.RunAsync(run, 100 * Second), TestContext.Current.CancellationToken);
+        await _time.RunAsync(run, 100 * Second);
         await run.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
 
         var times = executor.Records.SelectMany(kill => new[] { kill.AppliedNanos, kill.HealedNanos });

@@ -43,7 +43,9 @@ public sealed class PhaseFaultTests
         var faults = Of(
             Pause(1, FaultPhase.Drain, 4) with { HealAtNanos = null }, Pause(2, FaultPhase.Drain, 50),
             Pause(3, FaultPhase.Drain, 50) with { IfPossible = true });
-        await RunAsync(faults.DrainAsync(0, WorkAsync, Cancel));
+
+        // The phase cancels its faults on the thread pool, so the clock must stop when the phase ends.
+        await RunAsync(faults.DrainAsync(0, WorkAsync, Cancel), untilNanos: 5 * Second);
         Assert.Equal(2, _nodes.Actions.Count);
         Assert.All(_nodes.States, state => Assert.Equal("up", state));
         Assert.Equal(
@@ -68,9 +70,9 @@ public sealed class PhaseFaultTests
         return true;
     }
 
-    private async Task RunAsync(Task task)
+    private async Task RunAsync(Task task, long untilNanos = 100 * Second)
     {
-        await _time.RunAsync(task, 100 * Second);
+        await _time.RunAsync(task, untilNanos);
         await task.WaitAsync(TimeSpan.FromSeconds(10), Cancel);
     }
 
