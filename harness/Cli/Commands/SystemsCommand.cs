@@ -66,8 +66,19 @@ internal static class SystemsCommand
             });
     }
 
-    private static async Task<string> StandingAsync(SystemDescription system, CancellationToken cancel) =>
-        system.UsesBundledNode ? "built in"
-        : system.Missing is { } missing ? "no: " + OfficialImages.Offer(system, missing)
-        : await system.VersionAsync(cancel).ConfigureAwait(false) is { Length: > 0 } version ? version : "yes";
+    private static async Task<string> StandingAsync(SystemDescription system, CancellationToken cancel)
+    {
+        if (system.UsesBundledNode)
+        {
+            return "built in";
+        }
+
+        if (system.Missing is { } missing)
+        {
+            return "no: " + OfficialImages.Offer(system, missing);
+        }
+
+        var version = await system.VersionAsync(cancel).ConfigureAwait(false);
+        return string.IsNullOrEmpty(version) ? "yes" : version;
+    }
 }

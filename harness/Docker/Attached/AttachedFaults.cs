@@ -117,7 +117,9 @@ internal sealed class AttachedFaults(
     {
         // Docker has two forms of the limit, and rejects a mix. An update ignores 0, so -1 stands for no quota.
         var host = node.Container.Host;
-        var (step, former, perCpu) = (UndoStep.SetNanoCpus, host.NanoCPUs, 1_000_000_000L);
+        var step = UndoStep.SetNanoCpus;
+        var former = host.NanoCPUs;
+        var perCpu = 1_000_000_000L;
         if (former == 0)
         {
             step = UndoStep.SetCpuQuota;
