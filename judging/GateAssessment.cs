@@ -28,17 +28,32 @@ public sealed class GateAssessment
 
     private const double UnconfirmedTailRatio = 2.9;
 
+    /// <summary>
+    /// Main rounds continue until each steady metric rules out this multiple of its margin, even if the margin itself
+    /// is out of reach.
+    /// </summary>
+    private const double UsefulMargins = 2.5;
+
+    /// <summary>Elections take a random time, so a single pair can hide a failover that takes twice as long.</summary>
+    private const int EarlyLeaderKills = 2;
+
+    /// <summary>
+    /// The leader is killed early only if there is time for this many main rounds. The kill takes as long as several,
+    /// and must not displace those that a pass requires.
+    /// </summary>
+    private const int RoundsLeftForEarlyKill = 3 * SeriesJudge.MinGateRounds;
+
     private readonly SeriesState state;
     private readonly PairedSamples samples;
     private readonly IReadOnlyList<MetricOutcome> outcomes;
-    private readonly ILookup<FailState?, RoundKind> checks;
+    private readonly ILookup<FailState?, PairedCheck> checks;
 
     internal GateAssessment(SeriesState state)
     {
         this.state = state;
         samples = state.Candidates.Single();
         outcomes = Compare(samples.Metrics, state.Rules);
-        checks = samples.Checks.ToLookup(check => check.State, check => check.Round);
+        checks = samples.Checks.ToLookup(check => check.State);
     }
 
     internal bool HasRegression =>
@@ -85,20 +100,17 @@ public sealed class GateAssessment
         }
 
         MetricOutcome[] own = [.. outcomes.Where(outcome => outcome.Metric.Round == share.Kind)];
-        if (checks[FailState.Open].Contains(share.Kind) || own.Any(IsSuspicious))
+        PairedCheck[] open = [.. checks[FailState.Open].Where(check => check.Round == share.Kind)];
+
+        // A check that all rounds measure is settled by whichever rounds come next.
+        if (open.Any(check => !check.IsInAllRounds) || own.Any(IsSuspicious))
         {
             return share.Done < MaxUrgentRounds ? Urgency.Suspicion : Urgency.Doubt;
         }
 
         if (isLong)
         {
-            bool isDue = state.MainRounds >= SeriesJudge.MinGateRounds && share.Done < Math.Max(1, share.Required);
-            if (isDue)
-            {
-                return Urgency.LongRound;
-            }
-
-            return DiscardsOf(share) == FailState.Open ? Urgency.Doubt : Urgency.None;
+            return UrgencyOfLongRound(share);
         }
 
         if (share.Done < SeriesJudge.MinGateRounds)
@@ -106,8 +118,9 @@ public sealed class GateAssessment
             return isMain ? Urgency.FewMainRounds : Urgency.FewPairs;
         }
 
-        bool needsPrecision = !IsPrecise && share.Kind == SteadiestRound;
-        if (own.Any(MayBeWorse) || own.Any(IsUnconfirmed) || needsPrecision || DiscardsOf(share) == FailState.Open)
+        bool needsPrecision = (!IsPrecise && share.Kind == SteadiestRound) || (isMain && own.Any(IsTooWide));
+        bool mayBeWorse = open.Length > 0 || own.Any(MayBeWorse) || own.Any(IsUnconfirmed);
+        if (mayBeWorse || needsPrecision || DiscardsOf(share) == FailState.Open)
         {
             return Urgency.Doubt;
         }
@@ -125,6 +138,23 @@ public sealed class GateAssessment
 
         GateDoubt? doubt = FindDoubt();
         return new Decision(Next: null, doubt is null ? GateVerdict.Passed : GateVerdict.Undecided, doubt);
+    }
+
+    private Urgency UrgencyOfLongRound(RoundShare share)
+    {
+        RoundShare main = state.Main;
+        bool hasTime = main.Done > 0 && state.SecondsLeft > RoundsLeftForEarlyKill * main.Seconds / main.Done;
+        if (share.Kind == RoundKind.LeaderKill && share.Done < EarlyLeaderKills && hasTime)
+        {
+            return Urgency.FirstRound;
+        }
+
+        if (main.Done >= SeriesJudge.MinGateRounds && share.Done < Math.Max(1, share.Required))
+        {
+            return Urgency.LongRound;
+        }
+
+        return DiscardsOf(share) == FailState.Open ? Urgency.Doubt : Urgency.None;
     }
 
     private GateDoubt? FindDoubt()
@@ -222,6 +252,12 @@ public sealed class GateAssessment
 
         // This sum has the sign of the t statistic's derivative with respect to the cap.
         bool GainsAbove(double cap) => logs.Where(log => log < cap).Sum(log => log * (log - cap)) > 0;
+    }
+
+    private static bool IsTooWide(MetricOutcome outcome)
+    {
+        MetricOutcome widened = outcome with { Margin = UsefulMargins * outcome.Margin };
+        return widened is { Metric.IsSteady: true, Ratio: not null, RulesOutRegression: false };
     }
 
     private static bool MayBeWorse(MetricOutcome outcome) =>

@@ -42,5 +42,7 @@ public sealed record SeriesState(
     ComparisonRules Rules, IReadOnlyList<RoundShare> Rounds, IReadOnlyList<PairedSamples> Candidates,
     double SecondsLeft)
 {
-    public int MainRounds => Rounds.Single(share => share.Kind == RoundKind.Main).Done;
+    public int MainRounds => Main.Done;
+
+    internal RoundShare Main => Rounds.Single(share => share.Kind == RoundKind.Main);
 }

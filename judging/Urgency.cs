@@ -8,7 +8,7 @@ internal enum Urgency
     /// <summary>A confidence interval has not reached its target precision.</summary>
     Precision,
 
-    /// <summary>A metric may have regressed, or its confidence interval is too wide for the gate to pass.</summary>
+    /// <summary>A metric may have regressed, or its confidence interval is too wide for a useful pass.</summary>
     Doubt,
 
     /// <summary>There are too few pairs for an interval.</summary>
@@ -23,9 +23,9 @@ internal enum Urgency
     /// <summary>A comparison has too few kill rounds for a verdict on the failover.</summary>
     FewKillRounds,
 
+    /// <summary>This kind of round has not been tried yet.</summary>
+    FirstRound,
+
     /// <summary>A metric looks clearly worse, so a few more pairs may end the series.</summary>
     Suspicion,
-
-    /// <summary>No round of this kind has run yet.</summary>
-    FirstRound,
 }

@@ -12,6 +12,9 @@ public sealed record PairedCheck(string Name, RoundKind Round, RepeatRule? Rule,
     /// <summary>True if some pair has a value for the baseline but none for the candidate.</summary>
     public bool LacksCandidate { get; init; }
 
+    /// <summary>True if rounds of every kind add a pair, and not only those of <see cref="Round"/>.</summary>
+    public bool IsInAllRounds { get; init; }
+
     /// <summary>The verdict, or null if the metric was not measured.</summary>
     public FailState? State
     {

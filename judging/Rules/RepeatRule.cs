@@ -45,8 +45,13 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
 
         // With up to four pairs, compare the candidate with the worst baseline run. With more pairs, the reference
         // value moves towards the baseline's median.
-        int confirming = CountBeyond(pairs, ignoredBaselines: Math.Max(0, pairs.Count - 3) / 2);
-        int contradicting = pairs.Count - confirming;
+        int ignoredBaselines = Math.Max(0, pairs.Count - 3) / 2;
+        int confirming = CountBeyond(pairs, ignoredBaselines);
+
+        // A pair that is closer to the limit than to the baseline is no evidence either way.
+        RepeatRule halfway = this with { Margin = Margin / 2 };
+        FlooredPair[] halfFloors = [.. pairs.Select(pair => pair with { Floor = pair.Floor / 2 })];
+        int contradicting = pairs.Count - halfway.CountBeyond(halfFloors, ignoredBaselines);
         return confirming >= Repeats + (2 * contradicting) ? FailState.Failed : FailState.Open;
     }
 

@@ -34,7 +34,10 @@ internal sealed class CheckFinding
         RepeatRule? rule = spec.IsEvent ? null : new(metric.Direction, margin, spec.Repeats);
         Metric = metric;
         Runs = measured;
-        Samples = new PairedCheck(metric.Name, round, rule, values) { LacksCandidate = lacksCandidate };
+        Samples = new PairedCheck(metric.Name, round, rule, values)
+        {
+            LacksCandidate = lacksCandidate, IsInAllRounds = spec.Scope == CheckScope.AllRounds,
+        };
     }
 
     public Metric Metric { get; }

@@ -18,7 +18,7 @@ node=${TESTBED_NODE_PROGRAM:-$root/artifacts/node/testbed-node}
 results=${TESTBED_RESULTS:-$root/artifacts/gates}
 declare -A programs=(
   [small]=$small/store.py [raft]=$node [ecc]=$node
-  [redis]=redis-server [redis-one]=redis-server [etcd]=etcd [garnet]=garnet-server
+  [redis]=redis-server [redis-one]=redis-server [etcd]=etcd [garnet]=garnet-server [miniraft]=python3
 )
 
 cases=()
@@ -68,6 +68,7 @@ for case in "${cases[@]}"; do
     baseline=$(command -v "${programs[$case]}") || { echo "$case: there is no ${programs[$case]}"; continue; }
     candidate=$baseline expected=0
     [ "$case" = small ] || system=${case%-one}
+    [ "$case" != miniraft ] || system=$root/examples/miniraft/miniraft.json
     [ "$case" != redis-one ] || size=(--nodes 1)
   elif [[ " ${flaws[*]} " != *" $case "* ]]; then
     compile cluster

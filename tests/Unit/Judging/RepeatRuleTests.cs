@@ -16,6 +16,9 @@ public sealed class RepeatRuleTests
     [InlineData(new[] { 100.0, 900, 100, 100 }, new[] { 130.0, 130, 130, 130 }, FailState.Open)]
     [InlineData(new[] { 100.0, 900, 100, 100, 100, 100 }, new[] { 130.0, 130, 130, 130, 130, 130 }, FailState.Failed)]
     [InlineData(new[] { 100.0, 900, 100, 900 }, new[] { 900.0, 100, 900, 100 }, FailState.Kept)]
+    [InlineData(new[] { 100.0, 100, 100, 100 }, new[] { 130.0, 115, 130, 130 }, FailState.Failed)]
+    [InlineData(new[] { 100.0, 100, 100, 100 }, new[] { 130.0, 105, 130, 130 }, FailState.Open)]
+    [InlineData(new[] { 100.0, 100, 100, 100 }, new[] { 130.0, 115, 115, 130 }, FailState.Open)]
     public void A_change_counts_beyond_margin_and_floor_once_it_is_repeated(
         double[] baseline, double[] candidate, FailState expected)
     {

@@ -54,16 +54,39 @@ public sealed class SeriesJudgeTests
         Assert.Equal(doubt, DecideAtEnd(candidate).Doubt);
 
     [Theory]
-    [InlineData(60, null)]
-    [InlineData(6_000, RoundKind.Main)]
-    public void A_noisy_metric_gets_more_rounds_only_if_they_can_rule_out_a_regression(int secondsLeft, RoundKind? next)
+    [InlineData(RoundKind.Saturation, 1.3, 60, false)]
+    [InlineData(RoundKind.Saturation, 1.3, 6_000, true)]
+    [InlineData(RoundKind.Main, 1.3, 60, true)]
+    [InlineData(RoundKind.Main, 1.12, 10, false)]
+    public void A_noisy_metric_gets_more_rounds_if_they_can_reach_its_margin_or_a_main_metric_leaves_a_quarter_open(
+        RoundKind kind, double noise, int secondsLeft, bool continues)
     {
         RoundShare main = new(RoundKind.Main, Weight: 1) { Done = 8, Seconds = 48 };
-        PairedMetric noisy = MetricOf([70, 140, 80, 125, 75, 130, 90, 110]) with { IsSteady = true };
+        double[] values = [.. Enumerable.Range(0, 8).Select(pair => pair % 2 == 0 ? 100 * noise : 100 / noise)];
+        PairedMetric noisy = MetricOf(values) with { IsSteady = true, Round = kind };
         PairedSamples samples = new([MetricOf([100, 101, 99, 100, 100, 101, 99, 100]), noisy], []);
+        SeriesState state = new(Rules, [main, main with { Kind = RoundKind.Saturation }], [samples], secondsLeft);
 
-        Assert.Equal(next, SeriesJudge.Decide(new(Rules, [main], [samples], secondsLeft)).Next);
+        Assert.Equal(continues ? kind : null, SeriesJudge.Decide(state).Next);
     }
+
+    [Theory]
+    [InlineData(RoundKind.Main)]
+    [InlineData(RoundKind.Kill)]
+    [InlineData(RoundKind.LeaderKill)]
+    [InlineData(RoundKind.Saturation)]
+    [InlineData(RoundKind.Soak)]
+    public void A_suspicion_is_settled_before_any_other_kind_of_round_is_begun(RoundKind suspect)
+    {
+        PairedCheck check = new("check", suspect, new(Direction.LowerIsBetter, 0.5, 5), [new(100, 200, 0)]);
+
+        Assert.Equal(suspect, NextAfterFirstPair(check));
+        Assert.NotEqual(suspect, NextAfterFirstPair(check with { IsInAllRounds = true }));
+    }
+
+    [Fact]
+    public void A_slow_failover_is_found_although_the_first_election_was_lucky() =>
+        Assert.Equal(GateVerdict.Regression, Gate(GateChecks.LeaderStall, RoundKind.LeaderKill, 1.3, 2, 2, 2, 2, 2));
 
     [Theory]
     [InlineData(1, 4, false)]
@@ -169,6 +192,18 @@ public sealed class SeriesJudgeTests
                 Assert.Equal(decision.Next is not null, decision.IsRequired);
                 Assert.True(done < PairedComparison.MinPairs || decision.Next is null);
             });
+
+    private static RoundKind? NextAfterFirstPair(PairedCheck check)
+    {
+        List<RoundShare> rounds = [];
+        foreach (RoundKind kind in Deciding.Select(each => each.Round).Distinct())
+        {
+            int done = kind == RoundKind.Main || kind == check.Round ? 1 : 0;
+            rounds.Add(new RoundShare(kind, Weight: 1) { Done = done, Seconds = 5 * done });
+        }
+
+        return SeriesJudge.Decide(new(Rules, rounds, [new([], [check])], SecondsLeft: 200)).Next;
+    }
 
     private static bool PassesWith(double[] candidate, bool isTail)
     {

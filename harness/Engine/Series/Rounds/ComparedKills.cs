@@ -48,7 +48,7 @@ internal sealed record ComparedKills(IReadOnlyList<RunOptions> Sides, long? Wave
     public RunSpec AddTo(RunSpec healthy, RunOptions run, int index)
     {
         var killsLeader = HitsLeader && !SparesLeader(index);
-        var waves = KillWaves.Single(run.Faults.Kill, isQuick: !killsLeader);
+        var waves = KillWaves.Single(run.Faults.Kill, failoverNanos: killsLeader ? null : 0, catchUpNanos: 0);
         if (killsLeader && CanRestartEarly(run))
         {
             waves = KillWaves.Shortest(run.Faults.Kill);

@@ -21,6 +21,15 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
 
     private const long MinCatchUpNanos = 200 * Milli;
     private const long MaxCatchUpNanos = 5_000 * Milli;
+    private const long MaxElectionNanos = 6_800 * Milli;
+
+    /// <summary>The load that measures a cluster once it has adapted to the loss of its nodes.</summary>
+    private const long DegradedNanos = 700 * Milli;
+
+    /// <summary>The load after a node has caught up, which shows a stall at its return.</summary>
+    private const long ReturnNanos = 500 * Milli;
+
+    private const long MaxReturnNanos = 2_000 * Milli;
 
     /// <summary>
     /// Plans one wave of minimal length, for a schedule that waits for the successor and the recovery. With a shorter
@@ -29,22 +38,29 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
     public static KillWaves Shortest(int kills) =>
         new(1, (100 * Milli) + (kills * BetweenKillsNanos), Outage.CalmNanos + BetweenKillsNanos);
 
-    /// <summary>
-    /// Plans a single wave of kills that keeps the nodes down long enough to measure degraded performance.
-    /// </summary>
-    /// <param name="isQuick">True if an election and a restart take well under a second.</param>
-    public static KillWaves Single(int kills, bool isQuick)
+    /// <summary>Plans one wave whose nodes stay down until the cluster has been measured without them.</summary>
+    /// <param name="kills">The number of nodes to kill.</param>
+    /// <param name="failoverNanos">The expected time without writes, or null if it is unknown.</param>
+    /// <param name="catchUpNanos">The expected time from a restart until the node has caught up.</param>
+    public static KillWaves Single(int kills, long? failoverNanos, long catchUpNanos)
     {
-        var degradedNanos = (isQuick ? 700 : 6_000) * Milli;
-        var downNanos = PhaseTracker.TransientNanos + (kills * BetweenKillsNanos) + degradedNanos;
-        return new KillWaves(1, downNanos, (isQuick ? 500 : 2_000) * Milli);
+        if (failoverNanos is not { } expected)
+        {
+            return OneWave(kills, MaxElectionNanos, MaxReturnNanos);
+        }
+
+        // Elections take a random time, so the next one may be slower. It must fill less than half of the degraded
+        // phase, or that phase's median latency would measure the election instead of the new leader.
+        var overrunNanos = Math.Max(0, (expected * 3 / 2) - PhaseTracker.TransientNanos);
+        var electionNanos = Math.Min(PhaseTracker.TransientNanos + (2 * overrunNanos), MaxElectionNanos);
+        return OneWave(kills, electionNanos, Math.Min(catchUpNanos + ReturnNanos, MaxReturnNanos));
     }
 
     /// <summary>Plans a gate's kill of followers, whose load goes on after they have caught up.</summary>
     /// <param name="kills">The number of followers to kill.</param>
     /// <param name="catchUpNanos">The expected time from the restart until they have caught up.</param>
     public static KillWaves UntilRecovered(int kills, long catchUpNanos) =>
-        Single(kills, isQuick: true) with { PauseNanos = Math.Max(MinCatchUpNanos, catchUpNanos) + RecoveredNanos };
+        OneWave(kills, PhaseTracker.TransientNanos, Math.Max(MinCatchUpNanos, catchUpNanos) + RecoveredNanos);
 
     /// <summary>Returns the round's longest catch-up that is short enough to wait for, or 0 if there is none.</summary>
     public static long LongestCatchUpNanos(IEnumerable<FinishedRun> round)
@@ -58,9 +74,12 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
         return catchUps.Where(nanos => nanos <= MaxCatchUpNanos).Max() ?? 0;
     }
 
-    /// <summary>Returns true if writes resumed within a second of every kill in the round.</summary>
-    public static bool ElectsQuickly(IEnumerable<FinishedRun> round) =>
-        round.SelectMany(run => run.Summary.Faults).All(kill => kill.WriteStallNs < 1_000 * Milli);
+    /// <summary>Returns the round's longest time without writes, or null if that of any kill is unknown.</summary>
+    public static long? LongestFailoverNanos(IEnumerable<FinishedRun> round)
+    {
+        var stalls = round.SelectMany(run => run.Summary.Faults).Select(kill => kill.WriteStallNs).ToList();
+        return stalls.Contains(null) ? null : stalls.Max();
+    }
 
     /// <summary>
     /// Adds the kills to a spec. The leader is killed last, because followers can be identified only while there is a
@@ -86,6 +105,9 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
 
         return healthy.WithFaults(faults).With(Flags.Duration, FirstKillNanos + (Count * PeriodNanos(kills)));
     }
+
+    private static KillWaves OneWave(int kills, long transientNanos, long pauseNanos) =>
+        new(1, (kills * BetweenKillsNanos) + transientNanos + DegradedNanos, pauseNanos);
 
     private long PeriodNanos(int kills) => ((kills - 1) * BetweenKillsNanos) + DownNanos + PauseNanos;
 }

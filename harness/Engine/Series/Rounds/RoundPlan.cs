@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Judging;
@@ -60,8 +61,17 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <summary>The kill rounds of a comparison. Null for a gate, and if there are none.</summary>
     public ComparedKills? Kills => HasKillRounds && !IsGate ? new ComparedKills(Sides, WaveNanos) : null;
 
-    /// <summary>True if all sides replaced their leader within a second in the last round that killed it.</summary>
-    public bool ElectsQuickly { get; init; }
+    /// <summary>
+    /// The longest failover in the last round that killed the leader, or null if it is unknown. The built-in stores are
+    /// known to be quick.
+    /// </summary>
+    public long? FailoverNanos { get; init; } = Sides[0].System.UsesBundledNode ? 0 : null;
+
+    /// <summary>The rate that replaces a gate's default, or null if the runs keep their own.</summary>
+    public double? LoweredRate { get; private init; }
+
+    /// <summary>The time that one side of a gate's round spends on starting, loading and checking.</summary>
+    public long OverheadNanos { get; init; }
 
     /// <summary>The longest catch-up of either side in a gate's kill rounds so far.</summary>
     public long CatchUpNanos { get; init; }
@@ -86,6 +96,11 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
                 yield return Kills?.Share ?? new RoundShare(RoundKind.Kill, Weight: 2);
             }
 
+            if (HasLeaderRounds && Sides[0] is { Faults.Kill: > 0, System.Facts.HasLeader: true, OperationCount: null })
+            {
+                yield return new RoundShare(RoundKind.LeaderKill, Weight: 2) { Required = 1 };
+            }
+
             if (IsGate && Sides[0] is { RatePerSecond: not null, OperationCount: null })
             {
                 yield return new RoundShare(RoundKind.Saturation, Weight: 2);
@@ -96,15 +111,9 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
                 yield return new RoundShare(RoundKind.Connections, Weight: 2);
             }
 
-            // The soak round precedes the kill of the leader, because its findings take the longest to confirm.
             if (Soak is not null)
             {
                 yield return new RoundShare(RoundKind.Soak, Weight: 3) { Required = IsGate ? 1 : 0 };
-            }
-
-            if (HasLeaderRounds && Sides[0] is { Faults.Kill: > 0, System.Facts.HasLeader: true, OperationCount: null })
-            {
-                yield return new RoundShare(RoundKind.LeaderKill, Weight: 2) { Required = 1 };
             }
         }
     }
@@ -128,11 +137,30 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     public bool CanWarmUpLonger =>
         HasShortRounds && WhyWhole is null && WarmupNanos < LongWarmupNanos && !Sides[0].Spec.IsExplicit(Flags.Warmup);
 
+    /// <summary>True if the rate is the gate's default, and no threshold or operation count depends on it.</summary>
+    public bool CanLowerRate => IsGate
+        && Sides[0] is { OperationCount: null, Thresholds.IsEmpty: true, Kind: not ClusterKind.Kubernetes }
+        && Sides[0].Spec.OriginOf(Flags.Rate) is { Kind: OriginKind.Default };
+
+    /// <summary>
+    /// Returns the plan with a quarter of the rate. Stores batch less at a lower rate, so halving it frees little CPU.
+    /// </summary>
+    public RoundPlan WithLowerRate()
+    {
+        var rate = Sides[0].RatePerSecond!.Value / 4;
+        return this with { LoweredRate = rate, Sides = [.. Sides.Select(side => AtRate(side, rate))] };
+    }
+
     /// <summary>Adapts a run's options to the given kind of round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>
     public RunOptions Shape(RunOptions run, RoundKind kind, int index)
     {
         run = run.With(run.Context with { Round = kind, HasSilentReplicas = HasSilentReplicas }).WithoutReport();
+        if (LoweredRate is { } rate)
+        {
+            run = AtRate(run, rate);
+        }
+
         if (kind == RoundKind.Main && !HasShortRounds)
         {
             return run;
@@ -147,20 +175,25 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
             healthy = healthy.With(Flags.Warmup, isLong ? LongWarmupNanos : WarmupNanos);
         }
 
+        // The first rounds are short, to find a large regression early. Later ones measure for half of their time.
+        var wantedNanos = index < SeriesJudge.MinGateRounds ? 0 : OverheadNanos;
+        var slicedNanos = Math.Clamp(wantedNanos, SlicedNanos, WholeNanos);
         var spec = kind switch
         {
             RoundKind.Trial => healthy.With(Flags.Duration, Math.Min(run.DurationNanos, SlicedNanos)),
             RoundKind.Kill => Kills?.AddTo(healthy, run, index)
                 ?? KillWaves.UntilRecovered(run.Faults.Kill, CatchUpNanos).AddTo(healthy, run, killsLeader: false),
             RoundKind.Soak => Soak!.AddTo(healthy, run),
-            RoundKind.LeaderKill => KillWaves.Single(run.Faults.Kill, run.System.UsesBundledNode || ElectsQuickly)
+            RoundKind.LeaderKill => KillWaves.Single(run.Faults.Kill, FailoverNanos, CatchUpNanos)
                 .AddTo(healthy, run, killsLeader: true),
-            RoundKind.Saturation => Saturated(healthy),
-            RoundKind.Connections => Saturated(healthy).With(Flags.Connections, Connections),
-            _ => healthy.With(Flags.Duration, isSliced ? SlicedNanos : WholeRunNanos),
+            RoundKind.Saturation => Saturated(healthy, wantedNanos),
+            RoundKind.Connections => Saturated(healthy, wantedNanos).With(Flags.Connections, Connections),
+            _ => healthy.With(Flags.Duration, isSliced ? slicedNanos : WholeRunNanos),
         };
         return new RunOptions(spec, run.Context with { QuietNanos = QuietNanos });
     }
+
+    private static RunOptions AtRate(RunOptions run, double rate) => run.With(run.Spec.With(Flags.Rate, rate));
 
     private string? WhyWholeWithKills()
     {
@@ -174,8 +207,8 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
             ? "testing the slices would take time from the kills" : null;
     }
 
-    private RunSpec Saturated(RunSpec healthy) => healthy
+    private RunSpec Saturated(RunSpec healthy, long wantedNanos) => healthy
         .Without(Flags.Arrival)
         .With(Flags.Rate, double.PositiveInfinity)
-        .With(Flags.Duration, WhyWhole is null ? SaturatedNanos : SlicedNanos);
+        .With(Flags.Duration, WhyWhole is null ? Math.Clamp(wantedNanos, SaturatedNanos, SlicedNanos) : SlicedNanos);
 }

@@ -53,9 +53,9 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     public void Drop(RoundKind kind) => _shares.Remove(kind);
 
     /// <summary>
-    /// Runs a trial round to determine whether the sides can be time-sliced and how much warm-up a gate needs. It is
-    /// not used as a sample, because the harness is still being JIT-compiled. If a run fails, which ends the series,
-    /// returns the runs by side. Otherwise returns an empty list.
+    /// Runs a trial round to determine whether the sides can be time-sliced, and which warm-up and rate a gate needs.
+    /// It is not used as a sample, because the harness is still being JIT-compiled. If a run fails, which ends the
+    /// series, returns the runs by side. Otherwise returns an empty list.
     /// </summary>
     public async Task<IReadOnlyList<FinishedRun>> MakeTrialAsync()
     {
@@ -90,6 +90,11 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
             _plan = _plan with { WarmupNanos = RoundPlan.LongWarmupNanos };
             NoteChange("warm-up: the nodes were still warming up in the trial round, so the short rounds warm up for "
                 + DurationText.Format(_plan.WarmupNanos) + ".");
+        }
+
+        if (_plan.CanLowerRate)
+        {
+            LowerRateIfBusy(_trial[0]);
         }
 
         return [];
@@ -135,21 +140,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         var seconds = (series.Elapsed - begun).TotalSeconds;
         _shares[kind] = share with { Done = share.Done + 1, Seconds = share.Seconds + seconds };
         _count++;
-        if (kind == RoundKind.Kill && _plan.Kills is { } kills)
-        {
-            _plan = _plan with { WaveNanos = kills.WaveNanosAfter(share.Done, runs.Select(run => run.Run)) };
-        }
-
-        if (kind == RoundKind.Kill && _plan.IsGate)
-        {
-            _plan = _plan with { CatchUpNanos = Math.Max(_plan.CatchUpNanos, KillWaves.LongestCatchUpNanos(runs)) };
-        }
-
-        if (kind == RoundKind.LeaderKill)
-        {
-            _plan = _plan with { ElectsQuickly = KillWaves.ElectsQuickly(runs) };
-        }
-
+        FitLaterRounds(_shares[kind], first.DurationNanos, runs);
         if (runs.All(run => run.Summary.Verdict.Counts()))
         {
             var nanos = kind == RoundKind.Soak ? _plan.Soak!.Nanos : first.DurationNanos;
@@ -161,6 +152,47 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         }
 
         return runs;
+    }
+
+    /// <summary>Only the baseline decides, so that a wasteful candidate does not get an easier test.</summary>
+    private void LowerRateIfBusy(Summary baseline)
+    {
+        var cpus = Environment.ProcessorCount;
+        if (MachineLoad.BusyCpus(baseline) is not { } busy || busy <= MachineLoad.MaxBusyCpus(cpus))
+        {
+            return;
+        }
+
+        var usual = Units.Rate(_plan.Sides[0].RatePerSecond);
+        _plan = _plan.WithLowerRate();
+        NoteChange($"rate: at {usual} the baseline and its client kept {NoiseText.Cpus(busy)} of {Units.Count(cpus, "CPU")} busy, which "
+            + $"makes latencies noisy, so the rounds use {Units.Rate(_plan.LoweredRate)}; --rate overrides that.");
+    }
+
+    /// <summary>Fits the lengths of later rounds to the times that a finished round has shown.</summary>
+    private void FitLaterRounds(RoundShare share, long measuredNanos, IReadOnlyList<FinishedRun> runs)
+    {
+        if (share.Kind == RoundKind.Kill && _plan.Kills is { } kills)
+        {
+            _plan = _plan with { WaveNanos = kills.WaveNanosAfter(share.Done - 1, runs.Select(run => run.Run)) };
+        }
+
+        if (share.Kind == RoundKind.Kill && _plan.IsGate)
+        {
+            _plan = _plan with { CatchUpNanos = Math.Max(_plan.CatchUpNanos, KillWaves.LongestCatchUpNanos(runs)) };
+        }
+
+        if (share.Kind == RoundKind.LeaderKill)
+        {
+            _plan = _plan with { FailoverNanos = KillWaves.LongestFailoverNanos(runs) };
+        }
+
+        if (share is { Kind: RoundKind.Main, Done: SeriesJudge.MinGateRounds } && _plan.IsGate)
+        {
+            var secondsPerRun = share.Seconds / share.Done / runs.Count;
+            var nanosPerRun = (long)(10 * secondsPerRun) * 100_000_000;
+            _plan = _plan with { OverheadNanos = nanosPerRun - measuredNanos };
+        }
     }
 
     private void SeparateSidesIfStalled(Summary soak)

@@ -87,7 +87,7 @@ internal sealed record SoakPlan(long Nanos)
         // Do not run clusters concurrently with fsync: they share the disk queue, so one stall would affect them all.
         var canShare = rounds[^1].All(run => run.Slices is not null)
             && sides.All(side => side is { RatePerSecond: not null, Level: not Durability.Fsync });
-        var operations = (long)(rounds.Max(round => round.Min(Goodput)) * Nanos / 1e10);
+        var operations = (long)(rounds.Max(round => round.Min(MachineLoad.Goodput)) * Nanos / 1e10);
         return this with
         {
             IsSideBySide = canShare && rounds.Any(round => ShowsRoomForAll(round, sides, cpus)),
@@ -126,16 +126,10 @@ internal sealed record SoakPlan(long Nanos)
     /// </summary>
     private static bool ShowsRoomForAll(IReadOnlyList<Summary> round, IReadOnlyList<RunOptions> sides, int cpus)
     {
-        var shareOfCapacity = sides.Zip(round, (side, run) => side.RatePerSecond / Goodput(run)).Sum();
-        return shareOfCapacity <= 0.5 || round.Sum(BusyCpus) <= cpus * 2 / 3.0;
+        var shareOfCapacity = sides.Zip(round, (side, run) => side.RatePerSecond / MachineLoad.Goodput(run)).Sum();
+        var busyCpus = round.Sum(run => MachineLoad.BusyCpus(run) ?? double.PositiveInfinity);
+        return shareOfCapacity <= 0.5 || busyCpus <= MachineLoad.MaxBusyCpus(cpus);
     }
-
-    private static double Goodput(Summary run) =>
-        run.Operations.Where(each => each.Phase == PhaseNames.Measured).Sum(each => each.GoodputPerSecond);
-
-    private static double BusyCpus(Summary run) =>
-        (run.Bytes.CpuMicrosPerOperation + run.Instrument?.CpuMicrosPerOperation) * Goodput(run) / 1e6
-        ?? double.PositiveInfinity;
 
     private RunSpec Aged(RunSpec spec, RunOptions run)
     {

@@ -240,12 +240,12 @@ public sealed partial class GateExecutorTests : IDisposable
     }
 
     [Fact]
-    public async Task The_leader_is_killed_before_a_pass_although_the_budget_is_spent()
+    public async Task A_short_budget_goes_to_the_main_rounds_and_the_long_rounds_overrun_it()
     {
         MakeRunsAlike();
 
-        Assert.Equal(ExitCodes.Ok, await GateAsync(WithoutCounters, _ => [], "--strategy=raft", "--budget=170s"));
-        Assert.Equal(RoundKind.LeaderKill, _runs.Made[^1].Round);
+        Assert.Equal(ExitCodes.Ok, await GateAsync(WithoutCounters, _ => [], "--strategy=raft", "--budget=161s"));
+        Assert.Equal([RoundKind.LeaderKill, RoundKind.Soak], _runs.Made[^4..].Select(run => run.Round).Distinct());
     }
 
     [Theory]
