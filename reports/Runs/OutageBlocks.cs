@@ -15,7 +15,7 @@ internal static class OutageBlocks
         Table rows = Table.Of(Longest(findings, MaxRows)).Text("start (UTC)", OutageText.TimeOfDay)
             .Number("at", o => Units.Seconds(findings.Clock.Seconds(o.StartNs)))
             .Number("length", OutageText.Length)
-            .Text("unavailable", OutageText.Affected)
+            .Text("unavailable", o => OutageText.Affected(o) + OutageText.Shorter(o))
             .Text("not answering", o => string.Join(", ", o.Nodes))
             .Text("after", o => OutageText.Causes(o, faults))
             .Number("failed or unknown", o => Units.Count(o.Failed))
@@ -55,8 +55,10 @@ internal static class OutageBlocks
 
         if (findings.Outages.Any(OutageText.IsUncertain))
         {
+            // More requests would only lengthen the queue of a client that lacks connections.
+            string remedy = PoolText.IsLimited(findings.Run.Summary) ? "more connections" : "a higher --rate";
             yield return "\"about\" means that the requests were too few or too slow to time the start and the end; "
-                + "a --rate of a few hundred or a shorter --timeout narrows that";
+                + $"{remedy} or a shorter --timeout would time them better";
         }
 
         if (findings.Outages.Any(outage => outage.IsPartial))

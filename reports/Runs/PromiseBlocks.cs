@@ -23,7 +23,7 @@ public static class PromiseBlocks
     {
         bool isBrief = findings.All(finding => finding.Held != false);
         IEnumerable<string> lines = findings.GroupBy(finding => finding.Held == true ? null : finding.Found).Select(
-            alike => (alike.Key is null ? "held: " : "not judged: ")
+            alike => (alike.Key is null ? "held in this run: " : "not judged: ")
                 + string.Join(", ", alike.Select(PromiseText.Of)) + (alike.Key is null ? "" : $" ({alike.Key})"));
         return new Section("Promises",
             new LabelledList(new Labelled("promises", [.. lines])) { In = isBrief ? Media.Brief : Media.None },

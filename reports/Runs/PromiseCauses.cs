@@ -48,8 +48,10 @@ public static class PromiseCauses
                 : CauseKind.PartlyJudged;
 
             // Promises with the same reason share one sentence, so that the verdict gives the reason once.
-            IEnumerable<string> alike = unjudged.Where(each => each.Found == open.Found).Select(PromiseText.Of);
-            string detail = $"{string.Join(", ", alike)} could not be checked: {open.Found}";
+            string[] alike =
+                [.. unjudged.Where(each => each.Found == open.Found).Select(each => $"'{PromiseText.Of(each)}'")];
+            string noun = alike.Length == 1 ? "the promise" : "the promises";
+            string detail = $"{noun} {string.Join(", ", alike)} could not be checked: {open.Found}";
             yield return new Cause(kind, detail) { Promise = open.Promise };
         }
     }

@@ -377,6 +377,7 @@ public sealed class PromiseCheck
         null => (null, "replicas were not compared"),
         { State: ReplicaState.Differ } => (false, "replicas " + Replicas.Describe()),
         { State: ReplicaState.Equal, IsComplete: true } => (true, ""),
+        { State: ReplicaState.NotCompared } => (null, "the replicas were not compared, because " + Replicas.WhyNot),
         _ => (null, "replicas " + Replicas.Describe()),
     };
 

@@ -77,6 +77,7 @@ internal static class RunDocument
                 Nodes(summary, m.SystemFacts),
                 new Section("Notes", new LabelledList(new Labelled("note", [.. Notes(run)]))),
                 new LabelledList(
+                    SummaryTerms.Of(findings),
                     ReportPath(run),
                     new Labelled(
                         "data", run.DirectoryPath.Length > 0 ? [run.DirectoryPath + Path.DirectorySeparatorChar] : []),
@@ -109,6 +110,7 @@ internal static class RunDocument
                     Cache(run, MaxShortSentences),
                     new Labelled("faults", faults),
                     new Labelled("note", run.Summary.Notes),
+                    SummaryTerms.Of(findings),
                     ReportPath(run),
                     new Labelled("more", "summary.txt in the run's directory, or --verbose")),
             ],
@@ -180,7 +182,7 @@ internal static class RunDocument
 
         string unsent = summary.AttemptedShare < 1 - NotableFailures
             ? $"; only {Units.Percent(summary.AttemptedShare)} were sent" : "";
-        return $"operations were offered at {Units.Rate(offered)} {time}, and {goodput}{unsent}";
+        return $"operations were offered at about {Units.Rate(offered)} {time}, and {goodput}{unsent}";
     }
 
     // Nodes that stop together usually log the same lines, so show the log of only one node. summary.json contains the
@@ -397,7 +399,7 @@ internal static class RunDocument
                 + (summary.Isolation is { } found ? IsolationText.Strongest(found)
                     : summary.Promises is [{ Held: false, IsPromised: false }, ..]
                     || summary is { Promises: [], Verdict: VerdictKind.Found } ? "not linearizable" : check.Result)
-                + (check.Scans is null ? "" : ", not counting the scans")),
+                + (check.Scans is null ? "" : "; scans are judged in the next line")),
             new Labelled("scans", ScanPromise.Clause(summary.Promises, check.Scans) is { } scans ? [scans] : []),
             new Labelled("writes", [.. writes.OfType<string>()]),
             new Labelled("syncs", summary.Syncs is { } syncs ? [Sentence(syncs)] : []),

@@ -32,7 +32,7 @@ internal static class FaultSentences
 
         if (metrics?.DetectNs is long detect)
         {
-            text += $" (noticed {WithinWindow(detect)})";
+            text += $" (clients noticed {WithinWindow(detect)})";
         }
 
         if (row.HealedNs is not long healed)
@@ -76,8 +76,12 @@ internal static class FaultSentences
 
         if (findings.Run.Summary.Budget is { } budget)
         {
-            yield return Budget(budget.UntilOutage, "keep serving");
-            yield return Budget(budget.UntilLoss, "keep its data");
+            bool areAlike = budget.UntilOutage == budget.UntilLoss;
+            yield return Budget(budget.UntilOutage, areAlike ? "an outage or data loss" : "an outage");
+            if (!areAlike)
+            {
+                yield return Budget(budget.UntilLoss, "data loss");
+            }
         }
 
         foreach (string cost in Costs(findings))
@@ -203,25 +207,20 @@ internal static class FaultSentences
                 + $"with {rebuild.SlotsReady} of {rebuild.Slots} parts of its data rebuilt")
         + (rebuild.ReadBytes == 0 ? ""
             : $": read {Units.Bytes(rebuild.ReadBytes)} to rebuild {Units.Bytes(rebuild.RebuiltBytes)}")
-        + (rebuild.ReadPerRebuilt is double perByte ? $", {Units.Times(perByte)}" : "");
+        + (rebuild.ReadPerRebuilt is double perByte ? $" ({Units.Times(perByte)} as much)" : "");
 
-    private static string Budget(BudgetSpan span, string purpose)
+    private static string Budget(BudgetSpan span, string harm)
     {
-        string nodes = span.Max <= 0 ? "no spare node" : Units.Count(span.Max, "spare node");
-        string text = $"to {purpose}, the cluster had {nodes}";
+        string nodes = span.Max <= 0 ? "no node" : Units.Count(span.Max, "node");
+        string text = $"the cluster can lose {nodes} without {harm}";
         if (span.BelowMostNs == 0)
         {
-            return text + " throughout";
+            return text + "; the faults did not change that";
         }
 
         string time = (span.EndedBelow ? "at least " : "") + Units.Nanos(span.BelowMostNs);
-        string worst = span.Min switch
-        {
-            < 0 => $"{Units.Count(-span.Min, "node")} too few",
-            0 => "none to spare",
-            _ => Units.Count(span.Min),
-        };
-        return $"{text}; for {time} it had fewer, and at the worst moment {worst}";
+        string worst = span.Min < 0 ? "too many" : Units.Count(span.Max - span.Min);
+        return $"{text}; nodes were missing for {time}, {worst} at the worst moment";
     }
 
     private static string Upgrade(UpgradeMetrics upgrade)

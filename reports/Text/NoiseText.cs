@@ -26,13 +26,16 @@ public static class NoiseText
         return "disturbed " + string.Join(", ", spans.Take(MaxSpans).Select(s => $"from {At(s.FromNs)} to {At(s.UntilNs)}"))
             + (spans.Count > MaxSpans ? $" and {Units.Count(spans.Count - MaxSpans, "more time")}" : "")
             + (worst.OtherCpus > worst.StolenCpus ? $": other programs took {OfAll(worst.OtherCpus.Value, machine)}"
-                : $": the host stole {OfAll(worst.StolenCpus, machine)}");
+                : $": the hypervisor withheld {OfAll(worst.StolenCpus, machine)}");
     }
 
     /// <summary>Returns the warnings shown with the verdict of a single run.</summary>
-    internal static IEnumerable<string> Cautions(Summary summary) =>
-        new[] { Disturbed(summary), Throttled(summary), summary.Instrument?.Warning }.OfType<string>()
-            .Select(what => $"Warning: {what}.");
+    internal static IEnumerable<string> Cautions(Summary summary)
+    {
+        string? disturbed = Disturbed(summary) is { } when ? "the timings were " + when : null;
+        string?[] warnings = [disturbed, Throttled(summary), summary.Instrument?.Warning];
+        return warnings.OfType<string>().Select(what => $"Warning: {what}.");
+    }
 
     /// <summary>Returns the warnings for a report that covers several runs.</summary>
     public static IEnumerable<string> Cautions(IEnumerable<Summary> runs)
@@ -40,7 +43,7 @@ public static class NoiseText
         Summary[] all = [.. runs];
         if (all.Count(run => run.IsDisturbed) is > 0 and var disturbed)
         {
-            yield return $"Warning: other programs or the host disturbed the timings of {disturbed} of "
+            yield return $"Warning: other programs or the hypervisor disturbed the timings of {disturbed} of "
                 + $"{Units.Count(all.Length, "run")}. Measure again on a quiet machine.";
         }
 
@@ -86,10 +89,10 @@ public static class NoiseText
         { OtherCpus: double others } machine =>
         [
             $"{StateOf(machine)}; on average other programs took "
-            + $"{OfAll(others, machine)}, and the host stole {Cpus(machine.StolenCpus)}",
+            + $"{OfAll(others, machine)}, and the hypervisor withheld {Cpus(machine.StolenCpus)}",
         ],
-        { } machine => [$"other programs were not measured; the host stole {OfAll(machine.StolenCpus, machine)}"],
-        null => summary.Instrument is null ? [] : ["other programs and the host were not measured"],
+        { } machine => [$"other programs were not measured; the hypervisor withheld {OfAll(machine.StolenCpus, machine)}"],
+        null => summary.Instrument is null ? [] : ["other programs and the hypervisor were not measured"],
     };
 
     private static string? Throttled(Summary summary) => summary.Disturbance?.ThrottledPeriods is { } periods

@@ -15,7 +15,7 @@ public static class OutageText
         List<string> clauses =
         [
             $"{TimeOfDay(outage)} UTC ({Moment(outage, originNanos)}): "
-                + $"{Affected(outage)} unavailable for {Length(outage)}",
+                + $"{Affected(outage)} unavailable for {Length(outage)}{Shorter(outage)}",
         ];
         if (outage.FaultIds.Count > 0)
         {
@@ -27,7 +27,8 @@ public static class OutageText
             clauses.Add(string.Join(", ", outage.Nodes) + " not answering");
         }
 
-        clauses.Add(Units.Count(outage.Failed, "operation") + " failed or unknown");
+        clauses.Add(outage.Failed == 0 ? "operations waited, but none failed"
+            : Units.Count(outage.Failed, "operation") + " failed or got no answer");
         if (outage.LostWrites is long lost and > 0)
         {
             clauses.Add($"at least {Units.Count(lost, "write")} LOST");
@@ -69,23 +70,36 @@ public static class OutageText
     internal static string TimeOfDay(Outage outage) =>
         outage.StartUtc.ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture);
 
-    internal static string Affected(Outage outage) => (outage.IsPartial ? "some " : "") + outage switch
+    /// <summary>Names the kinds of operations that were unavailable for at least half of the outage.</summary>
+    internal static string Affected(Outage outage)
     {
-        { ReadNs: 0 } => "writes",
-        { WriteNs: 0 } => "reads",
-        _ when outage.ReadNs < outage.WriteNs / 2 => $"writes (reads for {Units.Nanos(outage.ReadNs)})",
-        _ when outage.WriteNs < outage.ReadNs / 2 => $"reads (writes for {Units.Nanos(outage.WriteNs)})",
-        _ => "reads and writes",
-    };
+        string some = outage.IsPartial ? "some " : "";
+        if (outage.ReadNs < outage.WriteNs / 2)
+        {
+            return some + "writes";
+        }
+
+        return some + (outage.WriteNs < outage.ReadNs / 2 ? "reads" : "reads and writes");
+    }
+
+    /// <summary>Returns a clause about the kind that <see cref="Affected"/> omits, if it was affected at all.</summary>
+    internal static string Shorter(Outage outage)
+    {
+        long shorter = Math.Min(outage.ReadNs, outage.WriteNs);
+        if (shorter == 0 || shorter >= Math.Max(outage.ReadNs, outage.WriteNs) / 2)
+        {
+            return "";
+        }
+
+        return $", and {(shorter == outage.ReadNs ? "reads" : "writes")} for {Units.Nanos(shorter)} of that time";
+    }
 
     internal static string Length(Outage outage)
     {
         string length = Units.Nanos(outage.LengthNs);
         if (IsUncertain(outage))
         {
-            string bounds = outage.MaxLengthNs is long max
-                ? $"{Units.Nanos(MinLength(outage))} to {Units.Nanos(max)}" : $"at least {Units.Nanos(MinLength(outage))}";
-            length = $"about {length} ({bounds})";
+            length = $"about {length} ({Bounds(outage)})";
         }
 
         return length + (outage.WasUnderWay ? ", from the start of the load" : "")
@@ -97,6 +111,17 @@ public static class OutageText
 
     internal static string Causes(Outage outage, IReadOnlyList<FaultRow> faults) => string.Join(
         ", ", faults.Where(f => outage.FaultIds.Contains(f.Id)).Select(f => $"{f.Kind} {f.Node}".TrimEnd()).Distinct());
+
+    private static string Bounds(Outage outage)
+    {
+        long min = MinLength(outage);
+        if (outage.MaxLengthNs is not long max)
+        {
+            return min == 0 ? "a rough estimate" : $"at least {Units.Nanos(min)}";
+        }
+
+        return min == 0 ? $"at most {Units.Nanos(max)}" : $"{Units.Nanos(min)} to {Units.Nanos(max)}";
+    }
 
     private static long MinLength(Outage outage) =>
         outage.MinLengthNs ?? Math.Max(0, outage.LengthNs - outage.UnobservedNs);

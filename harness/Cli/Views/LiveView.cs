@@ -172,7 +172,7 @@ internal sealed class LiveView : IRunView
                 {
                     < 0 => "red", 0 => "yellow", _ => "grey",
                 };
-                yield return ("budget", $"[{colour}]{StatusLine.Budget(budget)}[/]");
+                yield return ("cluster", $"[{colour}]{StatusLine.Budget(budget)}[/]");
             }
         }
 

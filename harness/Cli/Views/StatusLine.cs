@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Harness.Runs;
+using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Views;
@@ -50,11 +51,20 @@ internal static class StatusLine
             ? string.Create(CultureInfo.InvariantCulture, $" of {offered:N0}") : "");
 
     /// <summary>Formats how many more nodes can fail before an outage, and before data loss.</summary>
-    public static string Budget(BudgetRow budget) =>
-        (budget.NodesUntilOutage < 0 ? "too few nodes serving" : string.Create(
-            CultureInfo.InvariantCulture, $"{budget.NodesUntilOutage} more may fail"))
-        + (budget.NodesUntilLoss < 0 ? ", data lost" : string.Create(
-            CultureInfo.InvariantCulture, $", {budget.NodesUntilLoss} before data loss"));
+    public static string Budget(BudgetRow budget)
+    {
+        var service = budget.NodesUntilOutage < 0
+            ? "too few nodes serving" : $"tolerates {Failures(budget.NodesUntilOutage)}";
+        if (budget.NodesUntilLoss < 0)
+        {
+            return service + ", data lost";
+        }
+
+        return budget.NodesUntilLoss == budget.NodesUntilOutage
+            ? service : $"{service}; the data survive {Failures(budget.NodesUntilLoss)}";
+
+        static string Failures(int nodes) => nodes == 0 ? "no more failed nodes" : Units.Count(nodes, "more failed node");
+    }
 
     /// <summary>Formats a duration in a suitable unit.</summary>
     public static string Micros(double micros) => micros switch

@@ -18,8 +18,9 @@ internal static class ConfiguredPromises
             return null;
         }
 
-        var dropped = promises.All.Except(Of(promises, caveats).All).Select(promise => PromiseText.Of(promise));
-        return $"this configuration does not promise {string.Join(" or ", dropped)}: {why}; --promises overrides that";
+        var dropped = promises.All.Except(Of(promises, caveats).All).Select(promise => $"'{PromiseText.Of(promise)}'");
+        return $"this configuration does not promise {string.Join(" or ", dropped)}: {why}; "
+            + "so a violation is reported, but fails the run only if you require the promise with --promises";
     }
 
     /// <summary>Names the settings that rule out linearizability. Returns null if there are none.</summary>

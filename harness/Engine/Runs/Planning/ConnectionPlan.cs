@@ -127,7 +127,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
 
     private static string Advice(ConnectionNeeds needs, int wanted) =>
         wanted * needs.Pools >= needs.Distance?.FreeConnections
-            ? "to get more, raise the server's limit" : $"to take more, use --client-setting pool_size={wanted}";
+            ? "for more connections, raise the server's limit" : $"for more connections, use --client-setting pool_size={wanted}";
 
     private static ConnectionNeeds NeedsOf(RunOptions options, WorkloadSpec workload, string? poolSize)
     {

@@ -335,7 +335,7 @@ internal static class RunSummary
 
         foreach (var reason in metrics.Reasons.Take(5))
         {
-            notes.Add(string.Create(CultureInfo.InvariantCulture, $"{reason.Value:N0} x {reason.Key}"));
+            notes.Add($"{Units.Count(reason.Value, "error")}: {reason.Key}");
         }
 
         return notes;

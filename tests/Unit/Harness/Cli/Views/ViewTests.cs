@@ -152,7 +152,7 @@ public sealed class ViewTests
         Assert.Contains("10.0 s  n1 [killed]", text, StringComparison.Ordinal);
         Assert.Contains("n1 down", text, StringComparison.Ordinal);
         Assert.Contains("n2 paused", text, StringComparison.Ordinal);
-        Wording.Hold(Line("budget"));
+        Wording.Hold(Line("cluster"));
         view.Done("summary", "/runs/one");
         Assert.Equal("summary\n\n/runs/one\n", output.ToString());
     }
