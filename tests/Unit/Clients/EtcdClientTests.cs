@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Testbed.Client;
 using Testbed.Clients;
+using Testbed.Clients.Connections;
 using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Clients;
@@ -107,6 +108,9 @@ public sealed class EtcdClientTests
 
         // With this seed the silent one is the first to be asked.
         await using var client = Connect(silent.Address, server.Address);
+
+        // Connect first, because a write skips a member whose handshake takes over a second.
+        await ((ExternalClient)client).OpenAsync(new Opening(1, "probe"), Cancel).WaitAsync(WaitTimeout, Cancel);
 
         // The write must reach the member within this time, and a server is slow to handle its first request.
         var limit = TimeSpan.FromSeconds(3);

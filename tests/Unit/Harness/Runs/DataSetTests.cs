@@ -88,7 +88,7 @@ public sealed class DataSetTests : IDisposable
     [Theory]
     [InlineData("lost write", BlindWrites)]
     [InlineData("lost write", "--workload a --fail-fast true")]
-    [InlineData("stale read", "--workload a")]
+    [InlineData("stale read", "--workload a --clients 1")]
     [InlineData("vanished", "--workload c")]
     [InlineData("vanished", "--workload c --fail-fast true")]
     [InlineData("corrupt", "--workload c")]
