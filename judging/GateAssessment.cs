@@ -165,7 +165,8 @@ public sealed class GateAssessment
                 ? GateDoubt.TooFewRounds : GateDoubt.Suspicion;
         }
 
-        if (state.MainRounds < SeriesJudge.MinGateRounds)
+        // A suspicion that came to nothing may have taken the time of other kinds of rounds.
+        if (state.MainRounds < SeriesJudge.MinGateRounds || state.Rounds.Any(share => share.Done == 0))
         {
             return GateDoubt.TooFewRounds;
         }

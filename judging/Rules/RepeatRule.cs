@@ -33,7 +33,10 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
     {
         int worse = pairs.Count(IsBeyond);
         int better = pairs.Count(pair => IsBeyond(new FlooredPair(pair.Candidate, pair.Baseline, pair.Floor)));
-        return 3 * worse > pairs.Count && better >= 2 && 2 * better >= worse;
+
+        // Only a majority of pairs can fail a check, so a minority would keep it open until the budget is spent.
+        bool isBalanced = 2 * better >= worse || 2 * worse <= pairs.Count;
+        return 3 * worse > pairs.Count && better >= 2 && isBalanced;
     }
 
     public FailState Judge(IReadOnlyList<FlooredPair> pairs)
@@ -52,7 +55,8 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
         RepeatRule halfway = this with { Margin = Margin / 2 };
         FlooredPair[] halfFloors = [.. pairs.Select(pair => pair with { Floor = pair.Floor / 2 })];
         int contradicting = pairs.Count - halfway.CountBeyond(halfFloors, ignoredBaselines);
-        return confirming >= Repeats + (2 * contradicting) ? FailState.Failed : FailState.Open;
+        bool isMajority = 2 * confirming > pairs.Count;
+        return isMajority && confirming >= Repeats + (2 * contradicting) ? FailState.Failed : FailState.Open;
     }
 
     public bool IsBeyond(FlooredPair pair) => Badness(pair.Candidate) > Badness(Limit(pair.Baseline, pair.Floor));

@@ -34,6 +34,9 @@ public static class GateChecks
     /// </summary>
     private const int Erratic = 5;
 
+    /// <summary>The medians of equal builds differ by up to a third if they run one after the other.</summary>
+    private const double MedianMargin = 0.35;
+
     private const double MiB = 1 << 20;
 
     /// <summary>
@@ -83,7 +86,7 @@ public static class GateChecks
         Check("catch-up", "time to catch up under load", "time to catch up", Units.Micros, AtFixedRate(run => run.RecoveryMicros),
             new(Margin: 1, Erratic, Millis(250)) { Scope = CheckScope.FollowerKill }) with { Follows = [Recovery] },
         OfPeriod("recovered-p50", "p50 after a node's return", Returned, Units.Micros, run => run.AfterRecovery?.MedianMicros,
-            new(Margin: 0.35, Erratic, Millis(0.1))) with { Follows = ["read-p50", "write-p50"] },
+            new(MedianMargin, Erratic, Millis(0.1))) with { Follows = ["read-p50", "write-p50"] },
         OfPeriod("recovered-cpu", "node CPU per operation after a node's return", Returned, Units.Micros,
             run => run.AfterRecovery?.CpuMicros, new(Margin: 0.5, Erratic, Millis(0.01)))
             with { IsOfProcesses = true, Follows = ["node-cpu"] },
@@ -101,9 +104,9 @@ public static class GateChecks
         Check("soak-p99", "p99 in real time", Speed, Units.Micros, run => run.Latency(LatencyPoint.P99),
             new(Margin: 1, Timing, Millis(5), run => run.P99Micros)),
         Check("soak-read-p50", "late read p50", Speed, Units.Micros, run => run.LateMedian(run.ReadP50Micros),
-            new(Margin: 0.25, Timing, Millis(0.1), run => run.ReadP50Micros)) with { Follows = ["read-p50"] },
+            new(MedianMargin, Timing, Millis(0.1), run => run.ReadP50Micros)) with { Follows = ["read-p50"] },
         Check("soak-write-p50", "late write p50", Speed, Units.Micros, run => run.LateMedian(run.WriteP50Micros),
-            new(Margin: 0.25, Timing, Millis(0.1), run => run.WriteP50Micros)) with { Follows = ["write-p50"] },
+            new(MedianMargin, Timing, Millis(0.1), run => run.WriteP50Micros)) with { Follows = ["write-p50"] },
         Check("soak-cpu", "late node CPU per operation", Speed, Units.Micros, AtFixedRate(run => run.LateCpuMicros),
             new(Margin: 0.25, Timing, Millis(0.01), run => run.CpuMicros))
             with { IsOfProcesses = true, Follows = ["node-cpu"] },

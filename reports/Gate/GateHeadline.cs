@@ -48,7 +48,7 @@ internal static class GateHeadline
     private static string Doubt(GateFindings gate) => gate.Doubt switch
     {
         GateDoubt.TooFewRounds when gate.Series.Pairs >= SeriesJudge.MinGateRounds =>
-            "time ran out before an apparent regression could be confirmed; increase --budget",
+            "time ran out before every kind of round had enough pairs for a verdict; increase --budget",
         GateDoubt.TooFewRounds => $"time ran out after {Units.Count(gate.Series.Pairs, "pair")} of runs, and a verdict "
             + $"needs {SeriesJudge.MinGateRounds}; increase --budget",
         GateDoubt.LopsidedDiscards => Discards(GateAssessment.BlameDiscards(gate.Series.Samples.Discarded)),

@@ -34,11 +34,12 @@ internal static class GateCommand
         Flag[] ofRuns =
         [
             Flags.Strategy, Flags.Nodes, Flags.Code, Flags.Level, Flags.Workload, Flags.Properties,
-            Flags.Records, Flags.ValueSize, Flags.Rate,
+            Flags.Records, Flags.ValueSize,
+            Flags.Rate with { DefaultText = "1000; 250 if the baseline keeps two thirds of the CPUs busy" },
             Flags.Duration with
             {
                 Help = "Duration of the measurement phase in each fixed-rate round. If set, nodes are killed in all of these rounds.",
-                DefaultText = "2s; 6s with thresholds, or if the builds cannot alternate in time slices",
+                DefaultText = "2s, and later up to 6s for a store that starts slowly; 6s with thresholds, or if the builds cannot alternate in time slices",
             },
             Flags.Warmup with
             {
@@ -47,7 +48,7 @@ internal static class GateCommand
             },
             Flags.MaxLag, Flags.Kill, Flags.Seed, Flags.Results,
         ];
-        var plainDefaults = GateOptions.Defaults.Without(Flags.Duration, Flags.Warmup);
+        var plainDefaults = GateOptions.Defaults.Without(Flags.Rate, Flags.Duration, Flags.Warmup);
         command.With(GateFlags.All.Select(flag => flag with { Section = "Gate" }))
             .With(ofRuns.Select(flag => flag with { Section = "Runs" }), plainDefaults)
             .With([.. Flags.In(Flags.OfThresholds, Flags.OfOutput).Except(Flags.OfSummary), OptionSources.File])

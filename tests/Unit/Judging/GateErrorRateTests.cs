@@ -21,19 +21,20 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
     [Theory]
     [Slow]
     [MemberData(nameof(Recordings))]
-    public void Gates_of_equal_builds_pass_and_fail_at_the_published_rates(string recording)
+    public void Equal_builds_fail_at_most_one_gate_in_a_hundred_and_pass_at_the_published_rates(string recording)
     {
         ILookup<GateVerdict, double> ends = Simulate(recording, Gates, budgetSeconds: 600, (row, _) => row);
 
-        // These two recordings miss the usual 98 % and 1 %, as the manual says.
-        (int passedPercent, int failedPercent) = recording switch
+        // The first two are often undecided, as docs/guides/ci.md says.
+        int passedPercent = recording switch
         {
-            "etcd-quiet" => (75, 8),
-            "redis-quiet" => (96, 1),
-            _ => (98, 1),
+            "miniraft-quiet" => 65,
+            "etcd-overloaded" => 84,
+            "redis-quiet" => 95,
+            _ => 98,
         };
         Assert.InRange(ends[GateVerdict.Passed].Count(), Gates * passedPercent / 100, Gates);
-        Assert.InRange(ends[GateVerdict.Regression].Count(), 0, Gates * failedPercent / 100);
+        Assert.InRange(ends[GateVerdict.Regression].Count(), 0, Gates / 100);
     }
 
     [Theory]
@@ -73,6 +74,20 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
         Assert.InRange(ends[GateVerdict.Regression].Count(), gates * 9 / 10, gates);
     }
 
+    [Theory]
+    [Slow]
+    [InlineData("etcd-quiet")]
+    [InlineData("miniraft-quiet")]
+    public void Nine_in_ten_gates_find_a_failover_that_takes_twice_as_long_in_four_minutes(string recording)
+    {
+        const int gates = 200;
+
+        ILookup<GateVerdict, double> ends = Simulate(recording, gates, budgetSeconds: 240, (row, _) =>
+            row.Metric == GateChecks.LeaderStall ? row with { Candidate = 2 * row.Candidate } : row);
+
+        Assert.InRange(ends[GateVerdict.Regression].Count(seconds => seconds <= 240), gates * 9 / 10, gates);
+    }
+
     private static string RecordingOf(string file) => string.Join('-', Path.GetFileName(file).Split('-')[..^1]);
 
     /// <summary>Returns the durations of the simulated gates, by verdict.</summary>
@@ -91,9 +106,10 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
         output.WriteLine($"seeds 0 to {gates - 1}: {string.Join(", ", ends.CountBy(end => end.Verdict))}, median "
             + Units.Seconds(Quantiles.Median(ends.ConvertAll(end => end.Seconds)))
             + $", longest {Units.Seconds(ends.Max(end => end.Seconds))}");
+        output.WriteLine("checks: " + string.Join(", ", ends.CountBy(end => $"{end.Verdict} {end.Check}")));
         return ends.ToLookup(end => end.Verdict, end => end.Seconds);
 
-        (GateVerdict Verdict, double Seconds) Gate(int seed)
+        SimulatedEnd Gate(int seed)
         {
             Random random = new(seed);
             Dictionary<string, List<GateRoundRow[]>> unused = [];

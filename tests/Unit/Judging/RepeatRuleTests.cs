@@ -18,13 +18,29 @@ public sealed class RepeatRuleTests
     [InlineData(new[] { 100.0, 900, 100, 900 }, new[] { 900.0, 100, 900, 100 }, FailState.Kept)]
     [InlineData(new[] { 100.0, 100, 100, 100 }, new[] { 130.0, 115, 130, 130 }, FailState.Failed)]
     [InlineData(new[] { 100.0, 100, 100, 100 }, new[] { 130.0, 105, 130, 130 }, FailState.Open)]
-    [InlineData(new[] { 100.0, 100, 100, 100 }, new[] { 130.0, 115, 115, 130 }, FailState.Open)]
+    [InlineData(new[] { 100.0, 100, 100, 100, 100, 100 }, new[] { 130.0, 115, 115, 130, 115, 130 }, FailState.Open)]
     public void A_change_counts_beyond_margin_and_floor_once_it_is_repeated(
         double[] baseline, double[] candidate, FailState expected)
     {
         FlooredPair[] pairs = [.. baseline.Zip(candidate, (before, now) => new FlooredPair(before, now, Floor: 10))];
 
         Assert.Equal(expected, new RepeatRule(Direction.LowerIsBetter, Margin: 0.2, Repeats: 3).Judge(pairs));
+    }
+
+    [Theory]
+    [InlineData(9, 2, FailState.Kept)]
+    [InlineData(9, 1, FailState.Open)]
+    [InlineData(11, 2, FailState.Open)]
+    public void A_minority_of_bad_pairs_is_noise_if_the_baseline_has_some_too(int worse, int better, FailState expected)
+    {
+        FlooredPair[] pairs =
+        [
+            .. Enumerable.Repeat(new FlooredPair(100, 900, 0), worse),
+            .. Enumerable.Repeat(new FlooredPair(900, 100, 0), better),
+            .. Enumerable.Repeat(new FlooredPair(100, 100, 0), 20 - worse - better),
+        ];
+
+        Assert.Equal(expected, new RepeatRule(Direction.LowerIsBetter, Margin: 0.25, Repeats: 6).Judge(pairs));
     }
 
     /// <summary>Members of etcd that start at once wait for each other in half of all starts, a second each.</summary>

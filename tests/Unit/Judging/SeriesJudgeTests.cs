@@ -85,6 +85,14 @@ public sealed class SeriesJudgeTests
     }
 
     [Fact]
+    public void A_gate_that_had_no_time_to_try_a_kind_of_round_does_not_pass()
+    {
+        RoundShare untried = new(RoundKind.Saturation, Weight: 1);
+
+        Assert.Equal(GateDoubt.TooFewRounds, DecideAtEnd([100, 101, 99, 100], untried).Doubt);
+    }
+
+    [Fact]
     public void A_slow_failover_is_found_although_the_first_election_was_lucky() =>
         Assert.Equal(GateVerdict.Regression, Gate(GateChecks.LeaderStall, RoundKind.LeaderKill, 1.3, 2, 2, 2, 2, 2));
 

@@ -8,6 +8,9 @@ using Testbed.Tests.Unit.Runs;
 
 namespace Testbed.Tests.Unit.Judging;
 
+/// <param name="Check">The check that failed or stayed open, or null if there is none.</param>
+internal sealed record SimulatedEnd(GateVerdict Verdict, double Seconds, string? Check);
+
 /// <summary>
 /// Drives the judge as a gate does, with the real plan of rounds and the real metrics, margins and checks. Only the
 /// measurements are supplied, as rows of <c>rounds.csv</c>.
@@ -22,7 +25,7 @@ internal static class SimulatedGate
 
     /// <param name="measure">Returns the rows of one attempt at a round.</param>
     /// <param name="hasRounds">Selects the kinds of rounds that the store has. Null selects all.</param>
-    public static (GateVerdict Verdict, double Seconds) Run(
+    public static SimulatedEnd Run(
         double budgetSeconds, Func<RoundKind, IReadOnlyList<GateRoundRow>> measure,
         Predicate<RoundKind>? hasRounds = null)
     {
@@ -37,7 +40,8 @@ internal static class SimulatedGate
             Decision decision = SeriesJudge.Decide(new(Declared.Rules, shares, [samples], budgetSeconds - seconds));
             if (decision.Next is not { } kind)
             {
-                return (decision.Verdict!.Value, seconds);
+                PairedCheck? worst = samples.Checks.Where(check => check.State > FailState.Kept).MaxBy(c => c.State);
+                return new SimulatedEnd(decision.Verdict!.Value, seconds, worst?.Name);
             }
 
             IReadOnlyList<GateRoundRow> rows = measure(kind);
@@ -72,7 +76,7 @@ internal static class SimulatedGate
         {
             // An empty value is infinite, and an infinite baseline gives no sample.
             if (byName.GetValueOrDefault(check.Name) is not { Baseline: double baseline } row
-                || (check.Round != kind && check.Name != "start"))
+                || (check.Round != kind && !check.IsInAllRounds))
             {
                 return check;
             }

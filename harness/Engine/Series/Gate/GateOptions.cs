@@ -198,7 +198,7 @@ internal static class GateFlags
 
     public static readonly Flag<long> Budget = new(
         "--budget", Forms.Duration(),
-        "Time limit, which the soak round and the leader's kill may overrun. A regression shows within about four minutes; a noisy store needs the full budget to pass.")
+        "Time limit, which the soak round and the leader's kill may overrun. Most regressions show within four minutes, and those that need soak rounds later; a noisy store needs the full budget to pass.")
     { Default = 600_000_000_000 };
 
     public static readonly Flag<long> Soak = new(

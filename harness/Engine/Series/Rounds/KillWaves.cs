@@ -13,6 +13,7 @@ namespace Testbed.Harness.Series.Rounds;
 internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
 {
     private const long Milli = 1_000_000;
+    private const long StepNanos = 50 * Milli;
     private const long FirstKillNanos = 100 * Milli;
     private const long BetweenKillsNanos = 50 * Milli;
 
@@ -53,7 +54,10 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
         // phase, or that phase's median latency would measure the election instead of the new leader.
         var overrunNanos = Math.Max(0, (expected * 3 / 2) - PhaseTracker.TransientNanos);
         var electionNanos = Math.Min(PhaseTracker.TransientNanos + (2 * overrunNanos), MaxElectionNanos);
-        return OneWave(kills, electionNanos, Math.Min(catchUpNanos + ReturnNanos, MaxReturnNanos));
+
+        // A store that is slow to notice a death may be as slow to notice the return.
+        var returnNanos = overrunNanos > 0 ? MaxReturnNanos : Math.Min(catchUpNanos + ReturnNanos, MaxReturnNanos);
+        return OneWave(kills, electionNanos, returnNanos);
     }
 
     /// <summary>Plans a gate's kill of followers, whose load goes on after they have caught up.</summary>
@@ -107,7 +111,10 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
     }
 
     private static KillWaves OneWave(int kills, long transientNanos, long pauseNanos) =>
-        new(1, (kills * BetweenKillsNanos) + transientNanos + DegradedNanos, pauseNanos);
+        new(1, (kills * BetweenKillsNanos) + RoundUp(transientNanos) + DegradedNanos, RoundUp(pauseNanos));
+
+    /// <summary>Rounds a measured time, because it appears in the command that reproduces a round.</summary>
+    private static long RoundUp(long nanos) => (nanos + StepNanos - 1) / StepNanos * StepNanos;
 
     private long PeriodNanos(int kills) => ((kills - 1) * BetweenKillsNanos) + DownNanos + PauseNanos;
 }

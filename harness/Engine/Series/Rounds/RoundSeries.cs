@@ -184,7 +184,8 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
 
         if (share.Kind == RoundKind.LeaderKill)
         {
-            _plan = _plan with { FailoverNanos = KillWaves.LongestFailoverNanos(runs) };
+            var latest = KillWaves.LongestFailoverNanos(runs);
+            _plan = _plan with { FailoverNanos = latest < _plan.FailoverNanos ? _plan.FailoverNanos : latest };
         }
 
         if (share is { Kind: RoundKind.Main, Done: SeriesJudge.MinGateRounds } && _plan.IsGate)

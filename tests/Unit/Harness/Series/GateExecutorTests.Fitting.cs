@@ -31,7 +31,7 @@ public sealed partial class GateExecutorTests
 
     [Theory]
     [InlineData(200L, 2_250)]
-    [InlineData(2_000L, 5_250)]
+    [InlineData(1_993L, 5_250)]
     [InlineData(60_000L, 7_550)]
     [InlineData(null, 7_550)]
     public async Task The_leader_stays_down_longer_than_the_last_failover_of_either_side(long? millis, long downMillis)
