@@ -24,7 +24,7 @@ public static class PromiseBlocks
         bool isBrief = findings.All(finding => finding.Held != false);
         IEnumerable<string> lines = findings.GroupBy(finding => finding.Held == true ? null : finding.Found).Select(
             alike => (alike.Key is null ? "held in this run: " : "not judged: ")
-                + string.Join(", ", alike.Select(PromiseText.Of)) + (alike.Key is null ? "" : $" ({alike.Key})"));
+                + string.Join(", ", alike.Select(Name)) + (alike.Key is null ? "" : $" ({alike.Key})"));
         return new Section("Promises",
             new LabelledList(new Labelled("promises", [.. lines])) { In = isBrief ? Media.Brief : Media.None },
             Table.Of(findings).Text("promise", PromiseText.Of).Text("promised", f => f.IsPromised || f.IsOutOfScope ? "yes" : "no")
@@ -56,4 +56,8 @@ public static class PromiseBlocks
             .Number("share", r => Units.Percent(r.StaleShare)).Number("age p50", r => Age(r.AgeP50Ns))
             .Number("p99", r => Age(r.AgeP99Ns)).Number("max", r => Age(r.AgeMaxNs));
     }
+
+    /// <summary>Without a bound, "held: staleness" would read as if reads had been stale.</summary>
+    private static string Name(PromiseFinding finding) =>
+        finding is { Promise: Checker.Promise.Staleness, BoundNs: null, Held: true } ? "no staleness" : PromiseText.Of(finding);
 }

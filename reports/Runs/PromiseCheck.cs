@@ -240,7 +240,7 @@ public sealed class PromiseCheck
         }
 
         return $"all {Units.Count(check.Result.Counts.Operations)} {things} are {PromiseText.Of(strongest)}"
-            + (strongest.IsPromised ? "" : $", which {store} does not promise");
+            + (strongest.IsPromised ? "" : $", which is more than {store} promises");
     }
 
     private IReadOnlyList<Counterexample> CounterexamplesOf(Promise promise) => promise switch

@@ -12,9 +12,6 @@ internal static class RunDocument
     /// <summary>Above this share of failed operations there is no p99, and the banner is no longer green.</summary>
     private const double NotableFailures = 0.01;
 
-    private const string CountsNote =
-        "The counts of checked operations and acknowledged writes include loading, warm-up and read-back.";
-
     private static readonly LatencyPoint[] Percentiles =
         [LatencyPoint.P50, LatencyPoint.P90, LatencyPoint.P99, LatencyPoint.P999];
 
@@ -45,10 +42,7 @@ internal static class RunDocument
         [
             new Section("Thresholds", Limits(summary)),
             new Tiles([.. Tiles(findings)]),
-            new Paragraphs(summary.Check.Operations > findings.Attempted ? [CountsNote] : [], ParagraphStyle.Notes)
-            {
-                In = Media.Page,
-            },
+            new Paragraphs(SummaryTerms.Counts(findings), ParagraphStyle.Notes) { In = Media.Page },
         ];
 
         // After an outage, the reader wants its length and its losses first. The first chart is the timeline.
@@ -135,8 +129,9 @@ internal static class RunDocument
             return [summary.VerdictReason];
         }
 
+        string lead = summary.ExitCode == 0 ? "The verdict judges the answers, not the downtime" : "The reason for the verdict";
         return summary.Verdict is VerdictKind.Void or VerdictKind.Unchecked
-            ? [summary.VerdictReason, answer] : [answer, $"The reason for the verdict: {summary.VerdictReason}"];
+            ? [summary.VerdictReason, answer] : [answer, $"{lead}: {summary.VerdictReason}"];
     }
 
     private static string? Caveat(Findings findings)
@@ -399,7 +394,7 @@ internal static class RunDocument
                 + (summary.Isolation is { } found ? IsolationText.Strongest(found)
                     : summary.Promises is [{ Held: false, IsPromised: false }, ..]
                     || summary is { Promises: [], Verdict: VerdictKind.Found } ? "not linearizable" : check.Result)
-                + (check.Scans is null ? "" : "; scans are judged in the next line")),
+                + (check.Scans is null ? "" : "; for scans, see the next line")),
             new Labelled("scans", ScanPromise.Clause(summary.Promises, check.Scans) is { } scans ? [scans] : []),
             new Labelled("writes", [.. writes.OfType<string>()]),
             new Labelled("syncs", summary.Syncs is { } syncs ? [Sentence(syncs)] : []),

@@ -20,9 +20,13 @@ internal static class SummaryTerms
 
         if (findings.Total.Any(each => each.Succeeded < each.Offered))
         {
-            terms.Add("no answer: too few operations succeeded to give this percentile");
+            terms.Add("no answer (as a percentile): it falls among the operations that did not succeed");
         }
 
-        return new Labelled("terms", [.. terms]);
+        return new Labelled("terms", [.. terms, .. Counts(findings)]);
     }
+
+    /// <summary>Explains why the verdict counts more operations than the tables, if it does.</summary>
+    public static string[] Counts(Findings findings) => findings.Run.Summary.Check.Operations > findings.Attempted
+        ? ["The counts of checked operations and writes include loading, warm-up and read-back."] : [];
 }

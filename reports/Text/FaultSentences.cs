@@ -32,7 +32,7 @@ internal static class FaultSentences
 
         if (metrics?.DetectNs is long detect)
         {
-            text += $" (clients noticed {WithinWindow(detect)})";
+            text += $" (noticed {WithinWindow(detect)})";
         }
 
         if (row.HealedNs is not long healed)
@@ -77,10 +77,10 @@ internal static class FaultSentences
         if (findings.Run.Summary.Budget is { } budget)
         {
             bool areAlike = budget.UntilOutage == budget.UntilLoss;
-            yield return Budget(budget.UntilOutage, areAlike ? "an outage or data loss" : "an outage");
+            yield return Budget(budget.UntilOutage, areAlike ? "an outage or data loss" : "an outage", "was out of service");
             if (!areAlike)
             {
-                yield return Budget(budget.UntilLoss, "data loss");
+                yield return Budget(budget.UntilLoss, "data loss", "lacked its data");
             }
         }
 
@@ -111,7 +111,7 @@ internal static class FaultSentences
         string stalls = string.Join(", ", Stalls(findings));
         if (stalls.Length > 0)
         {
-            yield return "longest time without a response: " + stalls + Doubt(findings.AreFaultsDisturbed);
+            yield return "longest time without a response at a fault: " + stalls + Doubt(findings.AreFaultsDisturbed);
         }
 
         FaultMetrics[] faults =
@@ -157,13 +157,13 @@ internal static class FaultSentences
         long end = start + findings.Run.Summary.MeasuredNs;
         if (faults.Min(f => f.AppliedNs) - start < Availability.BaselineNanos + WindowSeries.WindowNs)
         {
-            return $"recovery was not measured: it needs a baseline of more than {Units.Nanos(Availability.BaselineNanos)} before the first fault";
+            return $"the return to full speed was not measured: it needs a baseline of more than {Units.Nanos(Availability.BaselineNanos)} before the first fault";
         }
 
         long observed = end - faults.Max(f => f.CaughtUpNs ?? f.HealedNs ?? end);
         if (observed < Availability.RecoveryNanos + SettlingNanos)
         {
-            return $"recovery was not measured: the run must continue for {Units.Nanos(Availability.RecoveryNanos + SettlingNanos)} after the last node rejoins";
+            return $"the return to full speed was not measured: the run must continue for {Units.Nanos(Availability.RecoveryNanos + SettlingNanos)} after the last node rejoins";
         }
 
         return $"goodput or latency did not recover in the {Units.Nanos(observed)} after the last node rejoined{doubt}";
@@ -202,14 +202,14 @@ internal static class FaultSentences
 
     /// <summary>Describes the rebuild of a node that restarted empty: its duration and the bytes read.</summary>
     public static string Rebuild(RebuildMetrics rebuild) => $"{rebuild.Node} came back empty, "
-        + (rebuild.FullRedundancyNs is long took ? $"full redundancy after {Units.Nanos(took)}"
+        + (rebuild.FullRedundancyNs is long took ? $"and had rebuilt its data {Units.Nanos(took)} after its start"
             : $"{(rebuild.Standing == "lost" ? "LOST" : rebuild.Standing)} at the end, "
                 + $"with {rebuild.SlotsReady} of {rebuild.Slots} parts of its data rebuilt")
         + (rebuild.ReadBytes == 0 ? ""
             : $": read {Units.Bytes(rebuild.ReadBytes)} to rebuild {Units.Bytes(rebuild.RebuiltBytes)}")
         + (rebuild.ReadPerRebuilt is double perByte ? $" ({Units.Times(perByte)} as much)" : "");
 
-    private static string Budget(BudgetSpan span, string harm)
+    private static string Budget(BudgetSpan span, string harm, string state)
     {
         string nodes = span.Max <= 0 ? "no node" : Units.Count(span.Max, "node");
         string text = $"the cluster can lose {nodes} without {harm}";
@@ -220,7 +220,7 @@ internal static class FaultSentences
 
         string time = (span.EndedBelow ? "at least " : "") + Units.Nanos(span.BelowMostNs);
         string worst = span.Min < 0 ? "too many" : Units.Count(span.Max - span.Min);
-        return $"{text}; nodes were missing for {time}, {worst} at the worst moment";
+        return $"{text}; for {time}, at least one node {state} ({worst} at the worst moment)";
     }
 
     private static string Upgrade(UpgradeMetrics upgrade)

@@ -59,7 +59,7 @@ internal static class LossText
         if (check.UnreadWrites > 0)
         {
             yield return Units.Count(check.UnreadWrites.Value)
-                + (summary.ReadBack is { UnansweredKeys: 0 } ? " overwritten before being read"
+                + (summary.ReadBack is { UnansweredKeys: 0 } ? " overwritten before a read could check them"
                     : " never read");
         }
     }

@@ -120,7 +120,7 @@ public static class OutageText
             return min == 0 ? "a rough estimate" : $"at least {Units.Nanos(min)}";
         }
 
-        return min == 0 ? $"at most {Units.Nanos(max)}" : $"{Units.Nanos(min)} to {Units.Nanos(max)}";
+        return min == 0 ? $"at most {Units.Nanos(max)}" : $"at least {Units.Nanos(min)}, at most {Units.Nanos(max)}";
     }
 
     private static long MinLength(Outage outage) =>

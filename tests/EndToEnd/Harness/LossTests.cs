@@ -121,7 +121,7 @@ public sealed class LossTests
             samples, n => Assert.True(n.FullRedundancySeconds is null || n.Standing == "ready", $"{n}"));
         Assert.Equal(rebuild.FullRedundancyNs!.Value / 1e9, samples[^1].FullRedundancySeconds!.Value, 1e-6);
         Assert.Equal(rebuild.ReadBytes, samples.Last(n => n.RebuildReadBytes is not null).RebuildReadBytes);
-        Assert.Contains("came back empty, full redundancy after", await File.ReadAllTextAsync(
+        Assert.Contains("came back empty, and had rebuilt its data", await File.ReadAllTextAsync(
             results.Run.SummaryTextPath, TestContext.Current.CancellationToken), StringComparison.Ordinal);
     }
 

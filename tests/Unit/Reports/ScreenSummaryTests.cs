@@ -10,7 +10,7 @@ public sealed class ScreenSummaryTests
     {
         var text = SummaryForms.ForScreen(new FakeRun().Build(), 100);
 
-        Assert.InRange(text.Count(c => c == '\n'), 10, 27);
+        Assert.InRange(text.Count(c => c == '\n'), 10, 25);
         return Verify(text);
     }
 

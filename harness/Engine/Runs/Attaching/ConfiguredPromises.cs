@@ -20,7 +20,7 @@ internal static class ConfiguredPromises
 
         var dropped = promises.All.Except(Of(promises, caveats).All).Select(promise => $"'{PromiseText.Of(promise)}'");
         return $"this configuration does not promise {string.Join(" or ", dropped)}: {why}; "
-            + "so a violation is reported, but fails the run only if you require the promise with --promises";
+            + "so a violation is reported, but makes the run INVALID only if you require the promise with --promises";
     }
 
     /// <summary>Names the settings that rule out linearizability. Returns null if there are none.</summary>

@@ -6,8 +6,8 @@ public sealed class RecoverySentenceTests
 {
     [Theory]
     [InlineData(2, 3, "did not recover")]
-    [InlineData(2, 28, "recovery was not measured")]
-    [InlineData(0, 3, "recovery was not measured")]
+    [InlineData(2, 28, "the return to full speed was not measured")]
+    [InlineData(0, 3, "the return to full speed was not measured")]
     public void A_missing_recovery_is_reported_only_if_the_run_could_have_shown_one(int from, int until, string phrase)
     {
         var run = new FakeRun().Build();
@@ -30,6 +30,6 @@ public sealed class RecoverySentenceTests
 
         var text = SummaryForms.Render(run with { Summary = run.Summary with { Faults = [.. faults] } });
 
-        Assert.Contains("without a response: reads 3.00 s", text, StringComparison.Ordinal);
+        Assert.Contains("without a response at a fault: reads 3.00 s", text, StringComparison.Ordinal);
     }
 }

@@ -19,7 +19,7 @@ public class SummaryTextTests
                 string[] prose = [.. lines.Where(l =>
                     !l.StartsWith("report ", StringComparison.Ordinal)
                         && !l.Contains("p99.9", StringComparison.Ordinal))];
-                Assert.InRange(lines.Length, 25, 68);
+                Assert.InRange(lines.Length, 25, 70);
                 Assert.All(prose.Where(l =>
                     !l.StartsWith("read", StringComparison.Ordinal)
                         && !l.StartsWith("n", StringComparison.Ordinal)),
