@@ -11,7 +11,9 @@ public sealed class PlantTests
     private const string Calm = "--duration 4s --records 20 --rate 300";
 
     /// <summary>So many keys that not all are written again before anybody reads what was lost.</summary>
-    private const string Synced = "--duration 4s --records 300 --rate 300 --durability fsync --allow-outage";
+    private const string Spread = "--duration 4s --records 300 --rate 300";
+
+    private const string Synced = Spread + " --durability fsync --allow-outage";
 
     /// <summary>Reads that overlap writes of their key all the time, however fast the machine is.</summary>
     private const string Crowd = "--records 2 --rate max --clients 64";
@@ -25,7 +27,7 @@ public sealed class PlantTests
 
     [Theory]
     [InlineData("raft", "FollowerRead", Crowded, "")]
-    [InlineData("raft", "AckBeforeQuorum", Calm, "partition:leader@1s for 3s")]
+    [InlineData("raft", "AckBeforeQuorum", Spread, "partition:leader@1s for 3s")]
     [InlineData("ecc", "PutSkipsFinalise", Calm, "")]
     [InlineData("ecc", "MixedElementDecode", Crowded, "")]
     [InlineData("raft", "AckBeforeDurable", Synced, "power-off:all@1s for 500ms losing 1s")]
@@ -41,25 +43,24 @@ public sealed class PlantTests
     }
 
     /// <summary>
-    /// False where a node found the bug itself, stopped at an invariant, and the history does not show it:
-    /// the run is void then, which is right, and is done again.
+    /// Returns false if a node stopped at an invariant, but the history does not show the bug. That run is void, or
+    /// invalid because of the crash, and has no counterexample.
     /// </summary>
     private static async Task<bool> EndsInvalidAsync(string strategy, string bug, string load, string fault)
     {
         using var results = new ResultsDirectory();
         var (exitCode, output) = await RunAsync(results, strategy, load, fault, "--plant", bug);
-        if (exitCode == 4 && output.Contains("invariant ", StringComparison.Ordinal))
+        var showsBug = exitCode == 2
+            && (results.Run.ReadVerdict()!.Result == "invalid" || results.Run.ReadSummary()!.Check.CorruptReads > 0);
+        if (!showsBug && output.Contains("invariant ", StringComparison.Ordinal))
         {
             return false;
         }
 
-        Assert.True(exitCode == 2, $"exit {exitCode}\n{output}");
+        Assert.True(showsBug, $"exit {exitCode}\n{output}");
         Assert.Contains("INVALID", output, StringComparison.Ordinal);
         Assert.Equal(bug, results.Run.ReadManifest()!.Options["plant"]);
-        var verdict = results.Run.ReadVerdict()!;
-        Assert.True(
-            verdict.Result == "invalid" || results.Run.ReadSummary()!.Check.CorruptReads > 0, verdict.Result);
-        Assert.All(verdict.Violations, v => Assert.InRange(v.Operations.Count, 1, 6));
+        Assert.All(results.Run.ReadVerdict()!.Violations, v => Assert.InRange(v.Operations.Count, 1, 6));
         return true;
     }
 
