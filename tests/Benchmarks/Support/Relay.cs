@@ -122,7 +122,8 @@ internal sealed class Relay : IDisposable
         _ = ReceiveAsync();
         await foreach (var (at, bytes) in pieces.Reader.ReadAllAsync().ConfigureAwait(false))
         {
-            if (delay - TimeProvider.System.GetElapsedTime(at) is { Ticks: > 0 } left)
+            // Timers follow a coarser clock, so they can fire a few milliseconds early.
+            while (delay - TimeProvider.System.GetElapsedTime(at) is { Ticks: > 0 } left)
             {
                 await Task.Delay((int)Math.Ceiling(left.TotalMilliseconds)).ConfigureAwait(false);
             }
