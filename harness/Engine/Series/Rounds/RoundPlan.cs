@@ -62,7 +62,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     public ComparedKills? Kills => HasKillRounds && !IsGate ? new ComparedKills(Sides, WaveNanos) : null;
 
     /// <summary>
-    /// The longest failover so far, or null if it is unknown. The built-in stores are known to be quick.
+    /// The longest failover so far, or null if the latest is unknown. The built-in stores are known to be quick.
     /// </summary>
     public long? FailoverNanos { get; init; } = Sides[0].System.UsesBundledNode ? 0 : null;
 

@@ -21,6 +21,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     private readonly List<string> _changes = [];
     private RoundPlan _plan = plan;
     private IReadOnlyList<Summary> _trial = [];
+    private long _longestFailoverNanos;
     private int _count;
 
     public int MaxAttempts { get; init; } = SeriesStep.DefaultAttempts;
@@ -185,7 +186,8 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         if (share.Kind == RoundKind.LeaderKill)
         {
             var latest = KillWaves.LongestFailoverNanos(runs);
-            _plan = _plan with { FailoverNanos = latest < _plan.FailoverNanos ? _plan.FailoverNanos : latest };
+            _longestFailoverNanos = Math.Max(_longestFailoverNanos, latest ?? 0);
+            _plan = _plan with { FailoverNanos = latest is null ? null : _longestFailoverNanos };
         }
 
         if (share is { Kind: RoundKind.Main, Done: SeriesJudge.MinGateRounds } && _plan.IsGate)

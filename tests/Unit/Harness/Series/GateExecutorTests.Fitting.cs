@@ -51,6 +51,31 @@ public sealed partial class GateExecutorTests
     }
 
     [Fact]
+    public async Task A_failover_of_unknown_length_does_not_erase_the_longest_one()
+    {
+        long?[] millis = [1_993, null, 200];
+        Summary? first = null;
+        _runs.Change = summary =>
+        {
+            var run = _runs.Made[^1];
+            var nanos = millis[AttemptOf(run) % millis.Length] * 1_000_000;
+            FaultMetrics kill = new(1, "kill", "n1", 0, 0, null, null, null, null, null, CaughtUpNs: 1, 0);
+            first ??= summary;
+
+            // A loss in every second round makes the gate go on killing leaders.
+            var loses = run.Round == RoundKind.LeaderKill && IsCandidate(run) && AttemptOf(run) % 2 == 0;
+            var check = first.Check with { LostWrites = loses ? 1 : 0 };
+            return first with { Check = check, Faults = [kill with { WriteStallNs = nanos }] };
+        };
+
+        await GateAsync(WithoutCounters, _ => [], "--strategy=raft", "--soak=0s", "--allow=follower-stall=off");
+
+        var rounds = _runs.Made.Where(run => run.Round == RoundKind.LeaderKill && IsCandidate(run));
+        var kills = rounds.Take(1..4).Select(run => run.CompilePlan().Faults[0]);
+        Assert.Equal([5_250, 7_550, 5_250], kills.Select(kill => (kill.HealAtNanos - kill.AtNanos) / 1_000_000));
+    }
+
+    [Fact]
     public async Task Clusters_that_are_slow_to_start_are_measured_for_longer_after_four_rounds()
     {
         Summary? first = null;
