@@ -23,13 +23,13 @@ public sealed class UsersServerTests
     {
         RealStore.Require("redis-server", "redis-server");
         using var server = new RealStore(
-            "redis-server", $"--bind 127.0.0.1 --port {Port} --maxmemory 12mb --maxmemory-policy allkeys-random".Split(' '));
+            "redis-server", $"--bind 127.0.0.1 --port {Port} --maxmemory 64mb --maxmemory-policy allkeys-random".Split(' '));
         await AwaitAsync("SET theirs 1");
         await AskAsync("ACL SETUSER app on >her-secret ~* +get +set +del +ping +info");
         var url = $"--nodes redis://{_address}";
 
-        await ExpectAsync(64, "allkeys-random", $"load {url} --data-set big --records 10000");
-        await ExpectAsync(64, "allkeys-random", $"run {url} --records 10000 --dry-run");
+        await ExpectAsync(64, "allkeys-random", $"load {url} --data-set big --records 100000");
+        await ExpectAsync(64, "allkeys-random", $"run {url} --records 100000 --dry-run");
         await ExpectAsync(64, "--allow-evictions", $"run {url} --workload cache --records 10 --dry-run");
         using var results = new ResultsDirectory();
         await ExpectAsync(4, "would soon have evicted",

@@ -45,6 +45,13 @@ internal sealed class EvictionGuard : IDisposable
         return guard;
     }
 
+    /// <summary>
+    /// Returns true if inserts without a limit must stop. On a small server, they could pass through the last quarter
+    /// of the free memory between two readings, so the growth since the previous reading also counts.
+    /// </summary>
+    public static bool IsNearlyFull(long freeAtStart, long free, long growth) =>
+        free < Math.Max(freeAtStart / 4, 2 * growth);
+
     /// <summary>Throws <see cref="UsageException"/> if a server would have to evict keys for the records.</summary>
     public void RequireRoom()
     {
@@ -129,10 +136,12 @@ internal sealed class EvictionGuard : IDisposable
                 + $"({now.Policy}), which may include keys of other applications";
         }
 
-        // Inserts without a limit would certainly reach maxmemory, so they stop well before it.
-        var isNearlyFull = now.MaxBytes > 0 && now.MaxBytes - now.UsedBytes < (before.MaxBytes - before.UsedBytes) / 4;
+        var growth = now.UsedBytes - server.LastUsedBytes;
+        server.LastUsedBytes = now.UsedBytes;
+        var isNearlyFull = now.MaxBytes is > 0 and { } max
+            && IsNearlyFull((before.MaxBytes ?? max) - before.UsedBytes, max - now.UsedBytes, growth);
         return _plan.IsOpenEnded && isNearlyFull
-            ? $"the inserts took most of the free memory at {address}, which would soon have evicted other keys ({now.Policy})"
+            ? $"the inserts were filling the free memory at {address}, which would soon have evicted other keys ({now.Policy})"
             : null;
     }
 
@@ -155,5 +164,8 @@ internal sealed class EvictionGuard : IDisposable
         }
     }
 
-    private sealed record Server(string Address, INodeQueries Queries, RespInfo Before);
+    private sealed record Server(string Address, INodeQueries Queries, RespInfo Before)
+    {
+        public long LastUsedBytes { get; set; } = Before.UsedBytes;
+    }
 }

@@ -1,0 +1,23 @@
+using Testbed.Harness.Runs;
+
+namespace Testbed.Tests.Unit.Runs;
+
+public sealed class EvictionGuardTests
+{
+    [Theory]
+    [InlineData(1, 24)]
+    [InlineData(10, 20)]
+    [InlineData(25, 25)]
+    [InlineData(35, 65)]
+    [InlineData(50, 50)]
+    public void Inserts_stop_while_there_is_room_for_one_more_interval(long growth, long left)
+    {
+        var free = 100 - growth;
+        while (!EvictionGuard.IsNearlyFull(100, free, growth))
+        {
+            free -= growth;
+        }
+
+        Assert.Equal(left, free);
+    }
+}
