@@ -38,6 +38,7 @@ public sealed class UserContainerTests
         await killed.SignalAsync("KILL");
         await killed.WaitAsync();
         Assert.Equal(3, (await StateAsync()).Except(before).Count());
+        await RefusesAsync(project, url, "pause:n0@1s for 1s", 4, "harness cluster prune");
 
         Assert.Equal(0, (await HarnessProcess.RunAsync("cluster", "prune")).ExitCode);
         Assert.Equal(before, await StateAsync());
@@ -46,7 +47,7 @@ public sealed class UserContainerTests
         // Without care, Docker would give the second node to stop the address of the first.
         var addresses = await AddressesAsync();
         var lower = Version.Parse(addresses[0]) < Version.Parse(addresses[1]) ? 0 : 1;
-        await project.AwaitAsync("a-standby", "psql -p 5433 -c 'TABLE pg_stat_wal_receiver' | grep streaming");
+        await project.AwaitAsync("a-standby", "psql -h primary -c 'TABLE pg_stat_replication' | grep streaming");
         using var crossed = new ResultsDirectory();
         await using var both = Start(project, url, crossed, "--allow-outage", "--duration", "120s",
             "--fault", $"kill:n{lower}@0s for 8s", "--fault", $"kill:n{1 - lower}@2s for 1s");
@@ -75,11 +76,13 @@ public sealed class UserContainerTests
             await project.AwaitAsync(sentinel, "redis-cli -p 26379 info sentinel | grep slaves=1,sentinels=3");
         }
 
+        var url = $"redis://127.0.0.1:{project.Port}";
+        await RefusesAsync(project, url, "kill:follower@1s for 1s", 64, "keeps writes only in memory");
+
         var routes = await project.RoutesAsync("first");
         var address = await project.InspectAsync("first", Address);
         using var results = new ResultsDirectory();
-        await using var harness = Start(project, $"redis://127.0.0.1:{project.Port}", results,
-            "--duration", "120s", "--fault", "partition:leader@1s");
+        await using var harness = Start(project, url, results, "--duration", "120s", "--fault", "partition:leader@1s");
         await harness.WaitForAsync("blackhole routes");
         await project.AwaitAsync("second", "redis-cli info replication | grep role:master");
         Assert.Equal("OK\n", await Tool.MustAsync("redis-cli", ["-h", address, "set", "apart", "1"]));
@@ -90,6 +93,14 @@ public sealed class UserContainerTests
         Assert.Equal(routes, await project.RoutesAsync("first"));
         Assert.Equal("PONG\n", await project.ShellAsync("second", "redis-cli -h first ping"));
         Assert.Empty(await DockerEngine.LeftOfAsync(results.Run.RunId));
+    }
+
+    private static async Task RefusesAsync(UserProject project, string url, string fault, int exitCode, string reason)
+    {
+        using var results = new ResultsDirectory();
+        await using var harness = Start(project, url, results, "--duration", "5s", "--fault", fault);
+        Assert.True(await harness.WaitAsync() == exitCode, harness.Out + harness.Error);
+        Assert.Contains(reason, harness.Error, StringComparison.Ordinal);
     }
 
     private static HarnessProcess Start(

@@ -21,7 +21,7 @@ services:
       - -c
       - |
         until [ -f $$PGDATA/standby.signal ]; do pg_basebackup -h primary -D $$PGDATA -R -N -c fast || sleep 0.3; done
-        exec docker-entrypoint.sh postgres -p 5433 -c fsync=off -c wal_retrieve_retry_interval=200ms
+        exec docker-entrypoint.sh postgres -p 5433 -c fsync=off -c wal_retrieve_retry_interval=200ms -c wal_receiver_status_interval=1
     depends_on: [primary]
   analytics:
     image: ${IMAGE_postgres}
