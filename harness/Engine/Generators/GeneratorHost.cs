@@ -23,10 +23,10 @@ internal static class GeneratorHost
     /// </summary>
     /// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
     /// <param name="listening">Called with the bound address once the generator is listening.</param>
-    /// <param name="greeting">How long a new connection has to send a job, or null for the default of 5 s.</param>
+    /// <param name="time">Measures how long a new connection takes to send a job. Null means real time.</param>
     public static async Task ServeAsync(
         IPEndPoint listen, string? certificates, GeneratorClock clock, Func<GeneratorJob, IKvClient> connect,
-        Action<string> listening, CancellationToken cancel, TimeSpan? greeting = null)
+        Action<string> listening, CancellationToken cancel, TimeProvider? time = null)
     {
         var secured = certificates is null ? null : ClusterCertificate.ServerOptions(certificates);
         using var listener = new TcpListener(listen);
@@ -41,8 +41,7 @@ internal static class GeneratorHost
                 // A connection may be just a port probe. Only the harness sends a job.
                 using var socket = await listener.AcceptSocketAsync(limit.Token).ConfigureAwait(false);
                 socket.NoDelay = true;
-                if (await WorkForAsync(
-                    socket, secured, clock, connect, greeting ?? s_greetingTimeout, cancel)
+                if (await WorkForAsync(socket, secured, clock, connect, time ?? TimeProvider.System, cancel)
                     .ConfigureAwait(false))
                 {
                     return;
@@ -61,7 +60,7 @@ internal static class GeneratorHost
 
     private static async Task<bool> WorkForAsync(
         Socket socket, SslServerAuthenticationOptions? secured, GeneratorClock clock,
-        Func<GeneratorJob, IKvClient> connect, TimeSpan greetingTimeout, CancellationToken cancel)
+        Func<GeneratorJob, IKvClient> connect, TimeProvider time, CancellationToken cancel)
     {
         Stream stream = new NetworkStream(socket, ownsSocket: true);
         try
@@ -69,7 +68,7 @@ internal static class GeneratorHost
             if (secured is not null)
             {
                 using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-                limit.CancelAfter(greetingTimeout);
+                limit.CancelAfter(s_greetingTimeout);
                 var greeting = new SslStream(stream);
                 stream = greeting;
                 await greeting.AuthenticateAsServerAsync(secured, limit.Token).ConfigureAwait(false);
@@ -77,7 +76,8 @@ internal static class GeneratorHost
 
             await using var connection = new GeneratorStream(stream);
             var session = new GeneratorSession(connection, clock, connect);
-            return await session.RunAsync(greetingTimeout, cancel).ConfigureAwait(false);
+            using var timeout = new CancellationTokenSource(s_greetingTimeout, time);
+            return await session.RunAsync(timeout.Token, cancel).ConfigureAwait(false);
         }
         catch (Exception stranger) when (stranger is IOException or AuthenticationException
             || (stranger is OperationCanceledException && !cancel.IsCancellationRequested))

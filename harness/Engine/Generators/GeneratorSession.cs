@@ -36,11 +36,10 @@ internal sealed class GeneratorSession(
     private long _sentBytes;
 
     /// <summary>Serves the harness until it disconnects. Returns false if no job arrived in time.</summary>
-    public async Task<bool> RunAsync(TimeSpan timeout, CancellationToken cancel)
+    public async Task<bool> RunAsync(CancellationToken jobTimeout, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        using var idle = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        idle.CancelAfter(timeout);
+        using var idle = CancellationTokenSource.CreateLinkedTokenSource(jobTimeout, cancel);
         var running = Task.CompletedTask;
         try
         {

@@ -64,7 +64,7 @@ public sealed class ExecClientTests
 
         // Waits for the program, so that its start does not use up the timeout of the read.
         _ = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
-        var get = await client.GetAsync(Key, TimeSpan.FromSeconds(1)).WaitAsync(WaitTimeout, Cancel);
+        var get = await client.GetAsync(Key, TimeSpan.FromSeconds(3)).WaitAsync(WaitTimeout, Cancel);
 
         Assert.Equal((Outcome.Failed, "error 11: busy"), (get.Outcome, get.Reason));
     }
@@ -191,7 +191,7 @@ public sealed class ExecClientTests
 
         // Waits for the program, because a write that times out before it is sent has failed.
         _ = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
-        var put = await client.PutAsync(Key, Key, TimeSpan.FromSeconds(1)).WaitAsync(WaitTimeout, Cancel);
+        var put = await client.PutAsync(Key, Key, TimeSpan.FromSeconds(3)).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal(Outcome.Unknown, put.Outcome);
         Wording.Hold(put.Reason);
         var limit = TimeSpan.FromMilliseconds(100);

@@ -29,6 +29,9 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(4);
 
+    /// <summary>How long a heal waits for traffic in both directions before it accepts one.</summary>
+    public TimeSpan OneWayAfter { get; init; } = Quiet;
+
     /// <summary>The bypass detector, or null if the nodes can only reach each other through the proxy.</summary>
     public BypassWatch? Bypasses { get; init; }
 
@@ -118,7 +121,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                 var now = await AskAsync("counters", cancel).ConfigureAwait(false);
                 var silent = links.Directions.Where(pairs => now.Sum(pairs).Bytes == before.Sum(pairs).Bytes)
                     .SelectMany(pairs => pairs).ToList();
-                var isOneWay = took > Quiet && silent.Count < links.All.Count && now.Sum(silent).Held == 0;
+                var isOneWay = took > OneWayAfter && silent.Count < links.All.Count && now.Sum(silent).Held == 0;
                 return silent.Count == 0 || isOneWay
                     ? new LinksHealed(links.Without(silent), sinceLifted.Elapsed, waited, delays) : null;
             },

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Time.Testing;
 using Testbed.Client;
 using Testbed.Harness;
 using Testbed.Harness.Clusters;
@@ -141,6 +142,7 @@ public sealed class GeneratorGroupTests
     {
         var job = Job(WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, []).Spec!, new LoadOptions { Seed = 7 });
         var listening = new TaskCompletionSource<string>();
+        var time = new FakeTimeProvider();
         var serving = GeneratorHost.ServeAsync(
             new IPEndPoint(IPAddress.Loopback, 0), null, new GeneratorClock(),
             told =>
@@ -148,10 +150,16 @@ public sealed class GeneratorGroupTests
                 told.RequireKey("ours");
                 return new MemoryClient();
             },
-            listening.SetResult, Cancel, greeting: TimeSpan.FromSeconds(2));
+            listening.SetResult, Cancel, time);
         var place = new GeneratorPlace(await listening.Task);
         using var silent = new TcpClient();
         await silent.ConnectAsync(IPEndPoint.Parse(place.Address), Cancel);
+
+        // The response shows that the generator has begun to wait for this connection's job.
+        await using var idle = new GeneratorStream(silent.GetStream());
+        await idle.SendAsync(MessageKind.Clock, new byte[sizeof(long)], Cancel);
+        Assert.NotNull(await idle.ReadAsync(Cancel));
+        time.Advance(TimeSpan.FromSeconds(5));
 
         await using (var stranger = await GeneratorLink.ConnectAsync(place, null, () => 0, _ => { }, Cancel))
         {

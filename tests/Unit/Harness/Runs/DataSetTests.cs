@@ -102,7 +102,7 @@ public sealed class DataSetTests : IDisposable
         _store.Write = (_, value) => Interlocked.Increment(ref writes) == 1 ? throw new TimeoutException() : value;
         await RunAsync(VerdictKind.Valid, BlindWrites);
         var old = _store.Values.Where(pair => pair.Key != Description).ToDictionary();
-        var victim = old.Keys.First();
+        var victim = old.Keys.Min(StringComparer.Ordinal);
         var reads = 0;
         _store.Write = (key, value) => bug == "lost write" && key == victim ? old[key] : value;
         _store.Read = (key, value) => key != victim ? value : bug switch
@@ -110,7 +110,7 @@ public sealed class DataSetTests : IDisposable
             "stale read" when Interlocked.Increment(ref reads) == 20 => old[key],
             "vanished" => null,
             "corrupt" => [.. value![..^1], (byte)~value[^1]],
-            "swapped" => old.Values.Last(),
+            "swapped" => old.First(pair => pair.Key != victim).Value,
             _ => value,
         };
 

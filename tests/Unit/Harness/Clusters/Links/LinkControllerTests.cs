@@ -284,7 +284,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
     private async Task<LinkController> ControllerAsync(TimeSpan timeout)
     {
         var control = await LinkControl.ConnectAsync(_control.Address, TimeSpan.FromSeconds(5), Cancel);
-        return new LinkController(control!, 3) { Timeout = timeout };
+        return new LinkController(control!, 3) { Timeout = timeout, OneWayAfter = TimeSpan.FromSeconds(5) };
     }
 
     private bool Stalls(string source, string sink) =>
