@@ -14,7 +14,7 @@ public sealed class GatewayTests
         var options = new GatewayOptions
         {
             Records = 100, Clients = [2], Rounds = 1, Warmup = TimeSpan.FromMilliseconds(50),
-            Measured = TimeSpan.FromMilliseconds(300),
+            Measured = TimeSpan.FromSeconds(2),
         };
         var cells = await GatewayCommand.RunAsync(output, options, TestContext.Current.CancellationToken);
 

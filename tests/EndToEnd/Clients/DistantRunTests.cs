@@ -24,10 +24,11 @@ public sealed class DistantRunTests : IDisposable
         await using var cluster = await StartAsync("postgres", 1);
         using var relay = new Relay(cluster.Addresses[0]) { RoundTrip = TimeSpan.FromMilliseconds(150) };
         var url = $"postgres://postgres@{relay.Address}/postgres";
-        string[] onePerKind = ["--client-setting", "pool_size=1", "--workload", "c"];
+        const string onePerKind = "--client-setting pool_size=1 --workload c";
 
-        var (shared, _) = await RunAsync(url, 0, [.. onePerKind, "--rate", "max", "--clients", "6", "--timeout", "10s"]);
-        var (unsent, told) = await RunAsync(url, 4, [.. onePerKind, "--rate", "50", "--timeout", "2s"]);
+        // A stall of the machine counts as the server's time, so the waits for the pool must be much longer than one.
+        var (shared, _) = await RunAsync(url, 0, $"{onePerKind} --rate max --clients 6 --timeout 10s --duration 10s");
+        var (unsent, told) = await RunAsync(url, 4, $"{onePerKind} --rate 50 --timeout 6s --duration 3s");
 
         Assert.InRange(shared.RoundTripNs!.Value, 150_000_000, long.MaxValue);
         Assert.True(shared.PoolWait is { ClientLimited: true, GaveUp: 0 }, shared.PoolWait?.ToString());
@@ -53,7 +54,7 @@ public sealed class DistantRunTests : IDisposable
 
         using var relay = new Relay(cluster.Addresses[0]) { RoundTrip = TimeSpan.FromMilliseconds(100) };
 
-        var (summary, told) = await RunAsync($"postgres://ann@{relay.Address}/app", 0, "--timeout", "10s");
+        var (summary, told) = await RunAsync($"postgres://ann@{relay.Address}/app", 0, "--timeout 10s --duration 3s");
 
         Assert.Contains("the rate is lowered to", told, StringComparison.Ordinal);
         Assert.InRange(summary.ClientCounters["peak_connections"], 2, 8);
@@ -68,7 +69,7 @@ public sealed class DistantRunTests : IDisposable
         await using var cluster = await StartAsync(store, 2);
         var seed = store == "redis" ? cluster.FurtherAddresses["sentinel"][1] : cluster.Addresses[1];
 
-        var (summary, _) = await RunAsync($"{store}://{seed}", 0, "--rate", "20", "--timeout", "10s");
+        var (summary, _) = await RunAsync($"{store}://{seed}", 0, "--rate 20 --timeout 10s --duration 3s");
 
         if (store == "redis")
         {
@@ -92,13 +93,13 @@ public sealed class DistantRunTests : IDisposable
     }
 
     /// <summary>Returns the summary, and the lines that the harness printed while it ran.</summary>
-    private static async Task<(Summary Summary, string Told)> RunAsync(string url, int expected, params string[] more)
+    private static async Task<(Summary Summary, string Told)> RunAsync(string url, int expected, string options)
     {
         using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
             "run", "--nodes", url, "--results", results.Root,
-            .. "--records 8 --warmup 0s --duration 3s --max-lag 10s --no-report".Split(' '), .. more,
+            .. $"--records 8 --warmup 0s --max-lag 10s --no-report {options}".Split(' '),
         ]);
 
         Assert.True(exitCode == expected, $"exit {exitCode}\n{output}\n{error}");

@@ -118,6 +118,21 @@ public sealed class NetworkTests : IDisposable
         }
     }
 
+    /// <summary>Returns MongoDB's primary, and keeps the other member from replacing it after a stall.</summary>
+    private static async Task<int> PinPrimaryAsync(Cluster cluster)
+    {
+        int? primary = null;
+        for (var clock = Stopwatch.StartNew(); primary is null; primary = await cluster.LeaderAsync(Cancel))
+        {
+            Assert.True(clock.Elapsed < Timeout, "no primary was elected");
+        }
+
+        var other = cluster.Addresses[1 - primary.Value];
+        using var queries = ClientKind.MongoDb.OpenQueries!(new ExternalClientOptions { Nodes = [other], Seed = 1 });
+        await queries.QueryAsync("{ replSetFreeze: 600 }", Cancel);
+        return primary.Value;
+    }
+
     private static Task OpenAsync(IKvClient client, int count) =>
         ((ExternalClient)client).OpenAsync(new Opening(count, "probe"), Cancel);
 
@@ -199,8 +214,8 @@ public sealed class NetworkTests : IDisposable
         await Task.WhenAll(Enumerable.Range(0, 32).Select(_ => client.GetAsync(Key, Timeout)));
         await OpenAsync(client, 4);
 
-        relay.HangsLogins = true;
         Assert.Equal(Outcome.Ok, (await client.GetAsync(Key, Timeout)).Outcome);
+        relay.HangsLogins = true;
         relay.Break([relay.LastUsed]);
 
         await ServesAsync(client);
@@ -243,7 +258,7 @@ public sealed class NetworkTests : IDisposable
             LogDirectory = Path.Combine(_files.Path, "logs"), DataDirectory = Path.Combine(_files.Path, "data"),
         };
         var cluster = await Cluster.StartAsync(options, each => new ProcessHost(each), Cancel);
-        var primary = store == "mongodb" ? await cluster.LeaderAsync(Cancel) ?? 0 : 0;
+        var primary = store == "mongodb" ? await PinPrimaryAsync(cluster) : 0;
         _primary = cluster.Addresses[primary];
         _other = nodes > 1 ? cluster.Addresses[1 - primary] : StartedNode.FreeAddresses(1)[0];
         if (store == "mariadb")

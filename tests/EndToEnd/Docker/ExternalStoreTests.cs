@@ -51,7 +51,7 @@ public sealed class ExternalStoreTests
 
         await HarnessProcess.RunAsync(
             "run", "--cluster", "docker", "--system", description, "--records", "20", "--rate", "30", "--warmup", "0s",
-            "--duration", "1s", "--max-lag", "10s", "--allow-outage", "--fault", "kill:n0@0s for 200ms", "--no-report",
+            "--duration", "4s", "--max-lag", "10s", "--allow-outage", "--fault", "kill:n0@0s for 200ms", "--no-report",
             "--results", results.Root);
 
         var log = File.ReadLines(Path.Combine(results.Run.LogDirectory, "n0.log"));

@@ -30,12 +30,12 @@ public sealed class OfficialImageTests : IDisposable
         await using var harness = HarnessProcess.Start(
         [
             "run", "--system", system, "--image-tag", await StandInImage.OfAsync(store), "--nodes", nodes,
-            "--node-access", "published", "--warmup", "1s", "--duration", "2s", "--timeout", "5s", "--allow-outage",
+            "--node-access", "published", "--warmup", "1s", "--duration", "7s", "--timeout", "5s", "--allow-outage",
             "--fault", $"kill:{(nodes == "1" ? "n0" : "n1")}@1s for 200ms", "--no-report", .. Load,
         ]);
         await harness.WaitForAsync("phase: warm-up");
 
-        // The stopped harness keeps its cluster for as long as the checks take.
+        // The stopped harness keeps its cluster. Its clock goes on, so the load must outlast these checks.
         await harness.SignalAsync("STOP");
         var ports = string.Join(' ', await DockerEngine.LinesAsync(
             "ps", "--filter", $"label=io.testbed.run={_results.Run.RunId}", "--format", "{{.Ports}}"));

@@ -2,6 +2,8 @@ using System.Text;
 using Testbed.Client;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Operations;
+using Testbed.Tests.EndToEnd.Compose;
+using Testbed.Tests.EndToEnd.Nodes;
 
 namespace Testbed.Tests.EndToEnd.Harness;
 
@@ -121,7 +123,17 @@ public sealed class OperatorTests : IAsyncDisposable
     [Fact]
     public async Task An_interrupted_start_leaves_neither_directory_nor_process()
     {
-        await using var harness = HarnessProcess.Start("cluster", "up", "--state", _state);
+        // The last node never serves, so the start cannot finish before the signal arrives.
+        using var files = new ScratchDirectory();
+        var program = Path.Combine(files.Path, "testbed-node");
+        File.WriteAllText(program, $"""
+            #!/bin/sh
+            case " $* " in *" --id 4 "*) kill -STOP $$ ;; esac
+            exec '{HarnessProcess.NodeProgram}' "$@"
+            """);
+        await Tool.MustAsync("chmod", ["+x", program]);
+        await using var harness = HarnessProcess.Start(
+            ["cluster", "up", "--state", _state], ("TESTBED_NODE_PROGRAM", program));
         var begun = DateTime.UtcNow;
         while (!Directory.EnumerateFiles(_directory.Root, "n4.log", SearchOption.AllDirectories).Any()
             && DateTime.UtcNow - begun < TimeSpan.FromMinutes(1))

@@ -90,8 +90,8 @@ public sealed class RunTests
         using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             "run", "--strategy", "ecc", "--code", "5,2", "--width", "fixed", "--workload", "e", "--kill", "1",
-            "--durability", "os", "--records", "400", "--rate", "200", "--duration", "4s", "--warmup", "200ms",
-            "--max-lag", "10s", "--results", results.Root);
+            "--durability", "os", "--records", "400", "--rate", "200", "--duration", "5s", "--warmup", "200ms",
+            "--kill-at", "1s", "--restart-at", "4s", "--max-lag", "10s", "--results", results.Root);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
         Assert.Contains("ECC (5,2) of fixed width, tolerates 1", output, StringComparison.Ordinal);

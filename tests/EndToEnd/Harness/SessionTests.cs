@@ -19,7 +19,7 @@ public sealed class SessionTests : IDisposable
         string store, string workload)
     {
         var (summary, sessions) = await RunAsync(
-            store, "--workload", workload, "--duration", "4s", "--fault", "kill:n1@1s for 1s");
+            store, "--workload", workload, "--duration", "6s", "--fault", "kill:n1@1s for 3s");
 
         Assert.Equal(VerdictKind.Valid, summary.Verdict);
         Assert.Equal((ReplicaState.Equal, 3), (summary.Replicas!.State, summary.Replicas.Nodes.Count));

@@ -157,7 +157,7 @@ public sealed class StoreOperationTests : IAsyncDisposable
 
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             "run", "--system", store, "--nodes", "2", "--workload", "c", "--records", "10", "--rate", "50",
-            "--warmup", "0s", "--duration", "3s", "--fault", action + "@0s", "--fault", action + "@2s",
+            "--warmup", "0s", "--duration", "5s", "--fault", action + "@0s", "--fault", action + "@2s",
             "--timeout", "10s", "--max-lag", "10s", "--no-report", "--results", _directory.Root);
 
         Assert.True(exitCode == 0, output + error);

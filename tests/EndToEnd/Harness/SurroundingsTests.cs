@@ -12,7 +12,7 @@ public sealed class SurroundingsTests : IDisposable
     private string[] Run =>
     [
         "run", "--workload", "a", "--durability", "os", "--records", "20", "--rate", "50", "--warmup", "0s",
-        "--duration", "1s", "--max-lag", "10s", "--timeout", "5s", "--no-report", "--results", _results.Root,
+        "--duration", "4s", "--max-lag", "10s", "--timeout", "5s", "--no-report", "--results", _results.Root,
     ];
 
     public void Dispose() => _results.Dispose();

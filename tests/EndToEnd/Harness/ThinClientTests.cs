@@ -73,11 +73,13 @@ public sealed class ThinClientTests : IDisposable
         Assert.Equal(
             (64, "", "--nodes: the cluster has 3 nodes, 2 addresses were given\n"),
             await DoAsync($"{cluster[0].Address},{cluster[1].Address}", "get", "greeting"));
-        Assert.Equal(
-            (64, "",
-                $"--nodes: {cluster[1].Address} is n1, not n0; list all nodes in order, including removed ones\n"),
-            await DoAsync(
-                $"{cluster[1].Address},{cluster[2].Address},{cluster[0].Address}", "get", "greeting"));
+
+        // The first node that responds within a second is named.
+        int[] order = [1, 2, 0];
+        var refusals = order.Select((node, place) => (64, "",
+            $"--nodes: {cluster[node].Address} is n{node}, not n{place}; list all nodes in order, including removed ones\n"));
+        var rotated = string.Join(',', order.Select(node => cluster[node].Address));
+        Assert.Contains(await DoAsync(rotated, "get", "greeting"), refusals);
         var nobody = string.Join(',', StartedNode.FreeAddresses(2));
         Assert.Equal(
             (4, "", $"no testbed node answers at {nobody}; is the cluster up?\n"),

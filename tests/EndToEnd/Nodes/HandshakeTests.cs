@@ -80,8 +80,10 @@ public sealed class HandshakeTests : IDisposable
         })
         {
             var (code, said, error) = await HarnessProcess.RunAsync([.. words.Split(' '), "--nodes", nodes]);
-            Assert.Equal((4, "", $"{AddressOf(first)}: {refusal}; use the same version for the harness and the nodes"),
-                (code, said, error.Trim()));
+
+            // The first node that responds within a second is named.
+            Assert.Contains((code, said, error.Trim()), nodes.Split(',').Select(node =>
+                (4, "", $"{node}: {refusal}; use the same version for the harness and the nodes")));
         }
     }
 
