@@ -17,7 +17,11 @@ internal sealed class EvictionGuard : IDisposable
     /// <summary>The memory for connections and requests in flight, which count against the limit too.</summary>
     private const double BufferBytes = 1 << 20;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+    /// <summary>A generous bound for the speed at which a client fills one Redis: 2 GiB per second.</summary>
+    private const long FillBytesPerMilli = 2 << 20;
+
+    private const long MaxIntervalMillis = 100;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly WritePlan _plan;
@@ -52,6 +56,10 @@ internal sealed class EvictionGuard : IDisposable
     public static bool IsNearlyFull(long freeAtStart, long free, long growth) =>
         free < Math.Max(freeAtStart / 4, 2 * growth);
 
+    /// <summary>Returns a time between two readings in which inserts cannot fill the free memory.</summary>
+    public static TimeSpan IntervalFor(long free) =>
+        TimeSpan.FromMilliseconds(Math.Clamp(free / FillBytesPerMilli, 1, MaxIntervalMillis));
+
     /// <summary>Throws <see cref="UsageException"/> if a server would have to evict keys for the records.</summary>
     public void RequireRoom()
     {
@@ -79,7 +87,7 @@ internal sealed class EvictionGuard : IDisposable
         var isLast = !IsNeeded;
         while (!isLast)
         {
-            var pause = Task.Delay(Interval, CancellationToken.None);
+            var pause = Task.Delay(_servers.Min(IntervalOf), CancellationToken.None);
             isLast = await Task.WhenAny(work, pause).ConfigureAwait(false) == work;
             var reasons = await Task.WhenAll(_servers.Select(WhyStopAsync)).ConfigureAwait(false);
             if (reasons.FirstOrDefault(reason => reason is not null) is { } why)
@@ -119,6 +127,16 @@ internal sealed class EvictionGuard : IDisposable
                 primaries.FindAll(seen.Add).ForEach(pending.Enqueue);
             }
         }
+    }
+
+    private TimeSpan IntervalOf(Server server)
+    {
+        if (_plan.IsOpenEnded && server.Before is { Evicts: true, MaxBytes: long max })
+        {
+            return IntervalFor(max - server.LastUsedBytes);
+        }
+
+        return TimeSpan.FromMilliseconds(MaxIntervalMillis);
     }
 
     private async Task<string?> WhyStopAsync(Server server)

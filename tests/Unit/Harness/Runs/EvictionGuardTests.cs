@@ -20,4 +20,13 @@ public sealed class EvictionGuardTests
 
         Assert.Equal(left, free);
     }
+
+    [Theory]
+    [InlineData(-1, 1)]
+    [InlineData(1, 1)]
+    [InlineData(10, 5)]
+    [InlineData(200, 100)]
+    [InlineData(100_000, 100)]
+    public void A_server_with_little_free_memory_is_read_more_often(long mebibytes, long millis) =>
+        Assert.Equal(TimeSpan.FromMilliseconds(millis), EvictionGuard.IntervalFor(mebibytes << 20));
 }
