@@ -13,11 +13,11 @@ public static class VirtualTime
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan MaxVirtual = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan MaxReal = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxSettling = TimeSpan.FromSeconds(2);
 
     public static T Run<T>(this VirtualClock time, Func<Task<T>> start)
     {
-        // This thread may be one of the pool, and earlier tests may have left some blocked.
-        var blocked = BusyThreads();
+        var blocked = BlockedThreads();
         var (begun, real) = (time.GetTimestamp(), Stopwatch.StartNew());
         var threads = new WorkThreads();
         var work = threads.Follow(start);
@@ -39,6 +39,22 @@ public static class VirtualTime
         }
 
         return work.GetAwaiter().GetResult();
+    }
+
+    /// <summary>
+    /// Counts the pool threads that stay busy: this one, and any that an earlier test left blocked. Counting a thread
+    /// that is about to finish would hide one that has taken work from the queue but has not yet begun it.
+    /// </summary>
+    private static int BlockedThreads()
+    {
+        var own = Thread.CurrentThread.IsThreadPoolThread ? 1 : 0;
+        var fewest = BusyThreads();
+        for (var clock = Stopwatch.StartNew(); fewest > own && clock.Elapsed < MaxSettling; Thread.Yield())
+        {
+            fewest = Math.Min(fewest, BusyThreads());
+        }
+
+        return fewest;
     }
 
     private static int BusyThreads()

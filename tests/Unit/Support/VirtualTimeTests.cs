@@ -60,4 +60,29 @@ public sealed class VirtualTimeTests
             return time.GetElapsedTime(begun);
         }
     }
+
+    [Fact]
+    public async Task Time_stands_still_for_work_that_has_left_the_queue_even_if_the_pool_was_busy_at_the_start()
+    {
+        var time = new VirtualClock();
+        var elapsed = new TaskCompletionSource<TimeSpan>();
+        var earlier = Task.Run(() => Thread.SpinWait(200_000), TestContext.Current.CancellationToken);
+
+        // Without an execution context, the work looks as if its thread had not yet begun it.
+        var seen = time.Run(() =>
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(_ => Work(), null);
+            return elapsed.Task;
+        });
+
+        await earlier;
+        Assert.InRange(seen.TotalMilliseconds, 0, 1);
+
+        void Work()
+        {
+            var begun = time.GetTimestamp();
+            Thread.SpinWait(2_000_000);
+            elapsed.SetResult(time.GetElapsedTime(begun));
+        }
+    }
 }
