@@ -4,13 +4,16 @@ using Testbed.Clients.Connections;
 
 namespace Testbed.Clients.Resp;
 
-/// <summary>Sends probes to a Redis server. Each uses a new connection, and so sees what a new client would.</summary>
+/// <summary>
+/// Sends probes to a Redis server. Except for polls, each uses a new connection, and so sees what a new client would.
+/// </summary>
 internal sealed class RespQueries : INodeQueries
 {
     private readonly RespLogin _login;
     private readonly DnsEndPoint _address;
     private readonly bool _hasSentinels;
     private readonly IReadOnlyDictionary<string, string> _settings;
+    private RespConnection? _polling;
 
     public RespQueries(ExternalClientOptions options)
     {
@@ -24,10 +27,24 @@ internal sealed class RespQueries : INodeQueries
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
     {
         using var connection = new RespConnection(_address, _login.Security, cancel);
-        var answer = await _login.SendAsync(connection).ConfigureAwait(false)
-            ?? await connection.AskAsync(long.MaxValue, query.Split(' ')).ConfigureAwait(false);
-        var reply = answer ?? throw new IOException("no connection");
-        return reply.IsError ? throw new IOException(reply.Text) : TextOf(reply);
+        return await AskAsync(connection, isNew: true, query).ConfigureAwait(false);
+    }
+
+    public async Task<string> PollAsync(string query, CancellationToken cancel)
+    {
+        var isNew = _polling is null;
+        _polling ??= new RespConnection(_address, _login.Security, CancellationToken.None);
+        using var closing = cancel.Register(_polling.Dispose);
+        try
+        {
+            return await AskAsync(_polling, isNew, query).ConfigureAwait(false);
+        }
+        catch (IOException)
+        {
+            _polling.Dispose();
+            _polling = null;
+            throw;
+        }
     }
 
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
@@ -83,8 +100,14 @@ internal sealed class RespQueries : INodeQueries
 
     public StoreFault FaultOf(Exception exception) => StoreFault.Broken;
 
-    public void Dispose()
+    public void Dispose() => _polling?.Dispose();
+
+    private async Task<string> AskAsync(RespConnection connection, bool isNew, string query)
     {
+        var refusal = isNew ? await _login.SendAsync(connection).ConfigureAwait(false) : null;
+        var answer = refusal ?? await connection.AskAsync(long.MaxValue, query.Split(' ')).ConfigureAwait(false);
+        var reply = answer ?? throw new IOException("no connection");
+        return reply.IsError ? throw new IOException(reply.Text) : TextOf(reply);
     }
 
     private static void RequireLogin(RespReply? reply)

@@ -45,6 +45,22 @@ public sealed class UsersServerTests
     }
 
     [Fact]
+    public async Task Polls_of_Redis_share_a_connection_until_it_breaks()
+    {
+        RealStore.Require("redis-server", "redis-server");
+        using var server = new RealStore("redis-server", "--bind", "127.0.0.1", "--port", Port);
+        await AwaitAsync("PING");
+        using var queries = ClientKind.Resp.OpenQueries!(new() { Nodes = [_address], Seed = 1 });
+
+        var first = await queries.PollAsync("CLIENT ID", Cancel);
+        Assert.Equal(first, await queries.PollAsync("CLIENT ID", Cancel));
+
+        await AskAsync($"CLIENT KILL ID {first}");
+        await Assert.ThrowsAsync<IOException>(() => queries.PollAsync("CLIENT ID", Cancel));
+        Assert.NotEqual(first, await queries.PollAsync("CLIENT ID", Cancel));
+    }
+
+    [Fact]
     public async Task A_load_deletes_its_records_once_Redis_evicts()
     {
         RealStore.Require("redis-server", "redis-server");

@@ -131,7 +131,7 @@ internal sealed class EvictionGuard : IDisposable
 
     private TimeSpan IntervalOf(Server server)
     {
-        if (_plan.IsOpenEnded && server.Before is { Evicts: true, MaxBytes: long max })
+        if (_plan.IsOpenEnded && server.HasAnswered && server.Before is { Evicts: true, MaxBytes: long max })
         {
             return IntervalFor(max - server.LastUsedBytes);
         }
@@ -142,7 +142,9 @@ internal sealed class EvictionGuard : IDisposable
     private async Task<string?> WhyStopAsync(Server server)
     {
         var (address, queries, before) = server;
-        if (!before.Evicts || await TryAsync(queries, "INFO", CancellationToken.None).ConfigureAwait(false) is not { } text)
+        var text = before.Evicts ? await TryAsync(queries, "INFO", CancellationToken.None).ConfigureAwait(false) : null;
+        server.HasAnswered = text is not null;
+        if (text is null)
         {
             return null;
         }
@@ -173,7 +175,7 @@ internal sealed class EvictionGuard : IDisposable
         limit.CancelAfter(Patience);
         try
         {
-            return await queries.QueryAsync(query, limit.Token).ConfigureAwait(false);
+            return await queries.PollAsync(query, limit.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
@@ -185,5 +187,7 @@ internal sealed class EvictionGuard : IDisposable
     private sealed record Server(string Address, INodeQueries Queries, RespInfo Before)
     {
         public long LastUsedBytes { get; set; } = Before.UsedBytes;
+
+        public bool HasAnswered { get; set; } = true;
     }
 }
