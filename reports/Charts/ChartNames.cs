@@ -24,11 +24,24 @@ internal static class ChartNames
     public static string Sentence(string text) =>
         text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
 
-    /// <summary>Cuts the middle out of a text that has more than about this many characters.</summary>
-    public static string Shortened(string text, int chars)
+    /// <summary>
+    /// Cuts the middle out of labels that have more than about this many characters. If that would make two alike, it
+    /// first drops the words with which all of them begin.
+    /// </summary>
+    public static string[] Shortened(IReadOnlyList<string> labels, int chars)
     {
         int half = Math.Max(2, chars / 2);
-        return text.Length <= 2 * half ? text : $"{text[..(half - 1)]}…{text[^half..]}";
+        string[] shortened = [.. labels.Select(Cut)];
+        if (shortened.Distinct().Count() == labels.Distinct().Count())
+        {
+            return shortened;
+        }
+
+        int common = labels.Min(label => label.AsSpan().CommonPrefixLength(labels[0]));
+        int start = labels[0].AsSpan(0, common).LastIndexOfAny(" :/-_=") + 1;
+        return [.. labels.Select(label => Cut(label[start..]))];
+
+        string Cut(string text) => text.Length <= 2 * half ? text : $"{text[..(half - 1)]}…{text[^half..]}";
     }
 
     public static string FaultLabel(FaultSpan fault) =>

@@ -62,8 +62,8 @@ internal sealed class ComparisonTimeline
         PairedValue[] pairs = [.. PairedComparison.Paired(stall.Metric)];
         IEnumerable<double> all = model.Stalls.SelectMany(each => PairedComparison.Paired(each.Metric))
             .SelectMany(pair => new[] { pair.Baseline, pair.Candidate });
-        Tick[] sides =
-            [.. ComparisonCharts.Legend(model).Select((s, i) => new Tick(1 - i, ChartNames.Shortened(s.Label, 10)))];
+        string[] labels = ChartNames.Shortened([model.BaselineLabel, model.CandidateLabel], 10);
+        Tick[] sides = [new(1, labels[0]), new(0, labels[1])];
         return new Panel
         {
             Title = $"{ChartNames.Sentence(stall.Metric.Label)}: {Units.Count(stall.Pairs, "pair")}",

@@ -90,17 +90,17 @@ internal static class RatioChart
 
     private static SideColumn[] Columns(ComparisonModel model, IReadOnlyList<JudgedRatio> rows)
     {
+        string[] sides = ChartNames.Shortened([model.BaselineLabel, model.CandidateLabel], MaxHeaderChars);
         return
         [
-            Column(model.BaselineLabel, row => model.MetricOf(row.Outcome).Format(row.Outcome.BaselineValue)),
-            Column(model.CandidateLabel, row => model.MetricOf(row.Outcome).Format(row.Outcome.CandidateValue)),
+            Column(sides[0], row => model.MetricOf(row.Outcome).Format(row.Outcome.BaselineValue)),
+            Column(sides[1], row => model.MetricOf(row.Outcome).Format(row.Outcome.CandidateValue)),
             Column("ratio", row => Units.Times(row.Outcome.Ratio)) with { IsKey = true },
             Column("interval", row => CompareText.Range(row.Interval)),
             Column("pairs", row => Units.Count(row.Outcome.Pairs)),
             Column("verdict", row => row.Word) with { IsKey = true },
         ];
 
-        SideColumn Column(string header, Func<JudgedRatio, string> cell) =>
-            new(ChartNames.Shortened(header, MaxHeaderChars), [.. rows.Select(cell)]);
+        SideColumn Column(string header, Func<JudgedRatio, string> cell) => new(header, [.. rows.Select(cell)]);
     }
 }

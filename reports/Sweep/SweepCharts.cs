@@ -111,7 +111,7 @@ internal static class SweepCharts
         SweepAxis axis = plan.Axes.Count > 0 ? plan.Axes[0] : new SweepAxis("", [""]);
         if (axis.Sizes.Count == 0)
         {
-            Tick[] names = [.. axis.Values.Select((value, i) => new Tick(i, ChartNames.Shortened(value, chars)))];
+            Tick[] names = [.. ChartNames.Shortened(axis.Values, chars).Select((name, i) => new Tick(i, name))];
             return new Axis(axis.Option, -0.5, plan.Width - 0.5, names) { Grid = false };
         }
 

@@ -166,4 +166,12 @@ public sealed partial class ComparisonChartTests
 
     [GeneratedRegex(@"(?<=(?<!theory) )[\d.]+(x| [mu]?s\b)")]
     private static partial Regex Measurement();
+
+    [Theory]
+    [InlineData("redis:7 redis:8", "redis:7 redis:8")]
+    [InlineData("postgres:16-alpine postgres:17-alpine", "16-alpine 17-alpine")]
+    [InlineData("mariadb:11.4-ubi9-slim mariadb:11.8-ubi9-slim", "11.4-ubi9-slim 11.8-ubi9-slim")]
+    [InlineData("a-long-name-of-build-1 a-long-name-of-build-2", "a-long…build-1 a-long…build-2")]
+    public void Shortened_labels_still_tell_the_sides_apart(string labels, string expected) =>
+        Assert.Equal(expected.Split(' '), ChartNames.Shortened(labels.Split(' '), 14));
 }
