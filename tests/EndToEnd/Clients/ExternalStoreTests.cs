@@ -89,12 +89,8 @@ public sealed class ExternalStoreTests
         Assert.Equal(Outcome.Ok, (await client.GetAsync(Key, WaitTimeout)).Outcome);
 
         // The former primary is told only after eight seconds. Until then, each has a value of its own.
+        await SendUntilOkAsync(nodes[2], "SENTINEL FAILOVER main");
         var clock = Stopwatch.StartNew();
-        while (await AskAsync(nodes[2], "SENTINEL FAILOVER main") != "+OK\r\n")
-        {
-            Assert.True(clock.Elapsed < WaitTimeout, "the Sentinel found no replica");
-        }
-
         while (!await TakesWriteAsync(nodes[1]))
         {
             Assert.True(clock.Elapsed < WaitTimeout, "the replica was not promoted");
@@ -153,8 +149,10 @@ public sealed class ExternalStoreTests
         Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, Key, WaitTimeout)).Outcome);
         var (from, to) = ((await AskAsync(nodes[0], "CLUSTER MYID"))[5..^2], (await AskAsync(nodes[1], "CLUSTER MYID"))[5..^2]);
         var slot = (await AskAsync(nodes[0], "CLUSTER KEYSLOT k"))[1..^2];
-        await SendAsync(nodes[1], $"CLUSTER SETSLOT {slot} IMPORTING {from}");
-        await SendAsync(nodes[0], $"CLUSTER SETSLOT {slot} MIGRATING {to}");
+
+        // Each node refuses these until it has met the other.
+        await SendUntilOkAsync(nodes[1], $"CLUSTER SETSLOT {slot} IMPORTING {from}");
+        await SendUntilOkAsync(nodes[0], $"CLUSTER SETSLOT {slot} MIGRATING {to}");
         Assert.Equal(":1\r\n", await AskAsync(nodes[0], "DEL k"));
         Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, "asked"u8.ToArray(), WaitTimeout)).Outcome);
         await SendAsync(nodes[1], $"CLUSTER SETSLOT {slot} NODE {to}");
@@ -198,8 +196,8 @@ public sealed class ExternalStoreTests
         for (var i = 0; i < 200; i++)
         {
             byte[] value = [(byte)'a', (byte)i];
-            Assert.Equal(Outcome.Ok, (await stale.PutAsync(Key, value).WaitAsync(Cancel)).Outcome);
-            wrong += (await stale.GetAsync(Key).WaitAsync(Cancel)).Value.Span.SequenceEqual(value) ? 0 : 1;
+            Assert.Equal(Outcome.Ok, (await stale.PutAsync(Key, value, WaitTimeout).WaitAsync(Cancel)).Outcome);
+            wrong += (await stale.GetAsync(Key, WaitTimeout).WaitAsync(Cancel)).Value.Span.SequenceEqual(value) ? 0 : 1;
         }
 
         Assert.Equal(2, wrong);
@@ -223,6 +221,15 @@ public sealed class ExternalStoreTests
     /// <summary>A command as one types it, which the server answers with one line.</summary>
     private static async Task SendAsync(string address, string command) =>
         Assert.Equal("+OK\r\n", await AskAsync(address, command));
+
+    private static async Task SendUntilOkAsync(string address, string command)
+    {
+        var clock = Stopwatch.StartNew();
+        while (await AskAsync(address, command) is not "+OK\r\n" and var refusal)
+        {
+            Assert.True(clock.Elapsed < WaitTimeout, $"{command}: {refusal}");
+        }
+    }
 
     /// <summary>A Sentinel that promotes a replica also closes the connections of its clients.</summary>
     private static async Task<bool> TakesWriteAsync(string address)

@@ -83,9 +83,11 @@ public sealed class OfficialImageTests : IDisposable
         command = command.Replace("OLD", await StandInImage.OfAsync("redis"), StringComparison.Ordinal)
             .Replace("NEW", await StandInImage.OfAsync("valkey"), StringComparison.Ordinal);
 
-        var (_, output, _) = await HarnessProcess.RunAsync(
+        var (exitCode, output, error) = await HarnessProcess.RunAsync(
             [.. command.Split(' '), "--nodes", "1", "--warmup", "0s", "--duration", "1s", .. Load]);
 
+        // So few rounds may leave the result open, but no history may be invalid.
+        Assert.True(exitCode != 2, output + error);
         Assert.Matches(@"stand-in-redis:\d+\W+Redis\s+\d+\.\d+", output);
         Assert.Matches(@"stand-in-valkey:\d+\W+Valkey\s+\d+\.\d+", output);
     }
