@@ -155,13 +155,13 @@ public sealed class ClientSecurity
             var server = new Uri("tcp://" + address);
 
             // Begin as the client does, because the other protocol leaves a misleading error in the server's log.
-            if (!UsesTls && await AnswersPlainTextAsync(server, timeout.Token).ConfigureAwait(false))
+            if (!UsesTls && await AnswersPlainTextAsync(server, timeout.Token))
             {
                 return null;
             }
 
             using var socket = new TcpClient();
-            await socket.ConnectAsync(server.IdnHost, server.Port, timeout.Token).ConfigureAwait(false);
+            await socket.ConnectAsync(server.IdnHost, server.Port, timeout.Token);
             using var stream = new SslStream(socket.GetStream());
             var tls = Tls(server.IdnHost);
             if (!UsesTls)
@@ -176,17 +176,17 @@ public sealed class ClientSecurity
             var handshake = stream.AuthenticateAsClientAsync(tls, timeout.Token);
             await handshake.WaitAsync(HandshakeTime, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (UsesTls && !handshake.IsCompletedSuccessfully
-                && await AnswersPlainTextAsync(server, timeout.Token).ConfigureAwait(false))
+                && await AnswersPlainTextAsync(server, timeout.Token))
             {
                 return $"{address} does not speak TLS, which the client setting 'tls' requires; check the port, or enable TLS on the server";
             }
 
-            await handshake.ConfigureAwait(false);
+            await handshake;
 
             // In TLS 1.3 a server rejects the client's certificate only after the handshake.
             isAgreed = true;
             timeout.CancelAfter(AlertTimeout);
-            _ = await stream.ReadAsync(new byte[1], timeout.Token).ConfigureAwait(false);
+            _ = await stream.ReadAsync(new byte[1], timeout.Token);
             return null;
         }
         catch (Exception e) when (e is AuthenticationException or IOException or SocketException
@@ -213,12 +213,12 @@ public sealed class ClientSecurity
     private static async Task<bool> AnswersPlainTextAsync(Uri server, CancellationToken cancel)
     {
         using var socket = new TcpClient();
-        await socket.ConnectAsync(server.IdnHost, server.Port, cancel).ConfigureAwait(false);
+        await socket.ConnectAsync(server.IdnHost, server.Port, cancel);
         var (stream, answer) = (socket.GetStream(), new byte[12]);
         try
         {
-            await stream.WriteAsync("GET / HTTP/1.0\r\n\r\n"u8.ToArray(), cancel).ConfigureAwait(false);
-            await stream.ReadExactlyAsync(answer, cancel).ConfigureAwait(false);
+            await stream.WriteAsync("GET / HTTP/1.0\r\n\r\n"u8.ToArray(), cancel);
+            await stream.ReadExactlyAsync(answer, cancel);
             return answer[0] is (byte)'-' or (byte)'H' && !answer.AsSpan().EndsWith(" 400"u8);
         }
         catch (IOException)

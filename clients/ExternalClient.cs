@@ -103,15 +103,15 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
             return;
         }
 
-        await CloseAsync().ConfigureAwait(false);
+        await CloseAsync();
         var until = Environment.TickCount64 + MaxEndMillis;
         while (Volatile.Read(ref _outstanding) > 0 && Environment.TickCount64 < until)
         {
-            await Task.Delay(Tick).ConfigureAwait(false);
+            await Task.Delay(Tick);
         }
 
         // Limit the wait, so that a stuck library or program cannot hang disposal.
-        await Task.WhenAny(ReleaseAsync().AsTask(), Task.Delay(MaxEndMillis)).ConfigureAwait(false);
+        await Task.WhenAny(ReleaseAsync().AsTask(), Task.Delay(MaxEndMillis));
     }
 
     /// <summary>Opens the connections that the next phase needs. It may end early if the store refuses them.</summary>
@@ -191,8 +191,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
                 return;
             }
 
-            var found = await Task.WhenAll(servers.Select(server => security.TlsMismatchAsync(server, stop)))
-                .ConfigureAwait(false);
+            var found = await Task.WhenAll(servers.Select(server => security.TlsMismatchAsync(server, stop)));
             if (found.FirstOrDefault(line => line is not null) is { } mismatch)
             {
                 ReportFault(mismatch);

@@ -44,7 +44,7 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
             Array.ForEach(_nodes, node => node.Pool.Resize(size));
         }
 
-        var primary = await FindServerAsync(cancel).ConfigureAwait(false);
+        var primary = await FindServerAsync(cancel);
         var replicas = opening.ReadsReplicas ? _options.OwnNodes : [];
         await Task.WhenAll(_nodes.Select(async (node, index) =>
         {
@@ -52,10 +52,10 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
             if (index == primary || servesReads)
             {
                 var count = index == primary ? opening.Count : (opening.Count / replicas.Count) + 1;
-                await node.Pool.OpenAsync(count).ConfigureAwait(false);
-                await node.Pool.TestIdleAsync(PrepareAsync).ConfigureAwait(false);
+                await node.Pool.OpenAsync(count);
+                await node.Pool.TestIdleAsync(PrepareAsync);
             }
-        })).WaitAsync(cancel).ConfigureAwait(false);
+        })).WaitAsync(cancel);
     }
 
     internal override void CloseIdle() => Array.ForEach(_nodes, node => node.Pool.Shrink(int.MaxValue));
@@ -90,7 +90,7 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
 
     protected sealed override async Task<bool> ServesAsync(int node, CancellationToken cancel)
     {
-        var refusal = await _nodes[node].RoleAsync(cancel).ConfigureAwait(false);
+        var refusal = await _nodes[node].RoleAsync(cancel);
         if (refusal is { IsStandby: true } && OnlyNode is not null)
         {
             return true;
@@ -99,7 +99,7 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
         if (refusal is null)
         {
             var check = _nodes[node].SendAsync(isRead: true, needsPrimary: true, deadline: null, Check, cancel);
-            refusal = (await check.ConfigureAwait(false)).Fault;
+            refusal = (await check).Fault;
         }
 
         // One read-only node among several is no mistake, since another may be the primary.
@@ -111,7 +111,7 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
         return refusal is null ? true : throw new StoreFaultException(refusal);
 
         async Task<(ClientAnswer?, StoreFault?)> Check(T connection, CancellationToken token) =>
-            (null, await CheckAsync(connection, token).ConfigureAwait(false));
+            (null, await CheckAsync(connection, token));
     }
 
     protected sealed override Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(

@@ -144,11 +144,11 @@ internal abstract class RoutingClient : ExternalClient
     protected override void Begin(KvOperation operation) => _ = Task.Run(async () =>
     {
         using var deadline = new Deadline(operation.TimeoutMicros, _stop.Token);
-        var answer = await AnswerAsync(new StoreCall(operation, deadline)).ConfigureAwait(false);
+        var answer = await AnswerAsync(new StoreCall(operation, deadline));
         End(operation, deadline.Report(answer));
     });
 
-    protected override async ValueTask CloseAsync() => await _stop.CancelAsync().ConfigureAwait(false);
+    protected override async ValueTask CloseAsync() => await _stop.CancelAsync();
 
     protected override ValueTask ReleaseAsync()
     {
@@ -194,7 +194,7 @@ internal abstract class RoutingClient : ExternalClient
                 return new ClientAnswer(Outcome.Failed, IsClosed ? "client closed" : WhyNoServer());
             }
 
-            var node = !call.ReadsReplica ? await server.Task.ConfigureAwait(false)
+            var node = !call.ReadsReplica ? await server.Task
                 : _options.PinnedNode ?? NextReplica(server.Task, attempt);
             if (!call.ReadsReplica && _options.Nodes.Count > 1 && _silence.IsSilent(node, call.IsRead))
             {
@@ -202,7 +202,7 @@ internal abstract class RoutingClient : ExternalClient
                 continue;
             }
 
-            var (answer, fault) = await AttemptAsync(node, call, deadline).ConfigureAwait(false);
+            var (answer, fault) = await AttemptAsync(node, call, deadline);
             _silence.Ended(node, call.IsRead);
             if (fault is null)
             {
@@ -236,7 +236,7 @@ internal abstract class RoutingClient : ExternalClient
     {
         try
         {
-            return await SendAsync(node, call, deadline).ConfigureAwait(false);
+            return await SendAsync(node, call, deadline);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -285,10 +285,10 @@ internal abstract class RoutingClient : ExternalClient
             // The first search creates the table or bucket, so its probes must not overlap.
             if (!DropsProbes || !_hasServed)
             {
-                await probe.ConfigureAwait(false);
+                await probe;
             }
 
-            await Task.Delay(ProbePause, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(ProbePause, CancellationToken.None);
         }
     }
 
@@ -298,7 +298,7 @@ internal abstract class RoutingClient : ExternalClient
         using var timeout = new CancellationTokenSource(limit);
         try
         {
-            if (await ServesAsync(node, timeout.Token).ConfigureAwait(false))
+            if (await ServesAsync(node, timeout.Token))
             {
                 _hasServed = true;
                 _lastFaults[node] = null;

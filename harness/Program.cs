@@ -7,4 +7,4 @@ if ((DirectoryOwner.Become() ?? FileHandles.Complaint(FileHandles.Allowed)) is {
     return ExitCodes.Usage;
 }
 
-return await CliHost.MainAsync(args).ConfigureAwait(false);
+return await CliHost.MainAsync(args);

@@ -72,11 +72,11 @@ public sealed class FaultExecutor(
     public async Task RunAsync(CancellationToken cancel)
     {
         // Faults run concurrently, so that a slow restart does not delay the next fault.
-        await Task.WhenAll(plan.Faults.Select(f => RunOneAsync(f, cancel))).ConfigureAwait(false);
+        await Task.WhenAll(plan.Faults.Select(f => RunOneAsync(f, cancel)));
         if (Hold is not null)
         {
-            await WaitUntilAsync(EndNanos, cancel).ConfigureAwait(false);
-            await AwaitRecoveryAsync(long.MaxValue, cancel).ConfigureAwait(false);
+            await WaitUntilAsync(EndNanos, cancel);
+            await AwaitRecoveryAsync(long.MaxValue, cancel);
         }
     }
 
@@ -86,26 +86,26 @@ public sealed class FaultExecutor(
         var open = Records.Where(r => r.State is FaultState.Applied or FaultState.NotHealed).ToList();
         var now = nowNanos();
         await Task.WhenAll(open.Select(r => HealAsync(
-            r with { HealRequestedNanos = r.HealRequestedNanos ?? now }, cancel))).ConfigureAwait(false);
+            r with { HealRequestedNanos = r.HealRequestedNanos ?? now }, cancel)));
     }
 
     private async Task RunOneAsync(PlannedFault fault, CancellationToken cancel)
     {
-        await WaitUntilAsync(() => originNanos + fault.AtNanos + HeldNanos, cancel).ConfigureAwait(false);
-        await AwaitRecoveryAsync(fault.AtNanos, cancel).ConfigureAwait(false);
+        await WaitUntilAsync(() => originNanos + fault.AtNanos + HeldNanos, cancel);
+        await AwaitRecoveryAsync(fault.AtNanos, cancel);
         fault = fault.Later(HeldNanos);
         var record = fault.Trigger is { } trigger
-            ? await ApplyAtEventAsync(fault, trigger, cancel).ConfigureAwait(false)
-            : await ApplyAsync(Request(fault), null, null, cancel).ConfigureAwait(false);
+            ? await ApplyAtEventAsync(fault, trigger, cancel)
+            : await ApplyAsync(Request(fault), null, null, cancel);
         if (record is not { State: FaultState.Applied, HealRequestedNanos: { } heal })
         {
             return;
         }
 
-        await WaitUntilAsync(heal, cancel).ConfigureAwait(false);
+        await WaitUntilAsync(heal, cancel);
         if (AwaitsSuccessor(fault))
         {
-            await Hold!.AwaitSuccessorAsync(fault, cancel).ConfigureAwait(false);
+            await Hold!.AwaitSuccessorAsync(fault, cancel);
             var waited = nowNanos() - heal;
             heal += waited;
             record = record with { HealRequestedNanos = heal, PlannedHealNanos = record.PlannedHealNanos + waited };
@@ -115,7 +115,7 @@ public sealed class FaultExecutor(
         // Never schedule healing before the fault was observed. A restart has zero duration, so it is healed as soon as
         // the node has stopped.
         var wanted = Math.Max(heal, record.ObservedNanos ?? 0);
-        await HealAsync(record with { HealRequestedNanos = wanted }, cancel).ConfigureAwait(false);
+        await HealAsync(record with { HealRequestedNanos = wanted }, cancel);
     }
 
     private bool AwaitsSuccessor(PlannedFault fault) => Hold?.Prolongs(fault) == true;
@@ -157,12 +157,12 @@ public sealed class FaultExecutor(
         var limit = Math.Min(EndNanos - trigger.AfterNanos, plannedNanos + trigger.WithinNanos ?? long.MaxValue);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var leaders = trigger.Kind == EventKind.NewLeader ? WatchLeadersAsync(wait, over.Token) : Task.CompletedTask;
-        await Task.WhenAny(wait.Ended, WaitUntilAsync(limit, over.Token)).ConfigureAwait(false);
+        await Task.WhenAny(wait.Ended, WaitUntilAsync(limit, over.Token));
         wait.GiveUp();
         var seenNanos = nowNanos();
-        await over.CancelAsync().ConfigureAwait(false);
+        await over.CancelAsync();
         await leaders.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (await wait.Ended.ConfigureAwait(false) is not { } came)
+        if (await wait.Ended is not { } came)
         {
             var missed = Request(fault) with
             {
@@ -175,11 +175,11 @@ public sealed class FaultExecutor(
         if (trigger.AfterNanos > 0)
         {
             wait.Release();
-            await WaitUntilAsync(seenNanos + trigger.AfterNanos, cancel).ConfigureAwait(false);
+            await WaitUntilAsync(seenNanos + trigger.AfterNanos, cancel);
         }
 
         var moved = fault.Later(seenNanos + trigger.AfterNanos - plannedNanos);
-        return await ApplyAsync(Request(moved), came, wait, cancel).ConfigureAwait(false);
+        return await ApplyAsync(Request(moved), came, wait, cancel);
     }
 
     /// <summary>
@@ -210,11 +210,11 @@ public sealed class FaultExecutor(
     /// <summary>Polls the cluster and raises a <c>NewLeader</c> event whenever a new leader appears.</summary>
     private async Task WatchLeadersAsync(EventWait wait, CancellationToken cancel)
     {
-        var former = await control.LeaderAsync(cancel).ConfigureAwait(false);
+        var former = await control.LeaderAsync(cancel);
         while (true)
         {
-            await Task.Delay(LeaderPoll, _time, cancel).ConfigureAwait(false);
-            if (await control.LeaderAsync(cancel).ConfigureAwait(false) is { } leader && leader != former)
+            await Task.Delay(LeaderPoll, _time, cancel);
+            if (await control.LeaderAsync(cancel) is { } leader && leader != former)
             {
                 former = leader;
                 _ = wait.Offer(new ClusterEvent(EventKind.NewLeader, leader));
@@ -234,11 +234,11 @@ public sealed class FaultExecutor(
             var target = record.Fault.Target;
             var isAdmitted = target.Kind == TargetKind.Same;
             var begun = nowNanos();
-            record = await PlaceAsync(record, seen, cancel).ConfigureAwait(false);
+            record = await PlaceAsync(record, seen, cancel);
             var placed = nowNanos();
             if (!isAdmitted)
             {
-                await AdmitAsync(record.Fault, record.Away(control.Count), cancel).ConfigureAwait(false);
+                await AdmitAsync(record.Fault, record.Away(control.Count), cancel);
             }
 
             record = record with { WhyLate = WhyLate(target, record.RequestedNanos, begun, placed, nowNanos()) };
@@ -254,8 +254,7 @@ public sealed class FaultExecutor(
 
             // Injection is never cancelled, because that could leave a fault in effect without a record. The cluster
             // applies its own timeout to each injection.
-            var evidence = await control.InjectAsync(
-                fault, record.Node ?? FaultTarget.NoNode, CancellationToken.None).ConfigureAwait(false);
+            var evidence = await control.InjectAsync(fault, record.Node ?? FaultTarget.NoNode, CancellationToken.None);
             var observed = nowNanos();
             record = record with
             {
@@ -328,8 +327,7 @@ public sealed class FaultExecutor(
             return record;
         }
 
-        var node = fault.Target.Kind == TargetKind.Same
-            ? seen!.Node : await ResolveAsync(fault, cancel).ConfigureAwait(false);
+        var node = fault.Target.Kind == TargetKind.Same ? seen!.Node : await ResolveAsync(fault, cancel);
         return fault.Target.IsAgainstOthers
             ? record with { Fault = fault with { Target = FaultTarget.Apart(node, control.Count) } }
             : record with { Node = node };
@@ -342,7 +340,7 @@ public sealed class FaultExecutor(
         _claims.BeginHealing(record.Fault);
         try
         {
-            var evidence = await control.HealAsync(record.Fault, node, cancel).ConfigureAwait(false);
+            var evidence = await control.HealAsync(record.Fault, node, cancel);
             record = record with
             {
                 State = FaultState.Healed,
@@ -384,7 +382,7 @@ public sealed class FaultExecutor(
         var limit = Math.Min(nowNanos() + LeaderTimeoutNanos, fault.IfPossible ? EndNanos : long.MaxValue);
         while (true)
         {
-            var candidates = await CandidatesAsync(fault.Target, cancel).ConfigureAwait(false);
+            var candidates = await CandidatesAsync(fault.Target, cancel);
             if (_claims.Take(candidates, fault) is { } node)
             {
                 return node;
@@ -397,13 +395,13 @@ public sealed class FaultExecutor(
                     : $"no {fault.Target} was found within 5 s" + (control.WhyNoLeader is { } why ? ": " + why : ""));
             }
 
-            await Task.Delay(Poll, _time, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, _time, cancel);
         }
     }
 
     private async Task<int[]> CandidatesAsync(FaultTarget target, CancellationToken cancel) =>
         target.Kind == TargetKind.Node ? [target.Index]
-            : await control.LeaderAsync(cancel).ConfigureAwait(false) is not { } leader ? []
+            : await control.LeaderAsync(cancel) is not { } leader ? []
             : target.Kind == TargetKind.Leader ? [leader]
             : [.. Enumerable.Range(0, control.Count).Where(n => n != leader)];
 
@@ -422,7 +420,7 @@ public sealed class FaultExecutor(
                     + $", so the cluster cannot tolerate also losing n{string.Join(" and n", nodes)}");
             }
 
-            await Task.Delay(Poll, _time, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, _time, cancel);
         }
     }
 
@@ -444,8 +442,7 @@ public sealed class FaultExecutor(
         for (var left = atNanos() - nowNanos(); left > 0; left = atNanos() - nowNanos())
         {
             var delay = TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerMillisecond, ((left - 1) / 100) + 1));
-            await Task.Delay(delay < LongestDelay ? delay : LongestDelay, _time, cancel)
-                .ConfigureAwait(false);
+            await Task.Delay(delay < LongestDelay ? delay : LongestDelay, _time, cancel);
         }
     }
 }

@@ -48,9 +48,9 @@ public sealed class ScheduleHold(
     internal Task AwaitSuccessorAsync(PlannedFault fault, CancellationToken cancel) =>
         HoldAsync(LimitOf(fault), async deadline =>
         {
-            await PollAsync(HasSuccessor!, deadline, cancel).ConfigureAwait(false);
+            await PollAsync(HasSuccessor!, deadline, cancel);
             var before = successes();
-            await PollAsync(() => successes() > before, deadline, cancel).ConfigureAwait(false);
+            await PollAsync(() => successes() > before, deadline, cancel);
         });
 
     /// <summary>Waits until the cluster has recovered from the faults, whose ids may change during the wait.</summary>
@@ -63,7 +63,7 @@ public sealed class ScheduleHold(
     {
         while (!isDone() && nowNanos() < deadline)
         {
-            await Task.Delay(Poll, time, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, time, cancel);
         }
     }
 
@@ -72,7 +72,7 @@ public sealed class ScheduleHold(
         CountWaits(1);
         try
         {
-            await waitUntil(nowNanos() + maxNanos).ConfigureAwait(false);
+            await waitUntil(nowNanos() + maxNanos);
         }
         finally
         {

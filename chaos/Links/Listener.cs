@@ -74,9 +74,9 @@ internal sealed class Listener : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
+        await _stop.CancelAsync();
         _socket.Dispose();
-        await _accepting.ConfigureAwait(false);
+        await _accepting;
     }
 
     private async Task AcceptAsync(SemaphoreSlim slots, Func<Socket, CancellationToken, Task> serve)
@@ -86,13 +86,13 @@ internal sealed class Listener : IAsyncDisposable
         {
             try
             {
-                await slots.WaitAsync(_stop.Token).ConfigureAwait(false);
+                await slots.WaitAsync(_stop.Token);
                 if (_reopened is { } reopened)
                 {
-                    await reopened.Task.WaitAsync(_stop.Token).ConfigureAwait(false);
+                    await reopened.Task.WaitAsync(_stop.Token);
                 }
 
-                var socket = await _socket.AcceptAsync(_stop.Token).ConfigureAwait(false);
+                var socket = await _socket.AcceptAsync(_stop.Token);
                 connections.RemoveAll(static connection => connection.IsCompleted);
                 connections.Add(ServeAsync(socket));
             }
@@ -103,14 +103,14 @@ internal sealed class Listener : IAsyncDisposable
             }
         }
 
-        await Task.WhenAll(connections).ConfigureAwait(false);
+        await Task.WhenAll(connections);
 
         async Task ServeAsync(Socket socket)
         {
             try
             {
                 socket.NoDelay = true;
-                await serve(socket, _stop.Token).ConfigureAwait(false);
+                await serve(socket, _stop.Token);
             }
             catch (Exception e) when (IsOver(e))
             {

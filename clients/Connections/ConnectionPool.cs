@@ -99,7 +99,7 @@ internal sealed class ConnectionPool<T> : IDisposable
             deadline?.AddQueued(wait);
         }
 
-        return await waiter.Task.ConfigureAwait(false);
+        return await waiter.Task;
     }
 
     /// <summary>Takes a connection back as soon as its request has ended, which may be long after a timeout.</summary>
@@ -195,13 +195,13 @@ internal sealed class ConnectionPool<T> : IDisposable
 
     private static async Task<bool> RespondsAsync(T connection)
     {
-        await connection.PingAsync().ConfigureAwait(false);
+        await connection.PingAsync();
         return true;
     }
 
     private async Task ReturnAsync(Lease lease, TimeSpan? expired)
     {
-        var isWhole = await lease.Connection.SettleAsync().ConfigureAwait(false);
+        var isWhole = await lease.Connection.SettleAsync();
 
         // A request that used up its time in the queue says nothing against the store. Counting it as unserved would
         // make the next wait the store's too, and so on for as long as the pool is full.
@@ -224,7 +224,7 @@ internal sealed class ConnectionPool<T> : IDisposable
     {
         var testing = Task.Run(() => test(lease.Connection)).WaitAsync(ConnectionPolicy.LoginTimeout, _time);
         await ((Task)testing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var hasPassed = testing.IsCompletedSuccessfully && await testing.ConfigureAwait(false);
+        var hasPassed = testing.IsCompletedSuccessfully && await testing;
         Locked(() => PutBack(lease, hasPassed));
     }
 

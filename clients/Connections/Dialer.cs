@@ -123,7 +123,7 @@ internal sealed class Dialer<T>(
         T connection;
         try
         {
-            connection = await logIn(deadline.Token).ConfigureAwait(false);
+            connection = await logIn(deadline.Token);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

@@ -19,7 +19,7 @@ internal static class FullServers
     {
         try
         {
-            return await logIn(cancel).ConfigureAwait(false);
+            return await logIn(cancel);
         }
         catch (Exception e) when (faultOf(e).IsFull && isStarved())
         {

@@ -71,7 +71,7 @@ internal sealed class NodeLine<T> : IDisposable
         && _time.GetElapsedTime(asked) >= ConnectionPolicy.SilenceLimit(_roundTrip);
 
     /// <summary>Returns the connection, and dials if there is none. Throws the error of a failed login.</summary>
-    public async Task<T> ConnectAsync() => (await HoldAsync().ConfigureAwait(false)).Connection;
+    public async Task<T> ConnectAsync() => (await HoldAsync()).Connection;
 
     /// <summary>
     /// Sends a request, and ends it with a broken connection's error if the line loses that connection.
@@ -79,12 +79,12 @@ internal sealed class NodeLine<T> : IDisposable
     public async Task<TResult> UseAsync<TResult>(
         Func<T, CancellationToken, Task<TResult>> request, CancellationToken cancel)
     {
-        var held = _held ?? await HoldAsync().WaitAsync(cancel).ConfigureAwait(false);
+        var held = _held ?? await HoldAsync().WaitAsync(cancel);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, held.Lost.Token);
         Asked();
         try
         {
-            var result = await request(held.Connection, either.Token).ConfigureAwait(false);
+            var result = await request(held.Connection, either.Token);
             Heard();
             return result;
         }
@@ -262,7 +262,7 @@ internal sealed class NodeLine<T> : IDisposable
         if (isMute)
         {
             // A server that has just resumed may be about to answer the ping.
-            await Task.Delay(ConnectionPolicy.Tick, _time).ConfigureAwait(false);
+            await Task.Delay(ConnectionPolicy.Tick, _time);
             replaces = IsMute(former!);
         }
         else if (!replaces && isBetter is not null)
@@ -270,7 +270,7 @@ internal sealed class NodeLine<T> : IDisposable
             var test = isBetter(fresh);
             await ((Task)test.WaitAsync(ConnectionPolicy.LoginTimeout, _time))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!test.IsCompletedSuccessfully || !await test.ConfigureAwait(false))
+            if (!test.IsCompletedSuccessfully || !await test)
             {
                 fresh.Close();
                 return;

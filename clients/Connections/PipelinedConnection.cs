@@ -72,8 +72,7 @@ internal abstract class PipelinedConnection : IDisposable
         try
         {
             using var timeout = new CancellationTokenSource(ConnectionPolicy.LoginTimeout);
-            var socket = await CountingStream.ConnectAsync(server, network, onEventThread: true, timeout.Token)
-                .ConfigureAwait(false);
+            var socket = await CountingStream.ConnectAsync(server, network, onEventThread: true, timeout.Token);
             using var stream = tls is null ? socket : new SslStream(socket);
             lock (Gate)
             {
@@ -83,11 +82,11 @@ internal abstract class PipelinedConnection : IDisposable
 
             if (stream is SslStream secured)
             {
-                await secured.AuthenticateAsClientAsync(tls!, timeout.Token).ConfigureAwait(false);
+                await secured.AuthenticateAsClientAsync(tls!, timeout.Token);
             }
 
             end = Delivery.Broken;
-            await ReadAsync(stream).ConfigureAwait(false);
+            await ReadAsync(stream);
         }
         catch (Exception failed) when (failed is not OutOfMemoryException)
         {
@@ -151,7 +150,7 @@ internal abstract class PipelinedConnection : IDisposable
         {
             for (var hasMore = true; hasMore;)
             {
-                await _stream!.WriteAsync(_writing.WrittenMemory).ConfigureAwait(false);
+                await _stream!.WriteAsync(_writing.WrittenMemory);
                 lock (Gate)
                 {
                     hasMore = TakeOutput();
@@ -183,7 +182,7 @@ internal abstract class PipelinedConnection : IDisposable
                 await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             }
 
-            var read = await reading.ConfigureAwait(false);
+            var read = await reading;
             if (read == 0)
             {
                 return;

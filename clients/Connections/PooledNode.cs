@@ -53,7 +53,7 @@ internal sealed class PooledNode<T> : IDisposable
         try
         {
             var askedAt = _time.GetTimestamp();
-            var refusal = await connection.RoleAsync().WaitAsync(lost).ConfigureAwait(false);
+            var refusal = await connection.RoleAsync().WaitAsync(lost);
             NoteRole(connection, isPrimary: refusal is null, askedAt);
             if (refusal is not null)
             {
@@ -77,13 +77,13 @@ internal sealed class PooledNode<T> : IDisposable
         Func<T, CancellationToken, Task<(ClientAnswer? Answer, StoreFault? Fault)>> send, CancellationToken cancel)
     {
         _line.Asked();
-        var lease = await Pool.RentAsync(isRead, deadline, cancel).ConfigureAwait(false);
+        var lease = await Pool.RentAsync(isRead, deadline, cancel);
         try
         {
             cancel.ThrowIfCancellationRequested();
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, lease.Lost.Token);
             _line.Asked();
-            var result = await AttemptAsync(send, lease.Connection, either.Token).ConfigureAwait(false);
+            var result = await AttemptAsync(send, lease.Connection, either.Token);
             _line.Heard(lease.OpenedAt);
             if (needsPrimary && result.Fault is null or { IsStandby: true })
             {
@@ -115,8 +115,7 @@ internal sealed class PooledNode<T> : IDisposable
         Pool.Dispose();
     }
 
-    private static async Task<bool> IsPrimaryAsync(T connection) =>
-        await connection.RoleAsync().ConfigureAwait(false) is null;
+    private static async Task<bool> IsPrimaryAsync(T connection) => await connection.RoleAsync() is null;
 
     private async Task<(ClientAnswer? Answer, StoreFault? Fault)> AttemptAsync(
         Func<T, CancellationToken, Task<(ClientAnswer? Answer, StoreFault? Fault)>> send, T connection,
@@ -124,7 +123,7 @@ internal sealed class PooledNode<T> : IDisposable
     {
         try
         {
-            return await send(connection, cancel).ConfigureAwait(false);
+            return await send(connection, cancel);
         }
         catch (Exception e) when (e is not (OperationCanceledException or OutOfMemoryException))
         {

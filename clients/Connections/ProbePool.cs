@@ -15,10 +15,10 @@ internal sealed class ProbePool<T> : IDisposable
 
     public async Task<TResult> UseAsync<TResult>(Func<T, Task<TResult>> query, CancellationToken cancel)
     {
-        var lease = await _pool.RentAsync(isRead: true, deadline: null, cancel).ConfigureAwait(false);
+        var lease = await _pool.RentAsync(isRead: true, deadline: null, cancel);
         try
         {
-            return await query(lease.Connection).ConfigureAwait(false);
+            return await query(lease.Connection);
         }
         finally
         {

@@ -13,7 +13,7 @@ internal static class RoundTrips
         for (var i = 0; i < Samples; i++)
         {
             var begun = TimeProvider.System.GetTimestamp();
-            await request().ConfigureAwait(false);
+            await request();
             var took = TimeProvider.System.GetElapsedTime(begun);
             shortest = took < shortest ? took : shortest;
         }

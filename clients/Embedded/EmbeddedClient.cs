@@ -27,7 +27,7 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
 
     protected override void Begin(KvOperation operation) => _ = CarryOutAsync(operation);
 
-    protected override async ValueTask CloseAsync() => await _stop.CancelAsync().ConfigureAwait(false);
+    protected override async ValueTask CloseAsync() => await _stop.CancelAsync();
 
     protected override ValueTask ReleaseAsync() => ValueTask.CompletedTask;
 
@@ -35,7 +35,7 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
     {
         var deadline = PendingCall.After(operation.TimeoutMicros / 1000);
         var request = new ExecCall(operation, Interlocked.Increment(ref _lastNumber), deadline);
-        End(operation, await AnswerAsync(request).ConfigureAwait(false));
+        End(operation, await AnswerAsync(request));
     }
 
     private async Task<ClientAnswer> AnswerAsync(ExecCall request)
@@ -43,7 +43,7 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
         do
         {
             var call = Connection().Send(request);
-            switch (await call.Task.ConfigureAwait(false))
+            switch (await call.Task)
             {
                 case Delivery.Answered:
                     var answer = Interpret(request, call);
@@ -60,7 +60,7 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
                     return Unanswered(request, IsClosed ? "client closed" : "the store's program ended");
             }
 
-            await Task.Delay(Math.Max(PauseMillis, request.BackoffMillis)).ConfigureAwait(false);
+            await Task.Delay(Math.Max(PauseMillis, request.BackoffMillis));
         }
         while (!IsClosed && Environment.TickCount64 < request.DeadlineMillis);
 

@@ -69,8 +69,8 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         try
         {
             // The semaphore is never released, because no request may follow.
-            await _writing.WaitAsync(_stop.Token).ConfigureAwait(false);
-            await _input.DisposeAsync().ConfigureAwait(false);
+            await _writing.WaitAsync(_stop.Token);
+            await _input.DisposeAsync();
         }
         catch (Exception e) when (IsEnd(e))
         {
@@ -82,8 +82,8 @@ public sealed class EmbeddedRelay : IAsyncDisposable
     {
         try
         {
-            await _input.WriteAsync(InitLine(), _stop.Token).ConfigureAwait(false);
-            await PassRepliesAsync(output).ConfigureAwait(false);
+            await _input.WriteAsync(InitLine(), _stop.Token);
+            await PassRepliesAsync(output);
         }
         catch (Exception e) when (e is InvalidDataException or SocketException)
         {
@@ -94,13 +94,13 @@ public sealed class EmbeddedRelay : IAsyncDisposable
             // The host detects and reports the program's exit.
         }
 
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await (_accepting ?? Task.CompletedTask).ConfigureAwait(false);
+        await _stop.CancelAsync();
+        await (_accepting ?? Task.CompletedTask);
         _listener.Dispose();
 
         // If the program is still running, closing its input tells it to exit.
-        await _input.DisposeAsync().ConfigureAwait(false);
-        await output.DisposeAsync().ConfigureAwait(false);
+        await _input.DisposeAsync();
+        await output.DisposeAsync();
     }
 
     private static byte[] InitLine()
@@ -115,7 +115,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
     {
         try
         {
-            await ReadLinesAsync(output, PassReplyAsync).ConfigureAwait(false);
+            await ReadLinesAsync(output, PassReplyAsync);
         }
         catch (InvalidDataException e) when (_accepting is not null)
         {
@@ -124,10 +124,10 @@ public sealed class EmbeddedRelay : IAsyncDisposable
             _breach = e.Message;
             foreach (var number in _requests.Keys)
             {
-                await RefuseAsync(number).ConfigureAwait(false);
+                await RefuseAsync(number);
             }
 
-            await output.CopyToAsync(Stream.Null, _stop.Token).ConfigureAwait(false);
+            await output.CopyToAsync(Stream.Null, _stop.Token);
         }
     }
 
@@ -138,7 +138,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
             ["type"] = "error", ["code"] = BrokenProtocol, ["text"] = _breach, ["in_reply_to"] = number,
         };
         var line = new JsonObject { ["body"] = error }.ToJsonString() + "\n";
-        await PassReplyAsync(Encoding.UTF8.GetBytes(line)).ConfigureAwait(false);
+        await PassReplyAsync(Encoding.UTF8.GetBytes(line));
     }
 
     private async ValueTask PassReplyAsync(byte[] line)
@@ -148,8 +148,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         {
             try
             {
-                await request.Client.WriteAsync(number.Replace(line, request.Number), _stop.Token)
-                    .ConfigureAwait(false);
+                await request.Client.WriteAsync(number.Replace(line, request.Number), _stop.Token);
             }
             catch (Exception e) when (IsEnd(e))
             {
@@ -184,7 +183,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         {
             while (true)
             {
-                var socket = await _listener.AcceptSocketAsync(_stop.Token).ConfigureAwait(false);
+                var socket = await _listener.AcceptSocketAsync(_stop.Token);
                 clients.RemoveAll(client => client.IsCompleted);
                 clients.Add(Task.Run(() => ServeAsync(socket), CancellationToken.None));
             }
@@ -192,7 +191,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         catch (Exception e) when (IsEnd(e))
         {
             _listener.Stop();
-            await Task.WhenAll(clients).ConfigureAwait(false);
+            await Task.WhenAll(clients);
         }
     }
 
@@ -202,7 +201,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         {
             using var client = new NetworkStream(socket, ownsSocket: true);
             socket.NoDelay = true;
-            await ReadLinesAsync(client, line => PassRequestAsync(client, line)).ConfigureAwait(false);
+            await ReadLinesAsync(client, line => PassRequestAsync(client, line));
         }
         catch (Exception e) when (IsEnd(e) || e is InvalidDataException)
         {
@@ -213,7 +212,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
     private async ValueTask PassRequestAsync(Stream client, byte[] line)
     {
         var number = MessageNumber.OfRequest(line) ?? throw new InvalidDataException("received an invalid request");
-        await _writing.WaitAsync(_stop.Token).ConfigureAwait(false);
+        await _writing.WaitAsync(_stop.Token);
         try
         {
             _lastNumber++;
@@ -221,11 +220,11 @@ public sealed class EmbeddedRelay : IAsyncDisposable
             _requests.TryRemove(_lastNumber - MaxUnanswered, out _);
             if (_breach is not null)
             {
-                await RefuseAsync(_lastNumber).ConfigureAwait(false);
+                await RefuseAsync(_lastNumber);
                 return;
             }
 
-            await _input.WriteAsync(number.Replace(line, _lastNumber), _stop.Token).ConfigureAwait(false);
+            await _input.WriteAsync(number.Replace(line, _lastNumber), _stop.Token);
         }
         finally
         {
@@ -243,12 +242,12 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         ReadResult read;
         do
         {
-            read = await reader.ReadAsync(_stop.Token).ConfigureAwait(false);
+            read = await reader.ReadAsync(_stop.Token);
             var rest = read.Buffer;
             while (rest.Slice(searched).PositionOf((byte)'\n') is { } lineBreak)
             {
                 var end = rest.GetPosition(1, lineBreak);
-                await take(rest.Slice(0, end).ToArray()).ConfigureAwait(false);
+                await take(rest.Slice(0, end).ToArray());
                 rest = rest.Slice(end);
                 searched = 0;
             }

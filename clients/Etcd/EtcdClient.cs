@@ -63,14 +63,14 @@ internal sealed class EtcdClient : ExternalClient
 
     protected override void Begin(KvOperation operation) => _ = CarryOutAsync(operation);
 
-    protected override async ValueTask CloseAsync() => await _stop.CancelAsync().ConfigureAwait(false);
+    protected override async ValueTask CloseAsync() => await _stop.CancelAsync();
 
     protected override async ValueTask ReleaseAsync()
     {
-        await _tlsWatch.ConfigureAwait(false);
+        await _tlsWatch;
         foreach (var member in _members)
         {
-            await member.DisposeAsync().ConfigureAwait(false);
+            await member.DisposeAsync();
         }
 
         _stop.Dispose();
@@ -80,7 +80,7 @@ internal sealed class EtcdClient : ExternalClient
     {
         var deadline = PendingCall.After(Math.Max(1, operation.TimeoutMicros / 1000));
         End(operation, await (operation.Kind == RequestKind.Transaction ? TransactAsync(operation, deadline)
-            : AnswerAsync(EtcdRequest.Of(operation), deadline)).ConfigureAwait(false));
+            : AnswerAsync(EtcdRequest.Of(operation), deadline)));
     }
 
     private Task<ClientAnswer> TransactAsync(KvOperation operation, long deadline) =>
@@ -90,7 +90,7 @@ internal sealed class EtcdClient : ExternalClient
     {
         for (var attempt = 1; ; attempt++)
         {
-            if (await MemberAsync(deadline).ConfigureAwait(false) is not { } member)
+            if (await MemberAsync(deadline) is not { } member)
             {
                 return new ClientAnswer(Outcome.Failed, IsClosed ? "client closed" : "no connection");
             }
@@ -106,12 +106,11 @@ internal sealed class EtcdClient : ExternalClient
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            var (token, refusal) = login.IsCompleted ? await login.ConfigureAwait(false) : LateLogin;
+            var (token, refusal) = login.IsCompleted ? await login : LateLogin;
             if (refusal is not { } fault)
             {
                 Interlocked.Increment(ref _calls);
-                (var answer, fault) = await member.CallAsync(request.Message, token, deadline, isLoad: true)
-                    .ConfigureAwait(false);
+                (var answer, fault) = await member.CallAsync(request.Message, token, deadline, isLoad: true);
                 if (answer is not null)
                 {
                     member.Answered();
@@ -123,7 +122,7 @@ internal sealed class EtcdClient : ExternalClient
             member.Failed(fault);
             var isUndone = fault.NothingDone || request.IsRead;
             if (!isUndone || !fault.IsTransient
-                || !await MayRepeatAsync(attempt, deadline).ConfigureAwait(false))
+                || !await MayRepeatAsync(attempt, deadline))
             {
                 // The member enforces the deadline too, and its own timeout error may arrive first.
                 var reason = IsClosed ? "client closed"
@@ -152,7 +151,7 @@ internal sealed class EtcdClient : ExternalClient
 
         if (pause > 0)
         {
-            await Task.Delay(pause, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(pause, CancellationToken.None);
         }
 
         return true;
@@ -174,7 +173,7 @@ internal sealed class EtcdClient : ExternalClient
 
             try
             {
-                await reachable.WaitAsync(PendingCall.Until(deadline), _stop.Token).ConfigureAwait(false);
+                await reachable.WaitAsync(PendingCall.Until(deadline), _stop.Token);
             }
             catch (Exception ended) when (ended is TimeoutException or OperationCanceledException)
             {

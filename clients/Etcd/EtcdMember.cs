@@ -88,8 +88,7 @@ internal sealed class EtcdMember : IAsyncDisposable
             MemberListRequest => ("/etcdserverpb.Cluster/MemberList", MemberListResponse.Parser),
             _ => ("/etcdserverpb.Auth/Authenticate", AuthenticateResponse.Parser),
         };
-        var connection = _line.Current is { TakesCalls: true } open
-            ? open : await ReconnectAsync(deadline).ConfigureAwait(false);
+        var connection = _line.Current is { TakesCalls: true } open ? open : await ReconnectAsync(deadline);
         if (connection is null)
         {
             return (null, EtcdFault.Of(Delivery.Unreachable));
@@ -98,7 +97,7 @@ internal sealed class EtcdMember : IAsyncDisposable
         var call = new GrpcCall(method, request, token, deadline, isLoad);
         _line.Asked();
         connection.Send(call);
-        var delivery = await call.Task.ConfigureAwait(false);
+        var delivery = await call.Task;
         if (delivery == Delivery.Answered)
         {
             _line.Heard();
@@ -111,7 +110,7 @@ internal sealed class EtcdMember : IAsyncDisposable
     public async Task OpenAsync()
     {
         await ((Task)_line.ConnectAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await LoginAsync().ConfigureAwait(false);
+        await LoginAsync();
     }
 
     /// <summary>
@@ -189,7 +188,7 @@ internal sealed class EtcdMember : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _line.Dispose();
-        await _probe.ConfigureAwait(false);
+        await _probe;
     }
 
     /// <summary>
@@ -206,7 +205,7 @@ internal sealed class EtcdMember : IAsyncDisposable
         var patience = PendingCall.Until(Math.Min(deadline, PendingCall.After(ProbeMillis)));
         var connecting = _line.ConnectAsync().WaitAsync(patience, _stop);
         await ((Task)connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return connecting.IsCompletedSuccessfully ? await connecting.ConfigureAwait(false) : null;
+        return connecting.IsCompletedSuccessfully ? await connecting : null;
     }
 
     private async Task<GrpcConnection> ConnectAsync(CancellationToken cancel)
@@ -216,7 +215,7 @@ internal sealed class EtcdMember : IAsyncDisposable
         tls?.ApplicationProtocols = [SslApplicationProtocol.Http2];
         _ = connection.RunAsync(_server, tls, _network, _stop);
         using var late = cancel.Register(connection.Dispose);
-        await connection.Greeted.ConfigureAwait(false);
+        await connection.Greeted;
         return connection;
     }
 
@@ -258,7 +257,7 @@ internal sealed class EtcdMember : IAsyncDisposable
         {
             while (_state != EtcdMemberState.Serving && !_stop.IsCancellationRequested)
             {
-                await AskAsync().ConfigureAwait(false);
+                await AskAsync();
             }
 
             Volatile.Write(ref _probing, 0);
@@ -276,7 +275,7 @@ internal sealed class EtcdMember : IAsyncDisposable
 
         var request = new AuthenticateRequest { Name = user, Password = _security.Password ?? "" };
         var deadline = PendingCall.After((long)ConnectionPolicy.FirstLoginPatience.TotalMilliseconds);
-        var (answer, fault) = await CallAsync(request, null, deadline).ConfigureAwait(false);
+        var (answer, fault) = await CallAsync(request, null, deadline);
         return answer is AuthenticateResponse login ? new EtcdLogin(login.Token)
             : fault.Reason == EtcdFault.AuthIsOff ? new EtcdLogin()
             : new EtcdLogin(Fault: fault with { NothingDone = true });
@@ -285,9 +284,9 @@ internal sealed class EtcdMember : IAsyncDisposable
     private async Task AskAsync()
     {
         var login = LoginAsync();
-        var (token, fault) = await login.ConfigureAwait(false);
+        var (token, fault) = await login;
         var deadline = PendingCall.After(ProbeMillis + _travelMillis);
-        if (fault is null && await CallAsync(Probe, token, deadline).ConfigureAwait(false) is (null, var why))
+        if (fault is null && await CallAsync(Probe, token, deadline) is (null, var why))
         {
             fault = why;
         }
@@ -306,6 +305,6 @@ internal sealed class EtcdMember : IAsyncDisposable
             _state = EtcdMemberState.Away;
         }
 
-        await Task.Delay(ProbePause, CancellationToken.None).ConfigureAwait(false);
+        await Task.Delay(ProbePause, CancellationToken.None);
     }
 }

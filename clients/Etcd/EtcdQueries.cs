@@ -16,7 +16,7 @@ internal sealed class EtcdQueries(ExternalClientOptions options) : INodeQueries
     // A failure gives no survey. If the client's settings caused it, the run's first request explains it.
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
     {
-        if (await ListMembersAsync().ConfigureAwait(false) is not { Header: not null } list)
+        if (await ListMembersAsync() is not { Header: not null } list)
         {
             return null;
         }
@@ -25,7 +25,7 @@ internal sealed class EtcdQueries(ExternalClientOptions options) : INodeQueries
     }
 
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) => RoundTrips.MeasureAsync(async () =>
-        _ = await ListMembersAsync().ConfigureAwait(false) ?? throw new IOException("the member does not respond"));
+        _ = await ListMembersAsync() ?? throw new IOException("the member does not respond"));
 
     public StoreFault FaultOf(Exception exception) => StoreFault.OfConnection(exception);
 
@@ -34,10 +34,10 @@ internal sealed class EtcdQueries(ExternalClientOptions options) : INodeQueries
     /// <summary>Returns null if the call fails. A member responds from its own state, without a quorum.</summary>
     private async Task<MemberListResponse?> ListMembersAsync()
     {
-        await _member.OpenAsync().ConfigureAwait(false);
-        var login = await _member.LoginAsync().ConfigureAwait(false);
+        await _member.OpenAsync();
+        var login = await _member.LoginAsync();
         var deadline = PendingCall.After((long)ConnectionPolicy.FirstLoginPatience.TotalMilliseconds);
-        var (answer, _) = await _member.CallAsync(new MemberListRequest(), login.Token, deadline).ConfigureAwait(false);
+        var (answer, _) = await _member.CallAsync(new MemberListRequest(), login.Token, deadline);
         return answer as MemberListResponse;
     }
 }

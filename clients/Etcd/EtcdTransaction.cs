@@ -28,10 +28,10 @@ internal sealed class EtcdTransaction(KvOperation operation)
                 }),
             },
         };
-        var read = await send(EtcdRequest.Of(snapshot, isRead: true, Execute)).ConfigureAwait(false);
+        var read = await send(EtcdRequest.Of(snapshot, isRead: true, Execute));
         return read.Outcome != Outcome.Ok || _commit.Success.Count == 0 ? read
             : await send(EtcdRequest.Of(_commit, isRead: false, commit => commit.Succeeded ? read
-                : new ClientAnswer(Outcome.Aborted, "aborted: a list was modified"))).ConfigureAwait(false);
+                : new ClientAnswer(Outcome.Aborted, "aborted: a list was modified")));
     }
 
     /// <summary>Executes the transaction's steps against the snapshot and builds the commit request.</summary>

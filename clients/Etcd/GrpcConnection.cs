@@ -299,7 +299,7 @@ internal sealed class GrpcConnection : PipelinedConnection, IConnection
     {
         var signal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _acknowledgements.Enqueue(signal);
-        if (await Task.WhenAny(signal.Task, Ended).ConfigureAwait(false) != signal.Task)
+        if (await Task.WhenAny(signal.Task, Ended) != signal.Task)
         {
             throw new IOException("the connection is closed");
         }

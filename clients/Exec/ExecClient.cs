@@ -95,8 +95,8 @@ internal sealed class ExecClient : ExternalClient
 
     protected override async ValueTask ReleaseAsync()
     {
-        await _timer.DisposeAsync().ConfigureAwait(false);
-        await Task.Run(Release).ConfigureAwait(false);
+        await _timer.DisposeAsync();
+        await Task.Run(Release);
     }
 
     private void Release()
@@ -285,7 +285,7 @@ internal sealed class ExecClient : ExternalClient
     {
         // Register the call before the backoff, so that Sweep fails it if the program exits or the client is closed.
         _calls[call.Number] = call;
-        await Task.Delay(call.BackoffMillis).ConfigureAwait(false);
+        await Task.Delay(call.BackoffMillis);
         try
         {
             _queue.Add(call);

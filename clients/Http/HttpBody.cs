@@ -36,11 +36,11 @@ internal sealed record HttpBody(byte[] Bytes)
     public static async Task<HttpBody> ReadAsync(HttpResponseMessage response, long limit, CancellationToken cancel)
     {
         var headers = response.Content.Headers;
-        var stream = await response.Content.ReadAsStreamAsync(cancel).ConfigureAwait(false);
-        var body = await ReadAsync(stream, limit, cancel).ConfigureAwait(false);
+        var stream = await response.Content.ReadAsStreamAsync(cancel);
+        var body = await ReadAsync(stream, limit, cancel);
         foreach (var coding in headers.ContentEncoding.Reverse())
         {
-            body = await body.DecodeAsync(coding, limit, cancel).ConfigureAwait(false);
+            body = await body.DecodeAsync(coding, limit, cancel);
         }
 
         return body with
@@ -57,7 +57,7 @@ internal sealed record HttpBody(byte[] Bytes)
         using var buffer = MemoryPool<byte>.Shared.Rent(ReadBytes);
         while (bytes.Length <= limit)
         {
-            var count = await stream.ReadAsync(buffer.Memory, cancel).ConfigureAwait(false);
+            var count = await stream.ReadAsync(buffer.Memory, cancel);
             if (count == 0)
             {
                 return new HttpBody(bytes.ToArray());
@@ -88,7 +88,7 @@ internal sealed record HttpBody(byte[] Bytes)
 
         try
         {
-            return await ReadAsync(decoder, limit, cancel).ConfigureAwait(false);
+            return await ReadAsync(decoder, limit, cancel);
         }
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException)
         {

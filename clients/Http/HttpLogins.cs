@@ -35,7 +35,7 @@ internal sealed class HttpLogins : IDisposable
         using var leaving = cancel.Register(() => Leave(waiter, cancel));
         using var timer = _time.CreateTimer(_ => Dial(), null, ConnectionPolicy.Tick, ConnectionPolicy.Tick);
         Dial();
-        return await waiter.Task.ConfigureAwait(false);
+        return await waiter.Task;
     }
 
     public void Dispose() => _dialer.Dispose();

@@ -57,7 +57,7 @@ internal sealed class HttpPools(int size, int spare, TimeProvider time, TimeSpan
             EndWait(pool, queuedAt, deadline);
         }
 
-        await permit.ConfigureAwait(false);
+        await permit;
         lock (_lock)
         {
             if (pool.Holders + pool.Spares == 0)

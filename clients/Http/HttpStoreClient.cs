@@ -67,14 +67,14 @@ internal sealed class HttpStoreClient : ExternalClient
         var count = _options.RoundTrip < ConnectionPolicy.Nearby ? 0 : opening.Count;
         var key = Encoding.UTF8.GetBytes(opening.ProbeKey);
         await Task.WhenAll(Enumerable.Range(0, count).Select(_ => this.GetAsync(key, ConnectionPolicy.LoginTimeout)))
-            .WaitAsync(cancel).ConfigureAwait(false);
+            .WaitAsync(cancel);
     }
 
     // Use the thread pool, because HttpClient is too slow to call on the load generator's scheduling thread.
     protected override void Begin(KvOperation operation) => _ = Task.Run(async () =>
-        End(operation, await AnswerAsync(operation).ConfigureAwait(false)));
+        End(operation, await AnswerAsync(operation)));
 
-    protected override async ValueTask CloseAsync() => await _stop.CancelAsync().ConfigureAwait(false);
+    protected override async ValueTask CloseAsync() => await _stop.CancelAsync();
 
     protected override ValueTask ReleaseAsync()
     {
@@ -100,7 +100,7 @@ internal sealed class HttpStoreClient : ExternalClient
         try
         {
             var call = new HttpCall(endpoint, arguments, operation.IsRead) { Deadline = deadline };
-            return deadline.Report(await RouteAsync(call, deadline.Token).ConfigureAwait(false));
+            return deadline.Report(await RouteAsync(call, deadline.Token));
         }
         catch (Exception e) when (e is ExternalClientException or RegexMatchTimeoutException or UriFormatException)
         {
@@ -134,7 +134,7 @@ internal sealed class HttpStoreClient : ExternalClient
         {
             if (search is not null)
             {
-                if (await search.FindAsync(deadline).ConfigureAwait(false) is not { } leader)
+                if (await search.FindAsync(deadline) is not { } leader)
                 {
                     return new ClientAnswer(Outcome.Failed, "no node passes the leader probe");
                 }
@@ -148,7 +148,7 @@ internal sealed class HttpStoreClient : ExternalClient
                 Interlocked.CompareExchange(ref _preferred, (node + 1) % count, node);
             }
 
-            var (step, isAnswered) = await AttemptAsync(node, target, call, deadline).ConfigureAwait(false);
+            var (step, isAnswered) = await AttemptAsync(node, target, call, deadline);
             _silence.Ended(node, call.IsRead);
             if (isAnswered)
             {
@@ -194,7 +194,7 @@ internal sealed class HttpStoreClient : ExternalClient
         int node, string target, HttpCall call, CancellationToken deadline)
     {
         var address = _options.Nodes[node];
-        var (delivery, answer) = await _transport.SendAsync(address, target, call, deadline).ConfigureAwait(false);
+        var (delivery, answer) = await _transport.SendAsync(address, target, call, deadline);
         if (answer is null or { Status: 400 })
         {
             // Check for a TLS mismatch only after a failure that it could explain, because the check appears in the
@@ -208,7 +208,7 @@ internal sealed class HttpStoreClient : ExternalClient
         }
 
         if (_rules.MayBeCutOff(call, answer)
-            && !await IsConfirmedAsync(answer, address, target, call, deadline).ConfigureAwait(false))
+            && !await IsConfirmedAsync(answer, address, target, call, deadline))
         {
             return (HttpRules.CutOff(call), true);
         }
@@ -237,7 +237,7 @@ internal sealed class HttpStoreClient : ExternalClient
         for (var i = 0; i < Confirmations; i++)
         {
             Interlocked.Increment(ref _resends);
-            var (_, again) = await _transport.SendAsync(address, target, call, deadline).ConfigureAwait(false);
+            var (_, again) = await _transport.SendAsync(address, target, call, deadline);
             if (again?.Status != first.Status || !again.Body.Bytes.SequenceEqual(first.Body.Bytes))
             {
                 return false;

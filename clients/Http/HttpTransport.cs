@@ -54,13 +54,12 @@ internal sealed class HttpTransport : IDisposable
         HttpPools.Lease? lease = null;
         try
         {
-            lease = await _pools.EnterAsync(node, call.Deadline, deadline).ConfigureAwait(false);
+            lease = await _pools.EnterAsync(node, call.Deadline, deadline);
             var client = _serversKeepConnections || (call.IsRead && !_hasResponse) ? _keeping : _closing;
-            using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline)
-                .ConfigureAwait(false);
+            using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline);
             _serversKeepConnections = response.Version >= HttpVersion.Version11;
             _hasResponse = true;
-            var body = await HttpBody.ReadAsync(response, _maxAnswerBytes, deadline).ConfigureAwait(false);
+            var body = await HttpBody.ReadAsync(response, _maxAnswerBytes, deadline);
             Uri? location = null;
             if (response.Headers.Location is { } written)
             {
@@ -137,7 +136,7 @@ internal sealed class HttpTransport : IDisposable
     // The handler skips its own handshake if it is given an SslStream.
     private async Task<Stream> LogInAsync(DnsEndPoint node, string host, CancellationToken cancel)
     {
-        var socket = await CountingStream.ConnectAsync(node, new ByteCounters(), cancel).ConfigureAwait(false);
+        var socket = await CountingStream.ConnectAsync(node, new ByteCounters(), cancel);
         if (!_security.UsesTls)
         {
             return socket;
@@ -146,12 +145,12 @@ internal sealed class HttpTransport : IDisposable
         var secured = new SslStream(socket);
         try
         {
-            await secured.AuthenticateAsClientAsync(_security.Tls(host), cancel).ConfigureAwait(false);
+            await secured.AuthenticateAsClientAsync(_security.Tls(host), cancel);
             return secured;
         }
         catch
         {
-            await secured.DisposeAsync().ConfigureAwait(false);
+            await secured.DisposeAsync();
             throw;
         }
     }

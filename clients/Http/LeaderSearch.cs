@@ -31,7 +31,7 @@ internal sealed class LeaderSearch(ILeaderProbe probe, int nodes)
             await ((Task)found.WaitAsync(Pause, deadline)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (found.IsCompleted)
             {
-                return await found.ConfigureAwait(false);
+                return await found;
             }
         }
 
@@ -67,10 +67,10 @@ internal sealed class LeaderSearch(ILeaderProbe probe, int nodes)
 
     private async Task AskAsync(int node)
     {
-        var leads = await probe.LeadsAsync(node).ConfigureAwait(false);
+        var leads = await probe.LeadsAsync(node);
         if (!leads)
         {
-            await Task.Delay(Pause).ConfigureAwait(false);
+            await Task.Delay(Pause);
         }
 
         lock (_lock)

@@ -17,14 +17,14 @@ internal static class MongoBatches
         if (call.Kind == RequestKind.Delete)
         {
             var keys = new BsonDocument("_id", new BsonDocument("$in", new BsonArray(records.Select(IdOf))));
-            return FaultOf(await SendAsync("delete", "deletes", [new() { { "q", keys }, { "limit", 0 } }]).ConfigureAwait(false));
+            return FaultOf(await SendAsync("delete", "deletes", [new() { { "q", keys }, { "limit", 0 } }]));
         }
 
         // Inserts are much faster than upserts, and keys exist only where a load was interrupted.
-        var response = await SendAsync("insert", "documents", records.Select(DocumentOf)).ConfigureAwait(false);
+        var response = await SendAsync("insert", "documents", records.Select(DocumentOf));
         if (response.TryGetValue("writeErrors", out var errors) && errors[0]["code"].ToInt32() == MongoFaults.DuplicateKey)
         {
-            response = await SendAsync("update", "updates", records.Select(UpsertOf)).ConfigureAwait(false);
+            response = await SendAsync("update", "updates", records.Select(UpsertOf));
         }
 
         return FaultOf(response);

@@ -37,7 +37,7 @@ internal sealed class MongoConnection(MongoClient driver, string? setName) : Poo
     /// <summary>Asks for the server's role. Throws if the server is not in the configured replica set.</summary>
     public async Task<MongoHello> HelloAsync()
     {
-        var hello = new MongoHello(await RunAsync(Admin, new("hello", 1)).ConfigureAwait(false));
+        var hello = new MongoHello(await RunAsync(Admin, new("hello", 1)));
         if (setName is null || hello.SetName == setName || hello.IsUninitiated)
         {
             return hello;
@@ -66,5 +66,5 @@ internal sealed class MongoConnection(MongoClient driver, string? setName) : Poo
         driver.Dispose();
     }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    protected override async Task<StoreFault?> AskRoleAsync() => (await HelloAsync().ConfigureAwait(false)).Refusal;
+    protected override async Task<StoreFault?> AskRoleAsync() => (await HelloAsync()).Refusal;
 }

@@ -84,13 +84,13 @@ internal sealed class MongoLogin
         try
         {
             var login = connection.RunAsync(MongoConnection.Admin, new("ping", 1));
-            if (await Task.WhenAny(login, unreachable.Task).WaitAsync(cancel).ConfigureAwait(false) != login)
+            if (await Task.WhenAny(login, unreachable.Task).WaitAsync(cancel) != login)
             {
-                var cause = await unreachable.Task.ConfigureAwait(false);
+                var cause = await unreachable.Task;
                 throw new IOException(cause.Message, cause);
             }
 
-            await login.ConfigureAwait(false);
+            await login;
             return connection;
         }
         catch

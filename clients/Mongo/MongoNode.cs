@@ -16,13 +16,13 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
 
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
     {
-        var hello = await HelloAsync(cancel).ConfigureAwait(false);
+        var hello = await HelloAsync(cancel);
         BsonArray? members = null;
         try
         {
             if (hello is { IsPrimary: true, SetName: not null })
             {
-                var response = await RunAsync(new("replSetGetConfig", 1), cancel).ConfigureAwait(false);
+                var response = await RunAsync(new("replSetGetConfig", 1), cancel);
                 members = response["config"]["members"].AsBsonArray;
             }
         }
@@ -37,7 +37,7 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
     /// <summary>Runs a command in the admin database. The command and the response are JSON.</summary>
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
     {
-        var response = await RunAsync(BsonDocument.Parse(query), cancel).ConfigureAwait(false);
+        var response = await RunAsync(BsonDocument.Parse(query), cancel);
         if (options.IsAttached && new MongoHello(response).IsUninitiated)
         {
             throw new StoreFaultException(new StoreFault("the replica set is not initiated")
@@ -54,14 +54,14 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
     /// <summary>Counts each of our connections twice, because of its monitor. Needs the role clusterMonitor.</summary>
     public async Task<long?> FreeConnectionsAsync(CancellationToken cancel)
     {
-        var status = await RunAsync(new("serverStatus", 1), cancel).ConfigureAwait(false);
+        var status = await RunAsync(new("serverStatus", 1), cancel);
         return status["connections"]["available"].ToInt64() / 2;
     }
 
     public async Task<Discovery?> DiscoverAsync(CancellationToken cancel)
     {
         var isDirect = bool.TryParse(options.Settings.GetValueOrDefault(DirectSetting), out var isOn) && isOn;
-        return isDirect ? null : (await HelloAsync(cancel).ConfigureAwait(false)).Discover();
+        return isDirect ? null : (await HelloAsync(cancel)).Discover();
     }
 
     public StoreFault FaultOf(Exception exception) => MongoFaults.Of(exception);

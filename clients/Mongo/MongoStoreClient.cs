@@ -46,7 +46,7 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
 
     protected override async Task<StoreFault?> CheckAsync(MongoConnection connection, CancellationToken cancel)
     {
-        var hello = await connection.HelloAsync().WaitAsync(cancel).ConfigureAwait(false);
+        var hello = await connection.HelloAsync().WaitAsync(cancel);
         if (hello.Refusal is { } refusal)
         {
             return refusal;
@@ -56,7 +56,7 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
         {
             // Find out now whether the user may use the database.
             var find = new BsonDocument { { "find", Collection }, { "filter", new BsonDocument("_id", "") } };
-            await connection.RunAsync(_database, find).WaitAsync(cancel).ConfigureAwait(false);
+            await connection.RunAsync(_database, find).WaitAsync(cancel);
         }
 
         // A standalone server rejects linearizable reads.
@@ -69,18 +69,18 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
     {
         if (call.IsRead)
         {
-            return (await ReadAsync(connection, node, call, cancel).ConfigureAwait(false), null);
+            return (await ReadAsync(connection, node, call, cancel), null);
         }
 
         Task<BsonDocument> WriteAsync(BsonDocument command) =>
             RunAsync(connection, command.Add("writeConcern", _concerns.Write(call.TimeoutMillis)), call, isWrite: true, cancel);
         if (call.Batch is not null)
         {
-            var fault = await MongoBatches.WriteAsync(Collection, call, WriteAsync).ConfigureAwait(false);
+            var fault = await MongoBatches.WriteAsync(Collection, call, WriteAsync);
             return fault is null ? (new ClientAnswer(Outcome.Ok) { Node = node }, null) : (null, fault);
         }
 
-        var response = await WriteAsync(WriteOf(call)).ConfigureAwait(false);
+        var response = await WriteAsync(WriteOf(call));
         if (response.TryGetValue("writeConcernError", out var concern))
         {
             return (null, MongoFaults.Unconfirmed(concern));
@@ -99,7 +99,7 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
         // A write that changes nothing needs no majority, so a deposed primary could have answered it from old data.
         // Confirm the result with a read.
         call.IsWritten = false;
-        var read = await ReadAsync(connection, node, call, cancel).ConfigureAwait(false);
+        var read = await ReadAsync(connection, node, call, cancel);
         var isAbsent = read.Outcome == Outcome.NotFound;
         var isExpected = call.Expected is null ? isAbsent : !isAbsent && read.Value.Span.SequenceEqual(call.Expected);
         return call.Kind switch
@@ -129,7 +129,7 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
             command.Add("sort", new BsonDocument("_id", 1)).Add("limit", call.ScanLimit).Add("batchSize", call.ScanLimit + 1L);
         }
 
-        var response = await RunAsync(connection, command, call, isWrite: false, cancel).ConfigureAwait(false);
+        var response = await RunAsync(connection, command, call, isWrite: false, cancel);
         var found = response["cursor"]["firstBatch"].AsBsonArray;
         if (!isScan)
         {

@@ -69,7 +69,7 @@ internal sealed partial class MySqlDialect : SqlDialect
 
     public override async Task<long> FreeConnectionsAsync(SqlSession session, CancellationToken cancel)
     {
-        var result = await session.RunAsync(Connections, [], cancel).ConfigureAwait(false);
+        var result = await session.RunAsync(Connections, [], cancel);
         var counts = result.Rows.ToDictionary(
             row => (string)row[0], row => long.Parse((string)row[1], CultureInfo.InvariantCulture));
         var free = counts["all"] - counts["Threads_connected"];
@@ -83,7 +83,7 @@ internal sealed partial class MySqlDialect : SqlDialect
         if (options.IsAttached)
         {
             // By default, a Galera node responds without first applying the writes that other nodes acknowledged.
-            var galera = await session.RunAsync("SHOW VARIABLES LIKE 'wsrep_on'", [], cancel).ConfigureAwait(false);
+            var galera = await session.RunAsync("SHOW VARIABLES LIKE 'wsrep_on'", [], cancel);
             assignments.AddRange(galera.Rows is [[_, "ON"]] ? ["wsrep_sync_wait = @@wsrep_sync_wait | 7"] : []);
         }
 
@@ -92,7 +92,7 @@ internal sealed partial class MySqlDialect : SqlDialect
         // Without autocommit, an acknowledged write might never be committed.
         assignments.Add("autocommit = 1");
         var setUp = $"SET {string.Join(", ", assignments)}; SELECT @@binlog_format, CONCAT(@@global.server_id)";
-        var log = await session.RunAsync(setUp, [], cancel).ConfigureAwait(false);
+        var log = await session.RunAsync(setUp, [], cancel);
         if (log.Rows is [["STATEMENT", string id]])
         {
             // In this format read-only replicas execute our statements too, and a failure would stop replication.

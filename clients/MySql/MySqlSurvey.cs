@@ -33,13 +33,13 @@ internal static class MySqlSurvey
 
     public static async Task<NodeSurvey> ReadAsync(SqlSession session, CancellationToken cancel)
     {
-        var result = await session.RunAsync(Query, [], cancel).ConfigureAwait(false);
+        var result = await session.RunAsync(Query, [], cancel);
         var variables = result.Rows.ToDictionary(row => (string)row[0], row => row[1] as string ?? "");
         foreach (var list in ReplicaLists.TakeWhile(_ => !variables.ContainsKey(Replicas)))
         {
             try
             {
-                var rows = (await session.RunAsync(list, [], cancel).ConfigureAwait(false)).Rows;
+                var rows = (await session.RunAsync(list, [], cancel)).Rows;
                 var count = rows.Count(row => row.Length > 1 || row[0] is "replica");
                 variables[Replicas] = count.ToString(CultureInfo.InvariantCulture);
             }

@@ -57,12 +57,12 @@ internal sealed class NatsClient : RoutingClient
 
     protected override async Task<bool> ServesAsync(int node, CancellationToken cancel)
     {
-        var info = await AskAsync(node, BucketInfo, [], null, cancel).ConfigureAwait(false);
+        var info = await AskAsync(node, BucketInfo, [], null, cancel);
 
         // Create the bucket only at the start. Recreating it later would hide data loss.
         if (CodeOf(JsonOf(info)) == NatsFaults.NoStream && !HasServed)
         {
-            info = await AskAsync(node, "$JS.API.STREAM.CREATE." + Stream, _bucket, null, cancel).ConfigureAwait(false);
+            info = await AskAsync(node, "$JS.API.STREAM.CREATE." + Stream, _bucket, null, cancel);
         }
 
         var json = JsonOf(info);
@@ -78,13 +78,13 @@ internal sealed class NatsClient : RoutingClient
         }
 
         // Connect first, so that a write which found no connection is known to be unsent.
-        await _lines[node].ConnectAsync().WaitAsync(cancel).ConfigureAwait(false);
+        await _lines[node].ConnectAsync().WaitAsync(cancel);
         var subject = SubjectOf(call.Key);
         var headers = call.Kind == RequestKind.Delete ? new NatsHeaders { [Operation] = "DEL" } : null;
         if (call.Kind is RequestKind.Get or RequestKind.CompareAndSet)
         {
             var (value, revision, fault) = await (call.ReadsReplica
-                ? GetDirectAsync(node, subject, cancel) : GetAsync(node, subject, cancel)).ConfigureAwait(false);
+                ? GetDirectAsync(node, subject, cancel) : GetAsync(node, subject, cancel));
             if (fault is not null || call.Kind == RequestKind.Get)
             {
                 var answer = new ClientAnswer(value is null ? Outcome.NotFound : Outcome.Ok)
@@ -105,7 +105,7 @@ internal sealed class NatsClient : RoutingClient
         }
 
         call.IsWritten = true;
-        var ack = await AskAsync(node, subject, call.Value, headers, cancel).ConfigureAwait(false);
+        var ack = await AskAsync(node, subject, call.Value, headers, cancel);
         return ack.HasNoResponders ? (null, NatsFaults.NoResponders)
             : JsonOf(ack) is var json && json?["error"] is null && json?["seq"] is not null
                 ? (new ClientAnswer(Outcome.Ok) { Node = node }, null) : (null, ErrorOf(json));
@@ -120,8 +120,7 @@ internal sealed class NatsClient : RoutingClient
     private async Task<Entry> GetAsync(int node, string subject, CancellationToken cancel)
     {
         var request = Encoding.ASCII.GetBytes($$"""{"last_by_subj":"{{subject}}"}""");
-        var reply = await AskAsync(node, "$JS.API.STREAM.MSG.GET." + Stream, request, null, cancel)
-            .ConfigureAwait(false);
+        var reply = await AskAsync(node, "$JS.API.STREAM.MSG.GET." + Stream, request, null, cancel);
         var json = JsonOf(reply);
         if (json?["message"] is not { } message)
         {
@@ -136,8 +135,7 @@ internal sealed class NatsClient : RoutingClient
 
     private async Task<Entry> GetDirectAsync(int node, string subject, CancellationToken cancel)
     {
-        var reply = await AskAsync(node, $"$JS.API.DIRECT.GET.{Stream}.{subject}", [], null, cancel)
-            .ConfigureAwait(false);
+        var reply = await AskAsync(node, $"$JS.API.DIRECT.GET.{Stream}.{subject}", [], null, cancel);
         return reply.Headers switch
         {
             { Code: 404 } => default,

@@ -31,7 +31,7 @@ internal sealed class NatsLink(NatsConnection connection) : IConnection
             };
             try
             {
-                await link.Connection.ConnectAsync().AsTask().WaitAsync(cancel).ConfigureAwait(false);
+                await link.Connection.ConnectAsync().AsTask().WaitAsync(cancel);
                 return link;
             }
             catch
@@ -42,7 +42,7 @@ internal sealed class NatsLink(NatsConnection connection) : IConnection
         }
     }
 
-    public async Task PingAsync() => await connection.PingAsync().ConfigureAwait(false);
+    public async Task PingAsync() => await connection.PingAsync();
 
     public void Close() => _ = Task.Run(() => connection.DisposeAsync().AsTask());
 

@@ -24,15 +24,15 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
 
         return await _line.UseAsync(async (link, token) =>
         {
-            await link.Connection.PingAsync(token).ConfigureAwait(false);
+            await link.Connection.PingAsync(token);
             return $$"""{{Info}} {"version":"{{link.Connection.ServerInfo?.Version}}"}""";
-        }, cancel).ConfigureAwait(false);
+        }, cancel);
     }
 
     // Every server accepts writes and forwards them. Only the system account may read when JetStream syncs its files.
     public Task<NodeSurvey?> SurveyAsync(CancellationToken cancel) => _line.UseAsync<NodeSurvey?>(async (link, token) =>
     {
-        var replicas = await ReplicasAsync(link.Connection, token).ConfigureAwait(false);
+        var replicas = await ReplicasAsync(link.Connection, token);
         var isNewInCluster = replicas is null && link.Connection.ServerInfo?.Cluster is not null;
         return new NodeSurvey(WriteGroup: "any server", []) { Members = replicas, Doubt = isNewInCluster ? ReplicasNote : null };
     }, cancel);
@@ -51,7 +51,7 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
         try
         {
             var info = await connection.RequestAsync<byte[], byte[]>(
-                NatsClient.BucketInfo, [], replyOpts: patience, cancellationToken: cancel).ConfigureAwait(false);
+                NatsClient.BucketInfo, [], replyOpts: patience, cancellationToken: cancel);
             return info.Data is null ? null : (int?)JsonNode.Parse(info.Data)?["config"]?["num_replicas"];
         }
         catch (NatsException)

@@ -13,15 +13,15 @@ internal static class PostgresCopy
         try
         {
             await using var copy = await connection
-                .BeginBinaryImportAsync("COPY testbed_kv (k, v) FROM STDIN (FORMAT binary)").ConfigureAwait(false);
+                .BeginBinaryImportAsync("COPY testbed_kv (k, v) FROM STDIN (FORMAT binary)");
             foreach (var record in records)
             {
-                await copy.StartRowAsync().ConfigureAwait(false);
-                await copy.WriteAsync(record.Key, NpgsqlDbType.Bytea).ConfigureAwait(false);
-                await copy.WriteAsync(record.Value, NpgsqlDbType.Bytea).ConfigureAwait(false);
+                await copy.StartRowAsync();
+                await copy.WriteAsync(record.Key, NpgsqlDbType.Bytea);
+                await copy.WriteAsync(record.Value, NpgsqlDbType.Bytea);
             }
 
-            await copy.CompleteAsync().ConfigureAwait(false);
+            await copy.CompleteAsync();
             return true;
         }
         catch (PostgresException e)

@@ -64,7 +64,7 @@ internal sealed class PostgresDialect : SqlDialect
         PostgresSurvey.ReadAsync(session, cancel);
 
     public override async Task<long> FreeConnectionsAsync(SqlSession session, CancellationToken cancel) =>
-        (long)(await session.RunAsync(FreeConnections, [], cancel).ConfigureAwait(false)).Rows[0][0];
+        (long)(await session.RunAsync(FreeConnections, [], cancel)).Rows[0][0];
 
     /// <summary>
     /// Detects a pooler by the process id that it makes up for the login (pgbouncer/pgbouncer#945). It may pass each
@@ -74,7 +74,7 @@ internal sealed class PostgresDialect : SqlDialect
         SqlSession session, ExternalClientOptions options, CancellationToken cancel)
     {
         session.Translate = NumberParameters;
-        var process = await session.RunAsync("SELECT pg_backend_pid()::bigint", [], cancel).ConfigureAwait(false);
+        var process = await session.RunAsync("SELECT pg_backend_pid()::bigint", [], cancel);
         return process.Rows is [[long id]] && id == ((NpgsqlConnection)session.Connection).ProcessID;
     }
 

@@ -20,7 +20,7 @@ internal static class PostgresSurvey
 
     public static async Task<NodeSurvey> ReadAsync(SqlSession session, CancellationToken cancel)
     {
-        var result = await session.RunAsync(Query, [], cancel).ConfigureAwait(false);
+        var result = await session.RunAsync(Query, [], cancel);
         if (result.Rows is not [["off", string started, var fsync, var commit, var names, long standbys, bool areAsync]])
         {
             return new NodeSurvey(null, []);

@@ -18,11 +18,11 @@ internal sealed class PreferredTlsSource(DbDataSource encrypted, DbDataSource pl
     {
         try
         {
-            return await encrypted.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+            return await encrypted.OpenConnectionAsync(cancellationToken);
         }
         catch (NpgsqlException e) when (e.InnerException is null && !wasOffered())
         {
-            return await plain.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+            return await plain.OpenConnectionAsync(cancellationToken);
         }
     }
 

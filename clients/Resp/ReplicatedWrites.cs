@@ -47,7 +47,7 @@ internal sealed class ReplicatedWrites(RespConnection connection, int replicas)
         {
             // Use a client-side timeout too, because a frozen primary never replies and may have been replaced.
             var call = connection.Send(PendingCall.After(2 * WaitMillis), isAsked: false, _wait);
-            var delivery = await call.Task.ConfigureAwait(false);
+            var delivery = await call.Task;
             round.SetResult(delivery == Delivery.Answered && call.Reply.Number >= replicas);
         }
     }

@@ -106,9 +106,9 @@ internal sealed class RespClient : ExternalClient, IBatchClient
         }
     }
 
-    protected override async ValueTask CloseAsync() => await _stop.CancelAsync().ConfigureAwait(false);
+    protected override async ValueTask CloseAsync() => await _stop.CancelAsync();
 
-    protected override async ValueTask ReleaseAsync() => await _background.ConfigureAwait(false);
+    protected override async ValueTask ReleaseAsync() => await _background;
 
     private async Task CarryOutAsync(KvOperation operation)
     {
@@ -125,7 +125,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
                     ? node.ReadOnly() : writes?.Connection ?? role.Connection;
                 var call = RespCommands.Send(connection, operation, deadline, isAsked);
                 var replicated = _replicas > 0 ? writes?.AreReplicatedAsync() : null;
-                var delivery = await node.AwaitAsync(call).ConfigureAwait(false);
+                var delivery = await node.AwaitAsync(call);
                 if (writes is not null)
                 {
                     role.Writer!.Ended(delivery);
@@ -134,7 +134,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
                 if (delivery == Delivery.Answered && RespCommands.Read(operation.Kind, call.Reply) is { } outcome)
                 {
                     var answer = replicated is not null && outcome == Outcome.Ok
-                        ? await OnceAsync(replicated, deadline).ConfigureAwait(false)
+                        ? await OnceAsync(replicated, deadline)
                         : new ClientAnswer(outcome) { Value = operation.IsRead ? call.Reply.Bytes : null };
                     var mayForward = role is { IsReplica: false, Slots: null };
                     End(operation, answer with { Node = node.Number, MayBeForwarded = mayForward });
@@ -168,7 +168,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
             }
 
             Interlocked.Add(ref _repeats, _wasAdmitted ? 1 : 0);
-            await Task.Delay(pause, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(pause, CancellationToken.None);
             (node, pause, redirects, isAsked) =
                 (_routes.Choose(operation), Math.Min(2 * pause, MaxPauseMillis), 0, false);
         }
@@ -180,7 +180,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
         await ((Task)replicated).WaitAsync(PendingCall.Until(deadline))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !replicated.IsCompleted ? new ClientAnswer(Outcome.Unknown, RespFault.Of(Delivery.Late).Reason)
-            : await replicated.ConfigureAwait(false) ? new ClientAnswer(Outcome.Ok)
+            : await replicated ? new ClientAnswer(Outcome.Ok)
             : new ClientAnswer(Outcome.Unknown, "too few replicas confirmed the write");
     }
 

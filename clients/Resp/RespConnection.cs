@@ -42,7 +42,7 @@ internal sealed class RespConnection : PipelinedConnection
     {
         var call = new RespCall(deadline, isLoad: false);
         Enqueue(call, isAsked: false, [.. words.Select(Encoding.UTF8.GetBytes)]);
-        return await call.Task.ConfigureAwait(false) == Delivery.Answered ? call.Reply : null;
+        return await call.Task == Delivery.Answered ? call.Reply : null;
     }
 
     private void Enqueue(RespCall call, bool isAsked, ReadOnlySpan<ReadOnlyMemory<byte>> words)

@@ -27,17 +27,17 @@ internal sealed class RespInfo(string text)
     /// <summary>Reads the durability and the members of a primary. Hosted services often deny these commands.</summary>
     public static async Task<NodeSurvey> DescribeAsync(NodeSurvey survey, INodeQueries node, CancellationToken cancel)
     {
-        var info = new RespInfo(await TryAsync("INFO").ConfigureAwait(false));
+        var info = new RespInfo(await TryAsync("INFO"));
         var members = info.Number("connected_slaves") + 1;
         if (info.IsCluster)
         {
-            members = new RespInfo(await TryAsync("CLUSTER INFO").ConfigureAwait(false)).Number("cluster_known_nodes");
+            members = new RespInfo(await TryAsync("CLUSTER INFO")).Number("cluster_known_nodes");
         }
 
         Durability? level = info.Number("aof_enabled") == 0 ? Durability.Memory : null;
         if (info.Number("aof_enabled") == 1)
         {
-            level = (await TryAsync("CONFIG GET appendfsync").ConfigureAwait(false)).Split('\n')[^1] switch
+            level = (await TryAsync("CONFIG GET appendfsync")).Split('\n')[^1] switch
             {
                 "always" => Durability.Fsync,
                 "everysec" or "no" => Durability.Os,
@@ -51,7 +51,7 @@ internal sealed class RespInfo(string text)
         {
             try
             {
-                return await node.QueryAsync(query, cancel).ConfigureAwait(false);
+                return await node.QueryAsync(query, cancel);
             }
             catch (IOException)
             {

@@ -60,12 +60,12 @@ internal sealed class RespLogin
         var selecting = AskAsync(_select);
 
         // A server that needs no password replies with another error, and can be used.
-        if (await authenticating.ConfigureAwait(false) is { Error: "WRONGPASS" } refusal)
+        if (await authenticating is { Error: "WRONGPASS" } refusal)
         {
             return refusal;
         }
 
-        return await selecting.ConfigureAwait(false) is { IsError: true } error ? error : null;
+        return await selecting is { IsError: true } error ? error : null;
 
         Task<RespReply?> AskAsync(string[]? command) =>
             command is null ? Task.FromResult<RespReply?>(null) : connection.AskAsync(long.MaxValue, command);

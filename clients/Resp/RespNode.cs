@@ -72,15 +72,15 @@ internal sealed class RespNode : IDisposable
     /// <summary>Waits until both connections are open, unless the node is unreachable.</summary>
     public async Task OpenAsync()
     {
-        await _tried.Task.ConfigureAwait(false);
-        await (Role?.Writer?.Opened ?? Task.CompletedTask).ConfigureAwait(false);
+        await _tried.Task;
+        await (Role?.Writer?.Opened ?? Task.CompletedTask);
     }
 
     /// <summary>Waits for the reply to a command, and tells the line whether the node responds.</summary>
     public async ValueTask<Delivery> AwaitAsync(RespCall call)
     {
         _line.Asked();
-        var delivery = await call.Task.ConfigureAwait(false);
+        var delivery = await call.Task;
         if (delivery == Delivery.Answered)
         {
             _line.Heard();
@@ -131,7 +131,7 @@ internal sealed class RespNode : IDisposable
 
     private async Task LogInOrCloseAsync(RespConnection connection)
     {
-        if (await _login.SendAsync(connection).ConfigureAwait(false) is not null)
+        if (await _login.SendAsync(connection) is not null)
         {
             connection.Dispose();
         }
@@ -149,8 +149,8 @@ internal sealed class RespNode : IDisposable
             _refusal = null;
             if (connecting.IsCompletedSuccessfully)
             {
-                var session = await connecting.ConfigureAwait(false);
-                await FollowAsync(session, heard).ConfigureAwait(false);
+                var session = await connecting;
+                await FollowAsync(session, heard);
                 _line.Discard(session);
                 Volatile.Read(ref _readOnly)?.Dispose();
             }
@@ -182,10 +182,10 @@ internal sealed class RespNode : IDisposable
             await ((Task)Task.WhenAny(_doubted.Task, connection.Ended).WaitAsync(RolePeriod))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _doubted.TrySetResult();
-            await Task.WhenAny(Task.Delay(Pause), connection.Ended).ConfigureAwait(false);
+            await Task.WhenAny(Task.Delay(Pause), connection.Ended);
             _doubted = NewSignal();
             _line.Asked();
-            role = await RespRole.AskAgainAsync(connection, Address, MaxSilenceMillis).ConfigureAwait(false);
+            role = await RespRole.AskAgainAsync(connection, Address, MaxSilenceMillis);
             if (role is not null)
             {
                 _line.Heard();

@@ -27,7 +27,7 @@ internal sealed class RespQueries : INodeQueries
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
     {
         using var connection = new RespConnection(_address, _login.Security, cancel);
-        return await AskAsync(connection, isNew: true, query).ConfigureAwait(false);
+        return await AskAsync(connection, isNew: true, query);
     }
 
     public async Task<string> PollAsync(string query, CancellationToken cancel)
@@ -37,7 +37,7 @@ internal sealed class RespQueries : INodeQueries
         using var closing = cancel.Register(_polling.Dispose);
         try
         {
-            return await AskAsync(_polling, isNew, query).ConfigureAwait(false);
+            return await AskAsync(_polling, isNew, query);
         }
         catch (IOException)
         {
@@ -50,8 +50,7 @@ internal sealed class RespQueries : INodeQueries
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
     {
         using var connection = new RespConnection(_address, _login.Security, cancel);
-        var role = await RespRole.AskAsync(connection, _address, _login.SendAsync(connection), int.MaxValue)
-            .ConfigureAwait(false);
+        var role = await RespRole.AskAsync(connection, _address, _login.SendAsync(connection), int.MaxValue);
         RequireLogin(role?.Refusal);
 
         var survey = role switch
@@ -65,16 +64,14 @@ internal sealed class RespQueries : INodeQueries
             { Identity: { } identity } => new NodeSurvey(identity, []),
             _ => null,
         };
-        return survey?.WriteGroup is null ? survey
-            : await RespInfo.DescribeAsync(survey, this, cancel).ConfigureAwait(false);
+        return survey?.WriteGroup is null ? survey : await RespInfo.DescribeAsync(survey, this, cancel);
     }
 
     public async Task<TimeSpan> RoundTripAsync(CancellationToken cancel)
     {
         using var connection = new RespConnection(_address, _login.Security, cancel);
-        await _login.SendAsync(connection).ConfigureAwait(false);
-        var shortest = await RoundTrips.MeasureAsync(() => connection.AskAsync(long.MaxValue, "PING"))
-            .ConfigureAwait(false);
+        await _login.SendAsync(connection);
+        var shortest = await RoundTrips.MeasureAsync(() => connection.AskAsync(long.MaxValue, "PING"));
         return connection.IsClosed ? throw new IOException("no connection") : shortest;
     }
 
@@ -87,11 +84,11 @@ internal sealed class RespQueries : INodeQueries
 
         using var connection = new RespConnection(_address, _login.Security, cancel);
         var refusal = await (_settings.GetValueOrDefault(RespClient.SentinelPasswordSetting) is { } own
-            ? connection.AskAsync(long.MaxValue, "AUTH", own) : _login.SendAsync(connection)).ConfigureAwait(false);
-        var info = await connection.AskAsync(long.MaxValue, "INFO", "server").ConfigureAwait(false);
+            ? connection.AskAsync(long.MaxValue, "AUTH", own) : _login.SendAsync(connection));
+        var info = await connection.AskAsync(long.MaxValue, "INFO", "server");
         if (info?.Text.Contains("_mode:sentinel", StringComparison.Ordinal) == true)
         {
-            return await new SentinelDirectory(connection, _address).ReadAsync(_settings).ConfigureAwait(false);
+            return await new SentinelDirectory(connection, _address).ReadAsync(_settings);
         }
 
         RequireLogin(refusal);
@@ -104,8 +101,8 @@ internal sealed class RespQueries : INodeQueries
 
     private async Task<string> AskAsync(RespConnection connection, bool isNew, string query)
     {
-        var refusal = isNew ? await _login.SendAsync(connection).ConfigureAwait(false) : null;
-        var answer = refusal ?? await connection.AskAsync(long.MaxValue, query.Split(' ')).ConfigureAwait(false);
+        var refusal = isNew ? await _login.SendAsync(connection) : null;
+        var answer = refusal ?? await connection.AskAsync(long.MaxValue, query.Split(' '));
         var reply = answer ?? throw new IOException("no connection");
         return reply.IsError ? throw new IOException(reply.Text) : TextOf(reply);
     }

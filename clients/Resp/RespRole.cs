@@ -32,14 +32,14 @@ internal sealed record RespRole(RespConnection Connection, bool IsReplica, HashS
     {
         var deadline = PendingCall.After(timeoutMillis);
         var asking = connection.AskAsync(deadline, "INFO", "replication");
-        var cluster = await connection.AskAsync(deadline, "CLUSTER", "NODES").ConfigureAwait(false);
-        if (await asking.ConfigureAwait(false) is not { } info)
+        var cluster = await connection.AskAsync(deadline, "CLUSTER", "NODES");
+        if (await asking is not { } info)
         {
             return null;
         }
 
         // A server that is full or in protected mode sends one error and closes the connection.
-        var refusal = await login.ConfigureAwait(false);
+        var refusal = await login;
         if (refusal is not null || info.Error == "NOAUTH" || (info.IsError && connection.IsClosed))
         {
             return new RespRole(connection, false, null) { Refusal = refusal ?? info };
@@ -57,7 +57,7 @@ internal sealed record RespRole(RespConnection Connection, bool IsReplica, HashS
         }
 
         // INFO is in the ACL category @dangerous, which application users often lack. Every user may send HELLO.
-        if (await connection.AskAsync(deadline, "HELLO", "2").ConfigureAwait(false) is not { } hello)
+        if (await connection.AskAsync(deadline, "HELLO", "2") is not { } hello)
         {
             return null;
         }

@@ -18,8 +18,7 @@ internal sealed class RespSession(RespRole firstRole) : IConnection
     {
         var connection = new RespConnection(address, login.Security, stop);
         using var late = cancel.Register(connection.Dispose);
-        var role = await RespRole.AskAsync(connection, address, login.SendAsync(connection), int.MaxValue)
-            .ConfigureAwait(false);
+        var role = await RespRole.AskAsync(connection, address, login.SendAsync(connection), int.MaxValue);
         if (role is { Refusal: null })
         {
             return new RespSession(role);
@@ -32,7 +31,7 @@ internal sealed class RespSession(RespRole firstRole) : IConnection
     /// <summary>Any reply counts, even that this user may not send the command.</summary>
     public async Task PingAsync()
     {
-        if (await Connection.AskAsync(long.MaxValue, "PING").ConfigureAwait(false) is null)
+        if (await Connection.AskAsync(long.MaxValue, "PING") is null)
         {
             throw new IOException("the connection is closed");
         }

@@ -59,7 +59,7 @@ internal sealed class RespWriter
         while (!first.IsClosed)
         {
             var connecting = line.ConnectAsync();
-            await Task.WhenAny(connecting, first.Ended).ConfigureAwait(false);
+            await Task.WhenAny(connecting, first.Ended);
             if (connecting.Exception?.InnerException is RespRefusalException)
             {
                 // The server allows no further connection.
@@ -69,17 +69,17 @@ internal sealed class RespWriter
 
             if (connecting.IsCompletedSuccessfully)
             {
-                var second = await connecting.ConfigureAwait(false);
-                if (await ChooseAsync(second.FirstRole, address).ConfigureAwait(false) is { } chosen)
+                var second = await connecting;
+                if (await ChooseAsync(second.FirstRole, address) is { } chosen)
                 {
                     Use(chosen);
-                    await Task.WhenAny(chosen.Ended, first.Ended).ConfigureAwait(false);
+                    await Task.WhenAny(chosen.Ended, first.Ended);
                 }
 
                 line.Discard(second);
             }
 
-            await Task.WhenAny(Task.Delay(ConnectionPolicy.Tick, stop), first.Ended).ConfigureAwait(false);
+            await Task.WhenAny(Task.Delay(ConnectionPolicy.Tick, stop), first.Ended);
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class RespWriter
         }
 
         // The first server's role may have changed since its login.
-        var first = await RespRole.AskAgainAsync(_reader.Connection, address, int.MaxValue).ConfigureAwait(false);
+        var first = await RespRole.AskAgainAsync(_reader.Connection, address, int.MaxValue);
         if (first?.IsReplica != second.IsReplica)
         {
             return null;

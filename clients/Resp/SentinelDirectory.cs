@@ -11,7 +11,7 @@ internal sealed class SentinelDirectory(RespConnection connection, DnsEndPoint a
     /// <param name="settings">The client's settings. A Sentinel may have the nodes' password, its own, or none.</param>
     public async Task<Discovery> ReadAsync(IReadOnlyDictionary<string, string> settings)
     {
-        var services = await ListAsync("SENTINEL", "MASTERS").ConfigureAwait(false) ?? [];
+        var services = await ListAsync("SENTINEL", "MASTERS") ?? [];
         var wanted = settings.GetValueOrDefault(RespClient.ServiceSetting, DefaultService);
         var primary = services is [var only] && wanted == DefaultService
             ? only : services.Find(service => service["name"] == wanted);
@@ -25,8 +25,8 @@ internal sealed class SentinelDirectory(RespConnection connection, DnsEndPoint a
             });
         }
 
-        var replicas = await ListAsync("SENTINEL", "REPLICAS", primary["name"]).ConfigureAwait(false) ?? [];
-        var others = await ListAsync("SENTINEL", "SENTINELS", primary["name"]).ConfigureAwait(false) ?? [];
+        var replicas = await ListAsync("SENTINEL", "REPLICAS", primary["name"]) ?? [];
+        var others = await ListAsync("SENTINEL", "SENTINELS", primary["name"]) ?? [];
         var sentinels = others.Select(AddressOf).Prepend(Join(address.Host, $"{address.Port}"));
         Dictionary<string, string> found = new()
         {
@@ -51,7 +51,7 @@ internal sealed class SentinelDirectory(RespConnection connection, DnsEndPoint a
     /// <summary>Returns the fields of each server in the reply, or null if the reply is no list.</summary>
     private async Task<List<Dictionary<string, string>>?> ListAsync(params string[] command)
     {
-        var reply = await connection.AskAsync(long.MaxValue, command).ConfigureAwait(false);
+        var reply = await connection.AskAsync(long.MaxValue, command);
         return reply?.Items?.Select(FieldsOf).ToList();
 
         static Dictionary<string, string> FieldsOf(RespReply server) =>

@@ -41,16 +41,15 @@ internal sealed class Sentinels(
             using var connection = new RespConnection(sentinel, login.Security, stop);
             if (password is { Length: > 0 })
             {
-                await AskAsync(connection, "AUTH", password).ConfigureAwait(false);
+                await AskAsync(connection, "AUTH", password);
             }
 
             do
             {
                 // Read the epoch first, so that a failover between the two replies cannot pair the new epoch with the
                 // old address. The first reply has an address too, but it is stale until all replicas are reconfigured.
-                var state = await AskAsync(connection, "SENTINEL", "MASTER", service).ConfigureAwait(false);
-                var address = await AskAsync(connection, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", service)
-                    .ConfigureAwait(false);
+                var state = await AskAsync(connection, "SENTINEL", "MASTER", service);
+                var address = await AskAsync(connection, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", service);
                 if (state.Chunk(2).FirstOrDefault(field => field[0] == "config-epoch") is [_, var epoch]
                     && address is [var host, var port] && HashSlots.Address($"{host}:{port}", sentinel) is { } primary)
                 {
@@ -81,7 +80,7 @@ internal sealed class Sentinels(
     private async Task<string[]> AskAsync(RespConnection connection, params string[] words)
     {
         var millis = AnswerMillis + (long)ConnectionPolicy.LoginTravel(login.RoundTrip).TotalMilliseconds;
-        var reply = await connection.AskAsync(PendingCall.After(millis), words).ConfigureAwait(false);
+        var reply = await connection.AskAsync(PendingCall.After(millis), words);
         if (reply is null)
         {
             connection.Dispose();

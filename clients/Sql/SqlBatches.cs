@@ -15,14 +15,13 @@ internal static class SqlBatches
         {
             var marks = string.Join(", ", Enumerable.Repeat('?', records.Count));
             object[] keys = [.. records.Select(record => record.Key.ToArray())];
-            await session.RunAsync($"DELETE FROM testbed_kv {dialect.WhereWritable} k IN ({marks})", keys, cancel)
-                .ConfigureAwait(false);
+            await session.RunAsync($"DELETE FROM testbed_kv {dialect.WhereWritable} k IN ({marks})", keys, cancel);
         }
-        else if (!await session.AwaitAsync(dialect.TryCopyAsync(session, records), cancel).ConfigureAwait(false))
+        else if (!await session.AwaitAsync(dialect.TryCopyAsync(session, records), cancel))
         {
             var moreRows = string.Concat(Enumerable.Repeat(", (?, ?)", records.Count - 1));
             object[] values = [.. records.SelectMany(record => new object[] { record.Key, record.Value })];
-            await session.RunAsync(dialect.PutMany(moreRows), values, cancel).ConfigureAwait(false);
+            await session.RunAsync(dialect.PutMany(moreRows), values, cancel);
         }
 
         return new ClientAnswer(Outcome.Ok);

@@ -57,8 +57,8 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
 
     protected override async Task<bool> PrepareAsync(SqlSession session)
     {
-        await session.PrepareAsync(_get, [Array.Empty<byte>()]).ConfigureAwait(false);
-        await session.PrepareAsync(_dialect.Put, [Array.Empty<byte>(), Array.Empty<byte>()]).ConfigureAwait(false);
+        await session.PrepareAsync(_get, [Array.Empty<byte>()]);
+        await session.PrepareAsync(_dialect.Put, [Array.Empty<byte>(), Array.Empty<byte>()]);
         return true;
     }
 
@@ -67,17 +67,17 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
         try
         {
             // Read the table, because a Galera node without a quorum still responds to other queries.
-            var result = await session.RunAsync(_get, [Array.Empty<byte>()], cancel).ConfigureAwait(false);
+            var result = await session.RunAsync(_get, [Array.Empty<byte>()], cancel);
             return result.IsFromStandby ? Standby : null;
         }
         catch (DbException error) when (_dialect.IsMissingTable(error))
         {
-            if (await IsStandbyAsync(session, cancel).ConfigureAwait(false))
+            if (await IsStandbyAsync(session, cancel))
             {
                 return Standby;
             }
 
-            await session.RunAsync(_dialect.CreateTable, [], cancel).ConfigureAwait(false);
+            await session.RunAsync(_dialect.CreateTable, [], cancel);
             return null;
         }
     }
@@ -95,12 +95,12 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
         {
             ClientAnswer? answer = call.Kind switch
             {
-                RequestKind.Get => await GetAsync(session, call, cancel).ConfigureAwait(false),
-                RequestKind.Scan => await ScanAsync(session, call, cancel).ConfigureAwait(false),
-                RequestKind.Transaction => await TransactAsync(session, call, cancel).ConfigureAwait(false),
+                RequestKind.Get => await GetAsync(session, call, cancel),
+                RequestKind.Scan => await ScanAsync(session, call, cancel),
+                RequestKind.Transaction => await TransactAsync(session, call, cancel),
                 _ when call.Batch is not null =>
-                    await SqlBatches.WriteAsync(_dialect, session, call, cancel).ConfigureAwait(false),
-                _ => await WriteAsync(session, call, cancel).ConfigureAwait(false),
+                    await SqlBatches.WriteAsync(_dialect, session, call, cancel),
+                _ => await WriteAsync(session, call, cancel),
             };
             if (answer is { } found)
             {
@@ -123,14 +123,14 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
 
     protected override async ValueTask ReleaseAsync()
     {
-        await base.ReleaseAsync().ConfigureAwait(false);
+        await base.ReleaseAsync();
         Array.ForEach(_logins, login => login.Dispose());
     }
 
     /// <summary>Reads a key. Returns null if the node is a standby that must not serve the read.</summary>
     private async Task<ClientAnswer?> GetAsync(SqlSession session, StoreCall call, CancellationToken cancel)
     {
-        var result = await session.RunAsync(_get, [call.Key], cancel).ConfigureAwait(false);
+        var result = await session.RunAsync(_get, [call.Key], cancel);
         if (result.IsFromStandby && !call.ReadsReplica)
         {
             return null;
@@ -143,9 +143,8 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
     /// <summary>Reads a range of keys. Returns null if the node is a standby that must not serve the read.</summary>
     private async Task<ClientAnswer?> ScanAsync(SqlSession session, StoreCall call, CancellationToken cancel)
     {
-        var result = await session.RunAsync(_scan, [call.Key, call.ScanLimit], cancel).ConfigureAwait(false);
-        var isStandby = result.Rows.Count > 0
-            ? result.IsFromStandby : await IsStandbyAsync(session, cancel).ConfigureAwait(false);
+        var result = await session.RunAsync(_scan, [call.Key, call.ScanLimit], cancel);
+        var isStandby = result.Rows.Count > 0 ? result.IsFromStandby : await IsStandbyAsync(session, cancel);
         if (isStandby && !call.ReadsReplica)
         {
             return null;
@@ -165,7 +164,7 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
             { Expected: null } => session.RunAsync(_dialect.PutIfAbsent, [call.Key, call.Value], cancel),
             _ => session.RunAsync(_swap, [call.Value, call.Key, call.Expected], cancel),
         };
-        var result = await statement.ConfigureAwait(false);
+        var result = await statement;
         var isRefused = call.Kind == RequestKind.CompareAndSet && result.Changed == 0;
         return new ClientAnswer(isRefused ? Outcome.PreconditionFailed : Outcome.Ok);
     }
@@ -183,7 +182,7 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
         try
         {
             session.IsInTransaction = true;
-            var begun = await session.RunAsync(begin, [], cancel).ConfigureAwait(false);
+            var begun = await session.RunAsync(begin, [], cancel);
             if (begun.IsFromStandby && !call.ReadsReplica)
             {
                 return null;
@@ -195,17 +194,16 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
                 var key = ListText.KeyOf(step);
                 if (step.Appended is { } value)
                 {
-                    await session.RunAsync(_dialect.Append, [key, ListText.Element(value)], cancel)
-                        .ConfigureAwait(false);
+                    await session.RunAsync(_dialect.Append, [key, ListText.Element(value)], cancel);
                     continue;
                 }
 
-                var result = await session.RunAsync(Select, [key], cancel).ConfigureAwait(false);
+                var result = await session.RunAsync(Select, [key], cancel);
                 steps[i] = step with { Found = result.Rows is [[byte[] list]] ? ListText.Parse(list) : [] };
             }
 
             call.IsWritten = !call.IsRead;
-            await session.RunAsync(call.IsRead ? "COMMIT" : _dialect.CommitWrites, [], cancel).ConfigureAwait(false);
+            await session.RunAsync(call.IsRead ? "COMMIT" : _dialect.CommitWrites, [], cancel);
             session.IsInTransaction = false;
             return new ClientAnswer(Outcome.Ok) { Steps = steps };
         }
@@ -216,7 +214,7 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
     }
 
     private async Task<bool> IsStandbyAsync(SqlSession session, CancellationToken cancel) =>
-        (await session.RunAsync("SELECT " + _dialect.IsStandby, [], cancel).ConfigureAwait(false)).IsFromStandby;
+        (await session.RunAsync("SELECT " + _dialect.IsStandby, [], cancel)).IsFromStandby;
 
     /// <summary>
     /// Returns the configured isolation level. The default is the SQL level that corresponds to the isolation guarantee

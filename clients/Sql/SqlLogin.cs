@@ -35,13 +35,13 @@ internal sealed class SqlLogin : IDisposable
 
     public async Task<SqlSession> OpenAsync(CancellationToken cancel)
     {
-        var session = new SqlSession(_dialect, await _source.OpenConnectionAsync(cancel).ConfigureAwait(false));
+        var session = new SqlSession(_dialect, await _source.OpenConnectionAsync(cancel));
         try
         {
             var limit = ConnectionPolicy.LoginTravel(_options.RoundTrip)
                 + (_hasSucceeded ? ConnectionPolicy.RepeatedLoginTimeout : ConnectionPolicy.LoginTimeout);
             session.TimeoutSeconds = (int)limit.TotalSeconds;
-            var keepsStatements = await _dialect.SetUpAsync(session, _options, cancel).ConfigureAwait(false);
+            var keepsStatements = await _dialect.SetUpAsync(session, _options, cancel);
             session.Prepares = _prepares ?? keepsStatements;
             AvoidsPreparing = _prepares is null && !keepsStatements;
             session.TimeoutSeconds = 0;

@@ -19,14 +19,13 @@ internal sealed class SqlQueries : INodeQueries
 
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
     {
-        var result = await _pool.UseAsync(session => session.RunAsync(query, [], cancel), cancel).ConfigureAwait(false);
+        var result = await _pool.UseAsync(session => session.RunAsync(query, [], cancel), cancel);
         return string.Join('\n', result.Rows.Select(LineOf));
     }
 
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
     {
-        var survey = await _pool.UseAsync(session => _dialect.SurveyAsync(session, cancel), cancel)
-            .ConfigureAwait(false);
+        var survey = await _pool.UseAsync(session => _dialect.SurveyAsync(session, cancel), cancel);
         return survey with { IsEncrypted = _login.Security.HasSeenCertificate };
     }
 
@@ -34,7 +33,7 @@ internal sealed class SqlQueries : INodeQueries
         RoundTrips.MeasureAsync(() => QueryAsync("SELECT 1", cancel));
 
     public async Task<long?> FreeConnectionsAsync(CancellationToken cancel) =>
-        await _pool.UseAsync(session => _dialect.FreeConnectionsAsync(session, cancel), cancel).ConfigureAwait(false);
+        await _pool.UseAsync(session => _dialect.FreeConnectionsAsync(session, cancel), cancel);
 
     public StoreFault FaultOf(Exception exception) => _dialect.FaultOf(exception);
 

@@ -68,8 +68,7 @@ internal sealed class SqlSession(SqlDialect dialect, DbConnection connection) : 
 
     protected override async Task<StoreFault?> AskRoleAsync()
     {
-        var role = await RunAsync($"SELECT {dialect.IsStandby}, {dialect.WhyReadOnly}", [], CancellationToken.None)
-            .ConfigureAwait(false);
+        var role = await RunAsync($"SELECT {dialect.IsStandby}, {dialect.WhyReadOnly}", [], CancellationToken.None);
         if (role.IsFromStandby)
         {
             return SqlClient.Standby;
@@ -91,7 +90,7 @@ internal sealed class SqlSession(SqlDialect dialect, DbConnection connection) : 
     {
         if (!_commands.TryGetValue(sql, out var command))
         {
-            command = await CreateCommandAsync(sql, values).ConfigureAwait(false);
+            command = await CreateCommandAsync(sql, values);
         }
 
         for (var i = 0; i < values.Length; i++)
@@ -99,21 +98,21 @@ internal sealed class SqlSession(SqlDialect dialect, DbConnection connection) : 
             command.Parameters[i].Value = values[i];
         }
 
-        using var reader = await command.ExecuteReaderAsync().ConfigureAwait(false);
+        using var reader = await command.ExecuteReaderAsync();
         List<object[]> rows = [];
 
         // Read to the end, because PostgreSQL commits after it sends the statement's result. Simply disposing the
         // reader would hide an error during the commit.
         do
         {
-            while (await reader.ReadAsync().ConfigureAwait(false))
+            while (await reader.ReadAsync())
             {
                 var row = new object[reader.FieldCount];
                 reader.GetValues(row);
                 rows.Add(row);
             }
         }
-        while (await reader.NextResultAsync().ConfigureAwait(false));
+        while (await reader.NextResultAsync());
         return new SqlResult(reader.RecordsAffected, rows);
     }
 
@@ -131,7 +130,7 @@ internal sealed class SqlSession(SqlDialect dialect, DbConnection connection) : 
 
         if (Prepares && values.Length > 0)
         {
-            await command.PrepareAsync().ConfigureAwait(false);
+            await command.PrepareAsync();
         }
 
         _commands[sql] = command;

@@ -104,7 +104,7 @@ internal sealed class CliCommand : Command
     {
         try
         {
-            return await action(spec).ConfigureAwait(false);
+            return await action(spec);
         }
         catch (UsageException e)
         {

@@ -97,7 +97,7 @@ internal sealed record CliContext
         OutputOptions.Check(run.Spec);
         if (run.Spec.Get(Flags.DryRun))
         {
-            return await show().ConfigureAwait(false);
+            return await show();
         }
 
         ResultsRoot.RequireWritable(run.ResultsRoot);
@@ -107,7 +107,7 @@ internal sealed record CliContext
             view.Note(note);
         }
 
-        return await make(view).ConfigureAwait(false);
+        return await make(view);
     }
 
     public IRunView CreateView(bool quiet, bool verbose = false)

@@ -57,7 +57,7 @@ internal static class CliHost
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal);
-        var exitCode = await RunAsync(CliContext.OfProcess(args), stop.Token).ConfigureAwait(false);
+        var exitCode = await RunAsync(CliContext.OfProcess(args), stop.Token);
         if (output.Failure is not { } failure)
         {
             return exitCode;
@@ -99,7 +99,7 @@ internal static class CliHost
                 EnableDefaultExceptionHandler = false,
                 ProcessTerminationTimeout = null,
             };
-            return await parse.InvokeAsync(invocation, cancel).ConfigureAwait(false);
+            return await parse.InvokeAsync(invocation, cancel);
         }
         catch (Exception e)
         {

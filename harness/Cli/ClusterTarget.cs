@@ -52,17 +52,15 @@ internal static class ClusterTarget
 
         if (spec.Get(Nodes) is { } addresses)
         {
-            var (options, settings) = await AskAsync(addresses, spec, cancel).ConfigureAwait(false);
-            return await ConnectAsync(KnownSystems.Of(options.Strategy), options, settings, null, cancel)
-                .ConfigureAwait(false);
+            var (options, settings) = await AskAsync(addresses, spec, cancel);
+            return await ConnectAsync(KnownSystems.Of(options.Strategy), options, settings, null, cancel);
         }
 
         UsageException.ThrowIf(spec.Has(Strategy) || spec.Has(Elements),
             "--system and --data-elements need --nodes; otherwise they are read from the state file");
         var (path, state) = (StatePath(spec), PersistentHost.Read(StatePath(spec)));
         await using var cluster = !state.IsUp ? throw new AttachException(NoNodeRuns(state))
-            : await Cluster.OpenAsync(state.ForCluster(), new PersistentHost(path, state), cancel)
-                .ConfigureAwait(false);
+            : await Cluster.OpenAsync(state.ForCluster(), new PersistentHost(path, state), cancel);
         return await ConnectAsync(cluster.Options.System, new KvClientOptions
         {
             Founders = state.Founders,
@@ -71,15 +69,14 @@ internal static class ClusterTarget
             DataElements = state.DataElements,
             Certificates = state.Certificates,
             Seed = Seed(),
-        }, state.Settings, cluster.FurtherAddresses, cancel).ConfigureAwait(false);
+        }, state.Settings, cluster.FurtherAddresses, cancel);
     }
 
     private static async Task<IKvClient> ConnectAsync(
         SystemDescription system, KvClientOptions options, SystemSettings settings,
         IReadOnlyDictionary<string, IReadOnlyList<string>>? further, CancellationToken cancel)
     {
-        await WireCheck.RequireAsync(system, options.Nodes, options.Certificates, any: false, cancel)
-            .ConfigureAwait(false);
+        await WireCheck.RequireAsync(system, options.Nodes, options.Certificates, any: false, cancel);
         return system.Connect(options, settings, further);
     }
 
@@ -94,7 +91,7 @@ internal static class ClusterTarget
         foreach (var (place, address) in addresses.Index())
         {
             using var probe = new NodeProbe(address, certificates);
-            if (NodeStatus.Of(await probe.StatusAsync(cancel).ConfigureAwait(false)) is not { } status)
+            if (NodeStatus.Of(await probe.StatusAsync(cancel)) is not { } status)
             {
                 continue;
             }
@@ -122,7 +119,7 @@ internal static class ClusterTarget
         }
 
         throw new AttachException(
-            await ClusterCertificate.RefusalAsync(addresses[0], certificates, cancel).ConfigureAwait(false)
+            await ClusterCertificate.RefusalAsync(addresses[0], certificates, cancel)
             ?? $"no testbed node answers at {string.Join(',', addresses)}; is the cluster up?");
     }
 

@@ -61,8 +61,7 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
 
     public async Task<string> CreateAsync(CreateContainerParameters plan)
     {
-        var made = await Engine.CallAsync(c => engine.Client.Containers.CreateContainerAsync(plan, c))
-            .ConfigureAwait(false);
+        var made = await Engine.CallAsync(c => engine.Client.Containers.CreateContainerAsync(plan, c));
         foreach (var warning in made.Warnings ?? [])
         {
             _warnings[warning] = true;
@@ -82,7 +81,7 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
         plan.HostConfig!.PortBindings = bindings;
         plan.HostConfig.NetworkMode = network.Id;
         plan.NetworkingConfig = network.Endpoint(address);
-        var container = await CreateAsync(plan).ConfigureAwait(false);
+        var container = await CreateAsync(plan);
         if (options.Certificates is { } certificates)
         {
             // Copy the certificates into the container. They would not stay secret in the image, which other users may
@@ -93,7 +92,7 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
                 Entry(directory, UnixFileMode.UserRead | UnixFileMode.UserExecute),
                 .. Directory.EnumerateFiles(certificates, "*.pem").Select(file =>
                     Entry(directory + Path.GetFileName(file), UnixFileMode.UserRead, File.ReadAllBytes(file))),
-            ]).ConfigureAwait(false);
+            ]);
         }
 
         return container;
@@ -103,18 +102,17 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
     public async Task<ProgramResult> RunAsync(CreateContainerParameters plan, TimeSpan timeout)
     {
         plan.Name = "";
-        var id = await CreateAsync(plan).ConfigureAwait(false);
+        var id = await CreateAsync(plan);
         try
         {
-            var running = await RunningContainer.StartAsync(engine, id).ConfigureAwait(false);
-            var exit = await TimeProvider.System.WithinAsync(timeout, running.Exit.WaitAsync, CancellationToken.None)
-                .ConfigureAwait(false);
-            var (output, errors) = await running.OutputAsync("all").ConfigureAwait(false);
+            var running = await RunningContainer.StartAsync(engine, id);
+            var exit = await TimeProvider.System.WithinAsync(timeout, running.Exit.WaitAsync, CancellationToken.None);
+            var (output, errors) = await running.OutputAsync("all");
             return new ProgramResult(exit?.Code ?? -1, output, exit is null ? errors + "\n(timed out)\n" : errors);
         }
         finally
         {
-            await Removal.ContainerAsync(engine.Client.Containers, id).ConfigureAwait(false);
+            await Removal.ContainerAsync(engine.Client.Containers, id);
         }
     }
 
@@ -140,13 +138,13 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
         {
             foreach (var entry in entries)
             {
-                await tar.WriteEntryAsync(entry).ConfigureAwait(false);
+                await tar.WriteEntryAsync(entry);
             }
         }
 
         archive.Position = 0;
         await Engine.CallAsync(c => engine.Client.Containers.ExtractArchiveToContainerAsync(
-            container, new CopyToContainerParameters { Path = directory }, archive, c)).ConfigureAwait(false);
+            container, new CopyToContainerParameters { Path = directory }, archive, c));
     }
 
     /// <summary>Creates a tar entry for a file, or for a directory if the content is null.</summary>

@@ -29,7 +29,7 @@ internal sealed class ContainerAccess(string? publishedHost) : IDisposable
     {
         if (engine.OwnContainer is { } own && !network.IsHere)
         {
-            await network.JoinAsync(engine, own).ConfigureAwait(false);
+            await network.JoinAsync(engine, own);
 
             // A container cannot reach its host's loopback, and ports on any other interface would be open to others.
             return new(publishedHost: null);

@@ -74,8 +74,8 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     private FaultAction Restarting(Func<ClusterNode, Task<FaultEvidence>> undo) => async (_, index, cancel) =>
     {
         var node = cluster[index];
-        var undone = await node.ActAsync(() => undo(node), cancel).ConfigureAwait(false);
-        return undone.Then(await node.EnsureRunningAsync(cancel).ConfigureAwait(false));
+        var undone = await node.ActAsync(() => undo(node), cancel);
+        return undone.Then(await node.EnsureRunningAsync(cancel));
     };
 
     /// <summary>Lowers the CPU quota and waits until the kernel has throttled the node.</summary>
@@ -90,14 +90,14 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
         }
 
         var before = _throttledBefore[node.Index] = life.ThrottledPeriods() ?? 0;
-        await SetCpusAsync(node, cpus).ConfigureAwait(false);
+        await SetCpusAsync(node, cpus);
         try
         {
-            return await AwaitThrottlingAsync(life, node.Name, fault, cpus, before, cancel).ConfigureAwait(false);
+            return await AwaitThrottlingAsync(life, node.Name, fault, cpus, before, cancel);
         }
         catch (NodeControlException)
         {
-            await UnthrottleAsync(node).ConfigureAwait(false);
+            await UnthrottleAsync(node);
             throw;
         }
     }
@@ -109,7 +109,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
         var timeout = fault.EvidenceTimeout(EffectTimeout, minimum: TimeSpan.FromMicroseconds(2 * CpuPeriodMicros));
         for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < timeout;)
         {
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
             if (life.ThrottledPeriods() > before)
             {
                 var took = Stopwatch.GetElapsedTime(begun);
@@ -124,7 +124,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     private async Task<FaultEvidence> UnthrottleAsync(ClusterNode node)
     {
         var periods = (node.Running as RunningContainer)?.ThrottledPeriods() - _throttledBefore[node.Index];
-        await SetCpusAsync(node, cluster.Options.NodeCpus).ConfigureAwait(false);
+        await SetCpusAsync(node, cluster.Options.NodeCpus);
         return periods is null
             ? "limit lifted" : Invariant($"limit lifted; throttled in {periods} periods of 100 ms");
     }
@@ -133,7 +133,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     private async Task<FaultEvidence> ExhaustMemoryAsync(ClusterNode node, CancellationToken cancel)
     {
         var lowest = long.MaxValue;
-        var exit = await node.EndByAsync(LowerAsync, cancel).ConfigureAwait(false);
+        var exit = await node.EndByAsync(LowerAsync, cancel);
 
         // The engine can miss an OOM kill, and a remote kernel cannot be asked. SIGKILL at this moment is proof enough.
         if (!exit.OutOfMemory && exit.Code != NodeEnd.Killed)
@@ -152,7 +152,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
             {
                 if (Stopwatch.GetElapsedTime(begun) > EffectTimeout)
                 {
-                    await RestoreMemoryAsync(node).ConfigureAwait(false);
+                    await RestoreMemoryAsync(node);
                     throw new NodeControlException(Invariant(
                         $"{node.Name} kept running under a memory limit of {lowest / 1e6:F1} MB"));
                 }
@@ -169,15 +169,14 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
                     lowest = set.IsCompletedSuccessfully ? wanted : lowest;
                 }
 
-                await Task.Delay(Poll, cancel).ConfigureAwait(false);
+                await Task.Delay(Poll, cancel);
             }
         }
     }
 
     private async Task<FaultEvidence> RestoreMemoryAsync(ClusterNode node)
     {
-        await SetMemoryAsync(node, cluster.Options.NodeMemoryBytes ?? host.Engine.Info.MemTotal)
-            .ConfigureAwait(false);
+        await SetMemoryAsync(node, cluster.Options.NodeMemoryBytes ?? host.Engine.Info.MemTotal);
         return "memory limit restored";
     }
 
@@ -188,7 +187,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
         node.ExitExpected = true;
         try
         {
-            await volumes.WriteFillerAsync(node.Index, volumes.Bytes).ConfigureAwait(false);
+            await volumes.WriteFillerAsync(node.Index, volumes.Bytes);
         }
         catch (EngineException e) when (e.IsDiskFull)
         {
@@ -199,19 +198,19 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
             failure = "cannot fill the volume: " + e.Message;
         }
 
-        await FreeDiskAsync(node).ConfigureAwait(false);
+        await FreeDiskAsync(node);
         throw new NodeControlException(failure);
     }
 
     private async Task<FaultEvidence> FreeDiskAsync(ClusterNode node)
     {
-        await Volumes.WriteFillerAsync(node.Index, 0).ConfigureAwait(false);
+        await Volumes.WriteFillerAsync(node.Index, 0);
 
         // A node that has only just hit the full disk may still be about to exit.
         for (var begun = Stopwatch.GetTimestamp();
             node.State != NodeState.Down && Stopwatch.GetElapsedTime(begun) < DiskExitTimeout;)
         {
-            await Task.Delay(Poll).ConfigureAwait(false);
+            await Task.Delay(Poll);
         }
 
         node.ExitExpected = false;

@@ -23,28 +23,26 @@ internal sealed class ContainerQueue(ClusterContainers containers, string image,
         ClusterContainers containers, Func<int, string?> running, CancellationToken cancel)
     {
         var program = TrafficControl.Program ?? throw new ClusterStartException(TrafficControl.NotThere);
-        var image = await NodeImage.EnsureAsync(containers.Engine, ProgramFiles.Of(program), "testbed-tc", cancel)
-            .ConfigureAwait(false);
+        var image = await NodeImage.EnsureAsync(containers.Engine, ProgramFiles.Of(program), "testbed-tc", cancel);
         return new ContainerQueue(containers, image.Name, running);
     }
 
     public async Task BeginAsync(int node, string netem, CancellationToken cancel)
     {
         _ = await RunAsync(node, $"qdisc replace dev eth0 root handle {Handle} netem {netem}")
-            .ConfigureAwait(false)
             ?? throw new NodeControlException("the node is not running");
         _begun[node] = true;
     }
 
     public async Task<PacketCounts> CountAsync(int node, CancellationToken cancel) =>
-        await RunAsync(node, "-s qdisc show dev eth0").ConfigureAwait(false) is { } shown
+        await RunAsync(node, "-s qdisc show dev eth0") is { } shown
             ? PacketCounts.Of(shown, Handle) : default;
 
     public async Task EndAsync(int node, CancellationToken cancel)
     {
         if (_begun.ContainsKey(node))
         {
-            _ = await RunAsync(node, "qdisc del dev eth0 root").ConfigureAwait(false);
+            _ = await RunAsync(node, "qdisc del dev eth0 root");
         }
 
         _begun.TryRemove(node, out _);
@@ -61,7 +59,7 @@ internal sealed class ContainerQueue(ClusterContainers containers, string image,
         var plan = containers.Plan("packets", image, command.Split(' '));
         plan.User = "0:0";
         (plan.HostConfig!.NetworkMode, plan.HostConfig.CapAdd) = ("container:" + container, ["NET_ADMIN"]);
-        var tc = await containers.RunAsync(plan, TimeSpan.FromSeconds(30)).ConfigureAwait(false);
+        var tc = await containers.RunAsync(plan, TimeSpan.FromSeconds(30));
         return tc.ExitCode == 0 ? tc.Output : throw TrafficControl.Refusal(tc.Errors);
     }
 }

@@ -42,15 +42,13 @@ internal sealed class DataVolumes(
                 },
                 Labels = containers.Labels,
             };
-            await Engine.CallAsync(c => client.Volumes.CreateAsync(volume, c)).ConfigureAwait(false);
+            await Engine.CallAsync(c => client.Volumes.CreateAsync(volume, c));
         }
 
         var plan = idle(part);
         plan.HostConfig!.Mounts = [.. renewed.Select(node => MountOf(node, HeldAt(node)))];
-        var holder = await containers.CreateAsync(plan).ConfigureAwait(false);
-        await Engine.CallAsync(
-            c => client.Containers.StartContainerAsync(holder, new ContainerStartParameters(), c))
-            .ConfigureAwait(false);
+        var holder = await containers.CreateAsync(plan);
+        await Engine.CallAsync(c => client.Containers.StartContainerAsync(holder, new ContainerStartParameters(), c));
         foreach (var node in renewed)
         {
             _holders[node] = holder;
@@ -70,8 +68,7 @@ internal sealed class DataVolumes(
         await using var zeros = File.Create(Path.GetTempFileName(), 1 << 16, FileOptions.DeleteOnClose);
         zeros.SetLength(fillerBytes);
         await containers.PutAsync(
-            _holders[node], HeldAt(node), [new GnuTarEntry(TarEntryType.RegularFile, "filler") { DataStream = zeros }])
-            .ConfigureAwait(false);
+            _holders[node], HeldAt(node), [new GnuTarEntry(TarEntryType.RegularFile, "filler") { DataStream = zeros }]);
     }
 
     private static string HeldAt(int node) => "/volumes/" + LinkPlan.NodeName(node);

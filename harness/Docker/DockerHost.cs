@@ -111,7 +111,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
 
     public Task CheckAsync(Launch launch, CancellationToken cancel) => StartingAsync(async () =>
     {
-        using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
+        using var engine = await Engine.ConnectAsync(cancel);
         ContainerFaults.RequireLimits(engine.Info, options);
         LocalData.Require(engine, options, launch);
         ContainerAccess.RequireLoopback(engine.PublishedHost, options);
@@ -121,7 +121,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         }
         else if (!options.System.PullsImage)
         {
-            await NodeImage.GivenAsync(engine, GivenImage).ConfigureAwait(false);
+            await NodeImage.GivenAsync(engine, GivenImage);
         }
 
         return true;
@@ -132,24 +132,22 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         {
             _cluster = cluster;
             Directory.CreateDirectory(options.LogDirectory);
-            var containers = _containers = new ClusterContainers(
-                await Engine.ConnectAsync(cancel).ConfigureAwait(false), options);
+            var containers = _containers = new ClusterContainers(await Engine.ConnectAsync(cancel), options);
             ContainerFaults.RequireLimits(Engine.Info, options);
             ContainerAccess.RequireLoopback(Engine.PublishedHost, options);
             if (options.System.PullsImage)
             {
-                await new ImagePull(GivenImage!, options.Progress).EnsureAsync(Engine, cancel).ConfigureAwait(false);
+                await new ImagePull(GivenImage!, options.Progress).EnsureAsync(Engine, cancel);
             }
 
-            _network = await DockerNetwork.CreateAsync(Engine, containers.Name, containers.Labels, cancel)
-                .ConfigureAwait(false);
+            _network = await DockerNetwork.CreateAsync(Engine, containers.Name, containers.Labels, cancel);
             if (_network.HidesRoute)
             {
                 options.Warn($"routes cover all subnets for clusters; other hosts in {_network.Prefix}.0/24 may be unreachable during the run");
             }
 
             LocalData.Require(Engine, options, launch, _network);
-            _access = await ContainerAccess.OpenAsync(Engine, _network, options.NodeAccess).ConfigureAwait(false);
+            _access = await ContainerAccess.OpenAsync(Engine, _network, options.NodeAccess);
             if (options.NodeAccess == "published" && !_access.Publishes)
             {
                 options.Warn("a container cannot reach ports published on its host's loopback; connecting directly instead");
@@ -158,7 +156,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             _local = launch.DataHere ? new LocalData(Engine, options, launch) : null;
             _events = new EngineEvents(
                 Engine, containers.Id, Path.Combine(options.LogDirectory, "engine-events.log"));
-            _image = await FindImageAsync(cancel).ConfigureAwait(false);
+            _image = await FindImageAsync(cancel);
             options.Tell($"{Engine.Name} runs image {_image.Name}, "
                 + (_image.LoadedIn is null ? "already present" : "just built"));
             if (HasSandboxes || (!options.System.UsesBundledNode && options.NodeDiskBytes is not null))
@@ -167,14 +165,13 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
                 // include it. Fall back to the store's image if that is not possible.
                 _idleImage = NodeImage.CanBeMadeFor(Engine) && ProgramSearch.Find("cat", "/") is { } cat
                     ? await NodeImage.EnsureAsync(Engine, ProgramFiles.Of(cat), "testbed-cat", cancel)
-                        .ConfigureAwait(false)
                     : _image;
             }
 
             if (options.NodeDiskBytes is { } bytes)
             {
                 Volumes = new DataVolumes(containers, IdlePlan, options.Nodes, bytes);
-                await Volumes.RenewAsync([.. Enumerable.Range(0, options.Nodes)]).ConfigureAwait(false);
+                await Volumes.RenewAsync([.. Enumerable.Range(0, options.Nodes)]);
             }
 
             string[] direct = [.. _ids.Select((_, node) => At(_network.AddressOf(node), ClientPort))];
@@ -189,8 +186,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
                 .. plan?.ClientView.Append(LinkControlAddress) ?? [],
             ]);
             string[] ways = [.. direct.Select(_access.WayTo)];
-            var doors = plan is null
-                ? ways : await StartProxyAsync(cluster, plan, cancel).ConfigureAwait(false);
+            var doors = plan is null ? ways : await StartProxyAsync(cluster, plan, cancel);
             return new ClusterSite([.. ways.Select((way, node) =>
                 SiteOf(options, way, plan?.NodeView(node) ?? direct) with
                 {
@@ -202,7 +198,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
                 Packets = !launch.PacketQueue ? null : await ContainerQueue.CreateAsync(
                     containers,
                     node => cluster[node].State is NodeState.Up or NodeState.Paused ? _ids[node] : null,
-                    cancel).ConfigureAwait(false),
+                    cancel),
             };
         });
 
@@ -210,10 +206,9 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         async Task<IRunningNode> () =>
         {
             cancel.ThrowIfCancellationRequested();
-            await RemoveOutdatedAsync(node).ConfigureAwait(false);
-            var id = _ids[node.Node] ??= await CreateAsync(node).ConfigureAwait(false);
-            var life = await (_local?.StartAsync(node.Node, id) ?? RunningContainer.StartAsync(Engine, id))
-                .ConfigureAwait(false);
+            await RemoveOutdatedAsync(node);
+            var id = _ids[node.Node] ??= await CreateAsync(node);
+            var life = await (_local?.StartAsync(node.Node, id) ?? RunningContainer.StartAsync(Engine, id));
             if (!life.CountsBufferedWrites)
             {
                 life.ReportsOwnDiskBytes = options.System.UsesBundledNode;
@@ -227,21 +222,20 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
 
     public Task StartSidecarsAsync(CancellationToken cancel) => StartingAsync(async () =>
     {
-        await Task.WhenAll(_sandboxes.OfType<Sandbox>().Select(sandbox => sandbox.StartSidecarsAsync(_cluster!)))
-            .ConfigureAwait(false);
+        await Task.WhenAll(_sandboxes.OfType<Sandbox>().Select(sandbox => sandbox.StartSidecarsAsync(_cluster!)));
         return _hasSidecars = true;
     });
 
     public async Task WipeAsync(int node, CancellationToken cancel)
     {
-        if (!await RemoveAsync(node).ConfigureAwait(false))
+        if (!await RemoveAsync(node))
         {
             throw new NodeControlException(
                 $"Docker failed to remove the container of {LinkPlan.NodeName(node)}");
         }
 
         _local?.Wipe(node);
-        await (Volumes?.RenewAsync([node]) ?? Task.CompletedTask).ConfigureAwait(false);
+        await (Volumes?.RenewAsync([node]) ?? Task.CompletedTask);
     }
 
     public async ValueTask DisposeAsync()
@@ -254,9 +248,8 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
 
         try
         {
-            await Task.WhenAll([.. _ids.Select((_, node) => RemoveAsync(node)), RemoveAsync(_proxy, "links")])
-                .ConfigureAwait(false);
-            await Removal.ClusterAsync(Engine, _containers.Id).ConfigureAwait(false);
+            await Task.WhenAll([.. _ids.Select((_, node) => RemoveAsync(node)), RemoveAsync(_proxy, "links")]);
+            await Removal.ClusterAsync(Engine, _containers.Id);
         }
         catch (EngineException e)
         {
@@ -265,7 +258,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         }
         finally
         {
-            await (_events?.DisposeAsync() ?? default).ConfigureAwait(false);
+            await (_events?.DisposeAsync() ?? default);
             _links?.Dispose();
             _local?.Dispose();
             Engine.Dispose();
@@ -349,7 +342,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         }
 
         // If the removal fails, the engine refuses the new container's name.
-        await RemoveAsync(_lives[index], node.Name).ConfigureAwait(false);
+        await RemoveAsync(_lives[index], node.Name);
         _lives[index] = null;
         _ids[index] = null;
     }
@@ -374,18 +367,18 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
 
         host.Memory = host.MemorySwap = options.NodeMemoryBytes ?? 0;
         host.Mounts = Volumes is null || HasSandboxes ? [] : [Volumes.MountOf(node.Node, DataDirectory)];
-        await (_local?.FitAsync(plan, node.Node) ?? Task.CompletedTask).ConfigureAwait(false);
+        await (_local?.FitAsync(plan, node.Node) ?? Task.CompletedTask);
         if (HasSandboxes)
         {
-            var sandbox = _sandboxes[node.Node] ?? await OpenSandboxAsync(node).ConfigureAwait(false);
-            return await _containers!.CreateAsync(sandbox.Join(plan)).ConfigureAwait(false);
+            var sandbox = _sandboxes[node.Node] ?? await OpenSandboxAsync(node);
+            return await _containers!.CreateAsync(sandbox.Join(plan));
         }
 
-        var id = await CreateServerAsync(node, plan).ConfigureAwait(false);
+        var id = await CreateServerAsync(node, plan);
         if (command.Program is not null && (_local is null || node.Recipe.Files.Count > 0))
         {
             // In the store's own image, the data directory may be missing or belong to another user.
-            await _containers!.PutFilesAsync(id, node.Recipe.Files, _local?.Owner ?? UserId).ConfigureAwait(false);
+            await _containers!.PutFilesAsync(id, node.Recipe.Files, _local?.Owner ?? UserId);
         }
 
         return id;
@@ -396,14 +389,13 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         var plan = IdlePlan(node.Name + "-sandbox");
         plan.HostConfig!.Mounts = [Volumes?.MountOf(node.Node, DataDirectory) ?? _containers!.NewVolume(DataDirectory)];
         _local?.Share(plan, node.Node);
-        var holder = await RunningContainer.StartAsync(
-            Engine, await CreateServerAsync(node, plan).ConfigureAwait(false)).ConfigureAwait(false);
+        var holder = await RunningContainer.StartAsync(Engine, await CreateServerAsync(node, plan));
         var sandbox = _sandboxes[node.Node] =
             new Sandbox(_containers!, options, node, holder, (part, words) => PlanOf(node, part, words));
-        await sandbox.PrepareAsync(_local?.Owner ?? UserId).ConfigureAwait(false);
+        await sandbox.PrepareAsync(_local?.Owner ?? UserId);
 
         // Wiping a node also removes its sidecars, so start them again.
-        await (_hasSidecars ? sandbox.StartSidecarsAsync(_cluster!) : Task.CompletedTask).ConfigureAwait(false);
+        await (_hasSidecars ? sandbox.StartSidecarsAsync(_cluster!) : Task.CompletedTask);
         return sandbox;
     }
 
@@ -421,7 +413,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     private async Task<string[]> StartProxyAsync(Cluster cluster, LinkPlan links, CancellationToken cancel)
     {
         var image = await NodeImage.EnsureAsync(
-            Engine, ProgramFiles.Of(LinkProgram.Command()[^1]), "testbed-linkd", cancel).ConfigureAwait(false);
+            Engine, ProgramFiles.Of(LinkProgram.Command()[^1]), "testbed-linkd", cancel);
         var address = _network!.AddressOf(options.Nodes);
         var plan = _containers!.Plan("links", image.Name,
         [
@@ -430,15 +422,14 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             .. links.Places.SelectMany((_, node) =>
                 new[] { "--party", $"{LinkPlan.NodeName(node)}={_network.AddressOf(node)}" }),
         ]);
-        var id = await _containers.CreateServerAsync(plan, _network, address, _access!).ConfigureAwait(false);
-        var proxy = _proxy = await RunningContainer.StartAsync(Engine, id).ConfigureAwait(false);
+        var id = await _containers.CreateServerAsync(plan, _network, address, _access!);
+        var proxy = _proxy = await RunningContainer.StartAsync(Engine, id);
         var control = _access!.WayTo(LinkControlAddress);
         _links = new LinkController(
             await LinkControl.ConnectAsync(control, ProxyTimeout, cancel, options.Certificates)
-                .ConfigureAwait(false)
                 ?? throw new ClusterStartException(
                     "the link proxy's container does not respond; its log ends with: "
-                    + await proxy.LastLogLineAsync().ConfigureAwait(false)),
+                    + await proxy.LastLogLineAsync()),
             options.Nodes)
         {
             MirrorsPorts = true,
@@ -452,25 +443,25 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     {
         var none = Task.FromResult<IReadOnlyList<OpenSocket>>([]);
         var nodes = _sandboxes.Select(sandbox => sandbox?.SocketsAsync() ?? none);
-        return [.. await Task.WhenAll(nodes).ConfigureAwait(false), _clients.Sockets()];
+        return [.. await Task.WhenAll(nodes), _clients.Sockets()];
     }
 
     private async Task<bool> RemoveAsync(int node)
     {
-        var isGone = await RemoveAsync(_lives[node], LinkPlan.NodeName(node)).ConfigureAwait(false);
-        isGone &= _sandboxes[node] is not { } sandbox || await sandbox.RemoveAsync().ConfigureAwait(false);
+        var isGone = await RemoveAsync(_lives[node], LinkPlan.NodeName(node));
+        isGone &= _sandboxes[node] is not { } sandbox || await sandbox.RemoveAsync();
         (_lives[node], _ids[node], _sandboxes[node]) = (null, null, null);
         return isGone;
     }
 
     private async Task<bool> RemoveAsync(RunningContainer? life, string name) => life is null
-        || await life.RemoveAsync(Path.Combine(options.LogDirectory, name + ".log")).ConfigureAwait(false);
+        || await life.RemoveAsync(Path.Combine(options.LogDirectory, name + ".log"));
 
     private async Task<T> StartingAsync<T>(Func<Task<T>> step, string before = "")
     {
         try
         {
-            return await step().ConfigureAwait(false);
+            return await step();
         }
         catch (EngineException e)
         {

@@ -49,7 +49,7 @@ internal sealed record DockerNetwork(string Id, string Prefix)
     public static async Task<DockerNetwork> CreateAsync(
         Engine engine, string name, IDictionary<string, string> labels, CancellationToken cancel)
     {
-        var taken = await TakenAsync(engine).ConfigureAwait(false);
+        var taken = await TakenAsync(engine);
         var routes = RoutesIn(OperatingSystem.IsLinux() ? ProcessStat.TextOf("/proc/net/route") : "");
 
         // A container takes its default route and published ports from the network whose name sorts first. They must
@@ -66,8 +66,7 @@ internal sealed record DockerNetwork(string Id, string Prefix)
             };
             try
             {
-                var made = await Engine.CallAsync(c => engine.Client.Networks.CreateNetworkAsync(plan, c))
-                    .ConfigureAwait(false);
+                var made = await Engine.CallAsync(c => engine.Client.Networks.CreateNetworkAsync(plan, c));
                 return new DockerNetwork(made.ID, prefix) { HidesRoute = Overlaps(prefix, routes) };
             }
             catch (EngineException e) when (e.Status is not null)
@@ -90,8 +89,7 @@ internal sealed record DockerNetwork(string Id, string Prefix)
         };
         try
         {
-            await Engine.CallAsync(c => engine.Client.Networks.ConnectNetworkAsync(Id, request, c))
-                .ConfigureAwait(false);
+            await Engine.CallAsync(c => engine.Client.Networks.ConnectNetworkAsync(Id, request, c));
         }
         catch (EngineException e) when (e.Status is not null)
         {
@@ -132,7 +130,7 @@ internal sealed record DockerNetwork(string Id, string Prefix)
     private static async Task<List<IPNetwork>> TakenAsync(Engine engine)
     {
         var networks = await Engine.CallAsync(
-            c => engine.Client.Networks.ListNetworksAsync(new NetworksListParameters(), c)).ConfigureAwait(false);
+            c => engine.Client.Networks.ListNetworksAsync(new NetworksListParameters(), c));
         return
         [
             .. networks.SelectMany(network => network.IPAM?.Config ?? [])

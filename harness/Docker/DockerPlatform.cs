@@ -9,7 +9,7 @@ internal sealed class DockerPlatform : IPlatform
 
     async Task IPlatform.PullAsync(string image, Action<string> progress, CancellationToken cancel)
     {
-        using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
-        await new ImagePull(image, progress).EnsureAsync(engine, cancel).ConfigureAwait(false);
+        using var engine = await Engine.ConnectAsync(cancel);
+        await new ImagePull(image, progress).EnsureAsync(engine, cancel);
     }
 }

@@ -70,11 +70,11 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
             first = Build(tls, null);
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             limit.CancelAfter(FirstAnswerTimeout);
-            var version = await first.System.GetVersionAsync(limit.Token).ConfigureAwait(false);
+            var version = await first.System.GetVersionAsync(limit.Token);
             var api = Agree(version);
             first.Dispose();
             first = Build(tls, api);
-            var info = await first.System.GetSystemInfoAsync(limit.Token).ConfigureAwait(false);
+            var info = await first.System.GetSystemInfoAsync(limit.Token);
             if (info.OSType != "linux")
             {
                 throw new EngineException(
@@ -83,7 +83,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
 
             return new Engine(first, version, info)
             {
-                OwnContainer = await HarnessContainer.FindAsync(first.Containers).ConfigureAwait(false),
+                OwnContainer = await HarnessContainer.FindAsync(first.Containers),
             };
         }
         catch (Exception e) when (e is not EngineException && !cancel.IsCancellationRequested)
@@ -108,7 +108,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
         using var limit = new CancellationTokenSource(CallTimeout);
         try
         {
-            return await call(limit.Token).ConfigureAwait(false);
+            return await call(limit.Token);
         }
         catch (Exception e) when (IsRefusal(e))
         {
@@ -119,7 +119,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
     /// <summary>Calls the engine with a timeout, for calls without a result.</summary>
     public static Task CallAsync(Func<CancellationToken, Task> call) => CallAsync(async c =>
     {
-        await call(c).ConfigureAwait(false);
+        await call(c);
         return true;
     });
 

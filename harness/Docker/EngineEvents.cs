@@ -24,9 +24,9 @@ internal sealed class EngineEvents : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync().ConfigureAwait(false);
-        await _listening.ConfigureAwait(false);
-        await _file.DisposeAsync().ConfigureAwait(false);
+        await _end.CancelAsync();
+        await _listening;
+        await _file.DisposeAsync();
         _end.Dispose();
     }
 
@@ -38,7 +38,7 @@ internal sealed class EngineEvents : IAsyncDisposable
             filters["type"] = new Dictionary<string, bool> { ["container"] = true };
             await engine.Client.System.MonitorEventsAsync(
                 new ContainerEventsParameters { Filters = filters }, new InlineProgress<Message>(Write),
-                _end.Token).ConfigureAwait(false);
+                _end.Token);
         }
         catch (Exception)
         {

@@ -29,7 +29,7 @@ internal sealed class ExitWatch(Func<Task> wait, Func<Task<State?>> inspect, Tim
 
             try
             {
-                if (await inspect().ConfigureAwait(false) is { Running: false } state)
+                if (await inspect() is { Running: false } state)
                 {
                     // An engine that restarts either stops its containers cleanly, or records 255 for them afterwards.
                     return outageStart is not null && state.ExitCode is 0 or 255
@@ -47,7 +47,7 @@ internal sealed class ExitWatch(Func<Task> wait, Func<Task<State?>> inspect, Tim
                 outageStart ??= time.GetTimestamp();
             }
 
-            await Task.Delay(Poll, time).ConfigureAwait(false);
+            await Task.Delay(Poll, time);
         }
 
         return Lost;
@@ -60,8 +60,8 @@ internal sealed class ExitWatch(Func<Task> wait, Func<Task<State?>> inspect, Tim
         {
             for (var begun = time.GetTimestamp(); time.GetElapsedTime(begun) < OomReportTimeout;)
             {
-                await Task.Delay(Poll, time).ConfigureAwait(false);
-                if (await inspect().ConfigureAwait(false) is { OOMKilled: true })
+                await Task.Delay(Poll, time);
+                if (await inspect() is { OOMKilled: true })
                 {
                     return true;
                 }

@@ -21,7 +21,7 @@ internal static partial class HarnessContainer
 
         try
         {
-            return (await Engine.CallAsync(c => api.InspectContainerAsync(id, c)).ConfigureAwait(false)).ID;
+            return (await Engine.CallAsync(c => api.InspectContainerAsync(id, c))).ID;
         }
         catch (EngineException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
         {

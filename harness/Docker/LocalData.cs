@@ -98,8 +98,7 @@ internal sealed class LocalData : IDisposable
             return;
         }
 
-        var image = (await Engine.CallAsync(c => _engine.Client.Images.InspectImageAsync(plan.Image!, c))
-            .ConfigureAwait(false)).Config;
+        var image = (await Engine.CallAsync(c => _engine.Client.Images.InspectImageAsync(plan.Image!, c))).Config;
         IList<string> words = plan.Entrypoint is { Count: > 0 } given ? [.. given, .. plan.Cmd ?? []]
             : [.. image?.Entrypoint ?? [], .. (plan.Cmd is { Count: > 0 } ? plan.Cmd : image?.Cmd) ?? []];
         var path = (plan.Env ?? []).Concat(image?.Env ?? [])
@@ -111,8 +110,7 @@ internal sealed class LocalData : IDisposable
         var launcher = Path.Combine(LauncherOf(node), "launch");
         var filter = SyncFilter.Program(_watches[node].Calls);
         await File.WriteAllBytesAsync(
-            launcher, SyncLauncher.Make(filter, LauncherDirectory + "/socket", programs, words.Count, Linux.IsArm))
-            .ConfigureAwait(false);
+            launcher, SyncLauncher.Make(filter, LauncherDirectory + "/socket", programs, words.Count, Linux.IsArm));
         Linux.SetMode(launcher, Everybody);
     }
 
@@ -121,7 +119,7 @@ internal sealed class LocalData : IDisposable
     {
         if (_watches.Count == 0)
         {
-            return await RunningContainer.StartAsync(_engine, id).ConfigureAwait(false);
+            return await RunningContainer.StartAsync(_engine, id);
         }
 
         var path = Path.Combine(LauncherOf(node), "socket");
@@ -130,7 +128,7 @@ internal sealed class LocalData : IDisposable
         server.Listen();
         Linux.SetMode(path, Everybody);
         _watches[node].Disk?.Mount(DirectoryOf(node));
-        var started = await RunningContainer.StartAsync(_engine, id).ConfigureAwait(false);
+        var started = await RunningContainer.StartAsync(_engine, id);
         using var launcher = server.Poll(LauncherTimeout, SelectMode.SelectRead) ? server.Accept() : null;
         var listener = (launcher is null ? null : ListenerFrom(launcher)) ?? throw new ClusterStartException(
             $"cannot intercept the syncs of {LinkPlan.NodeName(node)}: its container is not allowed to install a seccomp filter");

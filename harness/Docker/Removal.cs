@@ -27,10 +27,9 @@ internal static class Removal
     {
         // A paused container handles SIGKILL only after it is unpaused. Send the signal first so that the container
         // does not resume work. Ignore errors, because the container may not be paused or running.
-        await TryAsync(c => api.KillContainerAsync(id, new() { Signal = "SIGKILL" }, c)).ConfigureAwait(false);
-        await TryAsync(c => api.UnpauseContainerAsync(id, c)).ConfigureAwait(false);
-        return await TryAsync(c => api.RemoveContainerAsync(id, new() { Force = true, RemoveVolumes = true }, c))
-            .ConfigureAwait(false);
+        await TryAsync(c => api.KillContainerAsync(id, new() { Signal = "SIGKILL" }, c));
+        await TryAsync(c => api.UnpauseContainerAsync(id, c));
+        return await TryAsync(c => api.RemoveContainerAsync(id, new() { Force = true, RemoveVolumes = true }, c));
     }
 
     /// <summary>
@@ -43,7 +42,7 @@ internal static class Removal
         Removed removed;
         do
         {
-            removed = await MatchingAsync(engine, cluster, _ => true).ConfigureAwait(false);
+            removed = await MatchingAsync(engine, cluster, _ => true);
         }
         while (removed.Clusters > 0 && ++round < MaxRounds && Stopwatch.GetElapsedTime(begun) < RoundsTimeout);
         if (removed.Left > 0)
@@ -55,8 +54,8 @@ internal static class Removal
     /// <summary>Returns the ids of the clusters whose harness is no longer running.</summary>
     public static async Task<IReadOnlyList<string>> OrphansAsync(Engine engine, CancellationToken cancel)
     {
-        var parts = await PartsAsync(engine, null).WaitAsync(cancel).ConfigureAwait(false);
-        var isOrphan = await OrphanTestAsync(engine).ConfigureAwait(false);
+        var parts = await PartsAsync(engine, null).WaitAsync(cancel);
+        var isOrphan = await OrphanTestAsync(engine);
         var orphans = parts.SelectMany(kind => kind).Where(part => isOrphan(part.Labels));
         return [.. orphans.Select(part => part.Cluster).Distinct()];
     }
@@ -64,8 +63,7 @@ internal static class Removal
     /// <summary>Returns a test of whether an object's labels name a harness that is no longer running.</summary>
     public static async Task<Func<IDictionary<string, string>, bool>> OrphanTestAsync(Engine engine)
     {
-        var running = await Engine.CallAsync(c => engine.Client.Containers.ListContainersAsync(new(), c))
-            .ConfigureAwait(false);
+        var running = await Engine.CallAsync(c => engine.Client.Containers.ListContainersAsync(new(), c));
         return IsOrphan;
 
         bool IsOrphan(IDictionary<string, string> labels)
@@ -86,8 +84,8 @@ internal static class Removal
     /// </summary>
     public static async Task<Removed> LeftoversAsync(Engine engine, bool all)
     {
-        var orphans = await OrphansAsync(engine, CancellationToken.None).ConfigureAwait(false);
-        return await MatchingAsync(engine, null, part => all || orphans.Contains(part.Cluster)).ConfigureAwait(false);
+        var orphans = await OrphansAsync(engine, CancellationToken.None);
+        return await MatchingAsync(engine, null, part => all || orphans.Contains(part.Cluster));
     }
 
     /// <summary>
@@ -110,9 +108,9 @@ internal static class Removal
     {
         var (api, removed) = (engine.Client.Images, 0);
         var ours = new ImagesListParameters { Filters = Engine.Filter(ContainerLabels.Image) };
-        foreach (var name in choose(await Engine.CallAsync(c => api.ListImagesAsync(ours, c)).ConfigureAwait(false)))
+        foreach (var name in choose(await Engine.CallAsync(c => api.ListImagesAsync(ours, c))))
         {
-            removed += await TryAsync(c => api.DeleteImageAsync(name, new(), c)).ConfigureAwait(false) ? 1 : 0;
+            removed += await TryAsync(c => api.DeleteImageAsync(name, new(), c)) ? 1 : 0;
         }
 
         return removed;
@@ -125,21 +123,20 @@ internal static class Removal
     {
         if (HarnessContainerOf(labels) is { } container)
         {
-            await TryAsync(c => api.DisconnectNetworkAsync(id, new() { Container = container, Force = true }, c))
-                .ConfigureAwait(false);
+            await TryAsync(c => api.DisconnectNetworkAsync(id, new() { Container = container, Force = true }, c));
         }
 
-        return await TryAsync(c => api.DeleteNetworkAsync(id, c)).ConfigureAwait(false);
+        return await TryAsync(c => api.DeleteNetworkAsync(id, c));
     }
 
     private static async Task<Removed> MatchingAsync(Engine engine, string? cluster, Func<Part, bool> matches)
     {
         var (ours, removed) = (new List<Part>(), new List<int>());
-        foreach (var parts in await PartsAsync(engine, cluster).ConfigureAwait(false))
+        foreach (var parts in await PartsAsync(engine, cluster))
         {
             List<Part> chosen = [.. parts.Where(matches)];
             ours.AddRange(chosen);
-            var gone = await Task.WhenAll(chosen.Select(part => part.Remove())).ConfigureAwait(false);
+            var gone = await Task.WhenAll(chosen.Select(part => part.Remove()));
             removed.Add(gone.Count(isGone => isGone));
         }
 
@@ -155,12 +152,11 @@ internal static class Removal
             var (api, filter) = (engine.Client, Engine.Filter(ContainerLabels.Cluster, cluster));
             return
             [
-                (await api.Containers.ListContainersAsync(new() { All = true, Filters = filter }, cancel)
-                    .ConfigureAwait(false))
+                (await api.Containers.ListContainersAsync(new() { All = true, Filters = filter }, cancel))
                     .Select(each => new Part(each.Labels, () => ContainerAsync(api.Containers, each.ID))),
-                (await api.Networks.ListNetworksAsync(new() { Filters = filter }, cancel).ConfigureAwait(false))
+                (await api.Networks.ListNetworksAsync(new() { Filters = filter }, cancel))
                     .Select(n => new Part(n.Labels, () => NetworkAsync(api.Networks, n.ID, n.Labels))),
-                ((await api.Volumes.ListAsync(new() { Filters = filter }, cancel).ConfigureAwait(false)).Volumes ?? [])
+                ((await api.Volumes.ListAsync(new() { Filters = filter }, cancel)).Volumes ?? [])
                     .Select(v => new Part(v.Labels, () => TryAsync(c => api.Volumes.RemoveAsync(v.Name, true, c)))),
             ];
         });
@@ -173,7 +169,7 @@ internal static class Removal
     {
         try
         {
-            await Engine.CallAsync(call).ConfigureAwait(false);
+            await Engine.CallAsync(call);
             return true;
         }
         catch (EngineException e)

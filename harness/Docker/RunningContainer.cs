@@ -66,8 +66,8 @@ internal sealed class RunningContainer : IRunningNode
     {
         var api = engine.Client.Containers;
         var oomKills = engine.SharesKernel ? OomKiller.Kills() : null;
-        await Engine.CallAsync(c => api.StartContainerAsync(id, new(), c)).ConfigureAwait(false);
-        var started = await Engine.CallAsync(c => api.InspectContainerAsync(id, c)).ConfigureAwait(false);
+        await Engine.CallAsync(c => api.StartContainerAsync(id, new(), c));
+        var started = await Engine.CallAsync(c => api.InspectContainerAsync(id, c));
         return new RunningContainer(engine, started, oomKills);
     }
 
@@ -92,20 +92,20 @@ internal sealed class RunningContainer : IRunningNode
         {
             try
             {
-                await Engine.CallAsync(c => _api.PauseContainerAsync(_id, c)).ConfigureAwait(false);
-                return await InspectAsync().ConfigureAwait(false) is { Paused: true } ? "container state paused (freezer)"
+                await Engine.CallAsync(c => _api.PauseContainerAsync(_id, c));
+                return await InspectAsync() is { Paused: true } ? "container state paused (freezer)"
                     : throw new EngineException("the container is still running after the request to pause it");
             }
             catch (EngineException e) when (attempt < MaxFreezes && e.Status == HttpStatusCode.InternalServerError)
             {
-                await Task.Delay(Poll, cancel).ConfigureAwait(false);
+                await Task.Delay(Poll, cancel);
             }
         }
     }
 
     public async Task<FaultEvidence> ResumeAsync(CancellationToken cancel)
     {
-        await Engine.CallAsync(c => _api.UnpauseContainerAsync(_id, c)).ConfigureAwait(false);
+        await Engine.CallAsync(c => _api.UnpauseContainerAsync(_id, c));
         return "container state running";
     }
 
@@ -118,13 +118,13 @@ internal sealed class RunningContainer : IRunningNode
     /// <summary>Returns the number of periods in which the CPU quota ran out, or null if unknown.</summary>
     public long? ThrottledPeriods() => _resources.ThrottledPeriods();
 
-    public async Task<string> LastLogLineAsync() => LogTail.LastLineOf(await LogTailAsync().ConfigureAwait(false));
+    public async Task<string> LastLogLineAsync() => LogTail.LastLineOf(await LogTailAsync());
 
     public async Task<string> LogTailAsync()
     {
         try
         {
-            var (output, errors) = await OutputAsync("300").ConfigureAwait(false);
+            var (output, errors) = await OutputAsync("300");
             return errors.Length > 0 ? errors : output;
         }
         catch (EngineException)
@@ -139,8 +139,8 @@ internal sealed class RunningContainer : IRunningNode
     /// </summary>
     public Task<(string Output, string Errors)> OutputAsync(string lines) => Engine.CallAsync(async c =>
     {
-        using var stream = await LogAsync(lines, c).ConfigureAwait(false);
-        return await stream.ReadOutputToEndAsync(c).ConfigureAwait(false);
+        using var stream = await LogAsync(lines, c);
+        return await stream.ReadOutputToEndAsync(c);
     });
 
     /// <summary>
@@ -159,10 +159,10 @@ internal sealed class RunningContainer : IRunningNode
                     {
                         Cmd = ["cat", .. files.Select(file => "/proc/self/" + file)], AttachStdout = true,
                     };
-                    var made = await _exec.CreateContainerExecAsync(_id, command, c).ConfigureAwait(false);
-                    using var stream = await _exec.StartContainerExecAsync(made.ID, new(), c).ConfigureAwait(false);
-                    return (await stream.ReadOutputToEndAsync(c).ConfigureAwait(false)).stdout;
-                }).ConfigureAwait(false);
+                    var made = await _exec.CreateContainerExecAsync(_id, command, c);
+                    using var stream = await _exec.StartContainerExecAsync(made.ID, new(), c);
+                    return (await stream.ReadOutputToEndAsync(c)).stdout;
+                });
         }
         catch (EngineException)
         {
@@ -175,11 +175,11 @@ internal sealed class RunningContainer : IRunningNode
     /// </summary>
     public async Task ReportExitAsync(string name, Cluster cluster, bool isProxy = false)
     {
-        var exit = await Exit.ConfigureAwait(false);
+        var exit = await Exit;
         if (!_isSignalled)
         {
             var how = exit.Cause ?? $"exited unexpectedly with {exit}";
-            var what = $"{name} {how}; its log ends with: {await LastLogLineAsync().ConfigureAwait(false)}";
+            var what = $"{name} {how}; its log ends with: {await LastLogLineAsync()}";
             var loss = exit.Cause is null ? null : exit;
             cluster.Report(new NodeFailure(-1, what) { IsOfInjection = isProxy, Exit = loss });
         }
@@ -195,10 +195,10 @@ internal sealed class RunningContainer : IRunningNode
         {
             await Engine.CallAsync(async c =>
             {
-                using var stream = await LogAsync("all", c).ConfigureAwait(false);
+                using var stream = await LogAsync("all", c);
                 await using var target = new FileStream(logFile, FileMode.Append, FileAccess.Write);
-                await stream.CopyOutputToAsync(Stream.Null, target, target, c).ConfigureAwait(false);
-            }).ConfigureAwait(false);
+                await stream.CopyOutputToAsync(Stream.Null, target, target, c);
+            });
         }
         catch (EngineException e)
         {
@@ -206,7 +206,7 @@ internal sealed class RunningContainer : IRunningNode
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return await Removal.ContainerAsync(_api, _id).ConfigureAwait(false);
+        return await Removal.ContainerAsync(_api, _id);
     }
 
     private Task<MultiplexedStream> LogAsync(string lines, CancellationToken cancel) =>
@@ -214,19 +214,18 @@ internal sealed class RunningContainer : IRunningNode
             _id, new ContainerLogsParameters { ShowStdout = true, ShowStderr = true, Tail = lines }, cancel);
 
     private async Task<State?> InspectAsync() =>
-        (await Engine.CallAsync(c => _api.InspectContainerAsync(_id, c)).ConfigureAwait(false)).State;
+        (await Engine.CallAsync(c => _api.InspectContainerAsync(_id, c))).State;
 
     private async Task<NodeEnd> WatchAsync(long? oomKillsBefore)
     {
         var watch = new ExitWatch(
             () => Engine.CallAsync(c => _api.WaitContainerAsync(_id, c)), InspectAsync, TimeProvider.System);
-        var exit = await watch.WaitAsync().ConfigureAwait(false);
-        await _ended.CancelAsync().ConfigureAwait(false);
+        var exit = await watch.WaitAsync();
+        await _ended.CancelAsync();
         if (exit is { Code: NodeEnd.Killed, OutOfMemory: false } && !_isSignalled)
         {
             // The engine misses an OOM kill if the cgroup is removed too early. The kernel's counter still has it.
-            var isOutOfMemory = OomKiller.Kills() > oomKillsBefore
-                || await watch.IsOomReportedAsync().ConfigureAwait(false);
+            var isOutOfMemory = OomKiller.Kills() > oomKillsBefore || await watch.IsOomReportedAsync();
             exit = exit with { OutOfMemory = isOutOfMemory };
         }
 

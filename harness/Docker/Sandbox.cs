@@ -29,12 +29,11 @@ internal sealed class Sandbox(
     /// </summary>
     public async Task PrepareAsync(int owner)
     {
-        await containers.PutFilesAsync(holder.Id, node.Recipe.Files, owner).ConfigureAwait(false);
+        await containers.PutFilesAsync(holder.Id, node.Recipe.Files, owner);
         foreach (var command in node.Recipe.Prepare)
         {
-            var step = await containers.RunAsync(Join(plan(node.Name, command)), options.System.StartTimeout)
-                .ConfigureAwait(false);
-            await File.AppendAllTextAsync(LogOf(node.Name), step.Output + step.Errors).ConfigureAwait(false);
+            var step = await containers.RunAsync(Join(plan(node.Name, command)), options.System.StartTimeout);
+            await File.AppendAllTextAsync(LogOf(node.Name), step.Output + step.Errors);
             if (step.ExitCode != 0)
             {
                 throw new ClusterStartException(options.System.Redact(
@@ -55,13 +54,13 @@ internal sealed class Sandbox(
             // Name the container by the sidecar's index, because the sidecar's name may not be a valid container name.
             sidecar.Name = FormattableString.Invariant($"{containers.Name}-{node.Name}-sidecar{_sidecars.Count}");
             _sidecars[name] = await RunningContainer.StartAsync(
-                containers.Engine, await containers.CreateAsync(sidecar).ConfigureAwait(false)).ConfigureAwait(false);
+                containers.Engine, await containers.CreateAsync(sidecar));
             _ = _sidecars[name].ReportExitAsync($"{name} of {node.Name}", cluster);
         }
     }
 
     public async Task<IReadOnlyList<OpenSocket>> SocketsAsync() =>
-        [.. OpenSocket.In(await holder.ReadProcAsync(OpenSocket.Tables).ConfigureAwait(false))];
+        [.. OpenSocket.In(await holder.ReadProcAsync(OpenSocket.Tables))];
 
     /// <summary>
     /// Removes the sandbox and the node's data. The node's container must be removed first. Returns false if removal
@@ -70,8 +69,8 @@ internal sealed class Sandbox(
     public async Task<bool> RemoveAsync()
     {
         var gone = await Task.WhenAll(_sidecars.Select(each =>
-            each.Value.RemoveAsync(LogOf($"{node.Name}-{each.Key}")))).ConfigureAwait(false);
-        return await Removal.ContainerAsync(containers.Engine.Client.Containers, holder.Id).ConfigureAwait(false)
+            each.Value.RemoveAsync(LogOf($"{node.Name}-{each.Key}"))));
+        return await Removal.ContainerAsync(containers.Engine.Client.Containers, holder.Id)
             && !gone.Contains(false);
     }
 

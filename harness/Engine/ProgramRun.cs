@@ -65,13 +65,13 @@ internal static class ProgramRun
             var stop = mayLeaveHelpers ? DrainedAsync(process, cancel) : null;
             var output = ReadAsync(process.StandardOutput, stop, cancel);
             var errors = ReadAsync(process.StandardError, stop, cancel);
-            await foreach (var read in Task.WhenEach(output, errors).WithCancellation(cancel).ConfigureAwait(false))
+            await foreach (var read in Task.WhenEach(output, errors).WithCancellation(cancel))
             {
-                _ = await read.ConfigureAwait(false);
+                _ = await read;
             }
 
-            await process.WaitForExitAsync(cancel).ConfigureAwait(false);
-            return new(process.ExitCode, await output.ConfigureAwait(false), await errors.ConfigureAwait(false));
+            await process.WaitForExitAsync(cancel);
+            return new(process.ExitCode, await output, await errors);
         }
         catch (Exception e) when (e is OperationCanceledException or InvalidDataException)
         {
@@ -118,8 +118,8 @@ internal static class ProgramRun
         while (stop is not { IsCompleted: true })
         {
             var read = BlockingPipe.ReadAsync(reader, buffer, cancel);
-            await Task.WhenAny(read, stop ?? read).ConfigureAwait(false);
-            var count = read.IsCompleted ? await read.ConfigureAwait(false) : 0;
+            await Task.WhenAny(read, stop ?? read);
+            var count = read.IsCompleted ? await read : 0;
             if (count == 0)
             {
                 break;
@@ -137,7 +137,7 @@ internal static class ProgramRun
     /// <summary>Completes when a process has exited and there has been time to read its remaining output.</summary>
     private static async Task DrainedAsync(Process process, CancellationToken cancel)
     {
-        await process.WaitForExitAsync(cancel).ConfigureAwait(false);
-        await Task.Delay(TimeSpan.FromSeconds(1), cancel).ConfigureAwait(false);
+        await process.WaitForExitAsync(cancel);
+        await Task.Delay(TimeSpan.FromSeconds(1), cancel);
     }
 }

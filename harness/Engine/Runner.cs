@@ -50,7 +50,8 @@ public static class Runner
             new RunContext(directory, Path.Combine(directory, "results", "runs"), RunContext.RandomSeed()));
         try
         {
-            // Leave the caller's synchronization context, which a test runner may limit to a few threads.
+            // This is the only place that leaves the caller's synchronization context, which may have a single thread
+            // that is blocked on this method. Everything below therefore awaits without ConfigureAwait.
             var run = await Task.Run(() => RunExecutor.MakeAsync(options, new LogView(log), cancel), cancel)
                 .ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();

@@ -43,8 +43,8 @@ internal sealed class GeneratorPods(
 
         try
         {
-            var host = await access.ServeAsync(cluster, plan.Name, plan.Labels, [Port]).ConfigureAwait(false);
-            await pod.MakeAsync(PodSpecs.Pod(plan), options.Kube.MachineWait, cancel).ConfigureAwait(false);
+            var host = await access.ServeAsync(cluster, plan.Name, plan.Labels, [Port]);
+            await pod.MakeAsync(PodSpecs.Pod(plan), options.Kube.MachineWait, cancel);
             return new GeneratorPlace(access.WayTo(pod.Name, host, Port))
             {
                 Nodes = nodes,
@@ -78,7 +78,7 @@ internal sealed class GeneratorPods(
 
         try
         {
-            await Task.WhenAll(pods.Select(pod => pod.RemoveAsync())).ConfigureAwait(false);
+            await Task.WhenAll(pods.Select(pod => pod.RemoveAsync()));
         }
         catch (KubeException)
         {

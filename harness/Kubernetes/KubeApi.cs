@@ -38,7 +38,7 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
         limit.CancelAfter(FirstAnswerTimeout);
         try
         {
-            var version = await client.Version.GetCodeAsync(limit.Token).ConfigureAwait(false);
+            var version = await client.Version.GetCodeAsync(limit.Token);
             var space = place.Namespace ?? ofContext;
             return new KubeApi(client, string.IsNullOrEmpty(space) ? "default" : space, version.GitVersion);
         }
@@ -68,7 +68,7 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
             try
             {
                 // WaitAsync is needed because the client ignores the token when it connects to a Pod.
-                return await call(limit.Token).WaitAsync(limit.Token).ConfigureAwait(false);
+                return await call(limit.Token).WaitAsync(limit.Token);
             }
             catch (Exception e) when (IsRefusal(e))
             {
@@ -79,7 +79,7 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
                 }
             }
 
-            await Task.Delay(pause, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(pause, CancellationToken.None);
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
             {
                 try
                 {
-                    await call(new V1DeleteOptions { GracePeriodSeconds = 0 }, c).ConfigureAwait(false);
+                    await call(new V1DeleteOptions { GracePeriodSeconds = 0 }, c);
                 }
                 catch (JsonException)
                 {
@@ -103,7 +103,7 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
                 }
 
                 return true;
-            }).ConfigureAwait(false);
+            });
         }
         catch (KubeException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.Conflict)
         {

@@ -33,7 +33,7 @@ internal static class KubeRemoval
 
     /// <summary>Returns the ids of the clusters whose harness is no longer running.</summary>
     public static async Task<IReadOnlyList<string>> OrphansAsync(KubeApi api) =>
-        [.. (await PartsAsync(api, KubeLabels.Selector(null)).ConfigureAwait(false))
+        [.. (await PartsAsync(api, KubeLabels.Selector(null)))
             .Select(part => part.Metadata).Where(KubeOwners.OfUser.IsLeftOver).Select(KubeOwners.ClusterOf)
             .Distinct(StringComparer.Ordinal)];
 
@@ -41,11 +41,11 @@ internal static class KubeRemoval
         KubeApi api, string selector, Func<V1ObjectMeta, bool> matches)
     {
         var seen = new Dictionary<string, Part>(StringComparer.Ordinal);
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause).ConfigureAwait(false))
+        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause))
         {
             try
             {
-                var all = await PartsAsync(api, selector).ConfigureAwait(false);
+                var all = await PartsAsync(api, selector);
                 var left = all.Where(part => matches(part.Metadata)).ToList();
                 if (left.Count == 0)
                 {
@@ -67,7 +67,7 @@ internal static class KubeRemoval
                 left.ForEach(part => seen[part.Metadata.Uid] = part);
                 await Task.WhenAll(left
                     .Where(part => part.Metadata.DeletionTimestamp is null || part.Kind == "Pod")
-                    .Select(part => KubeApi.DeleteAsync(part.Delete))).ConfigureAwait(false);
+                    .Select(part => KubeApi.DeleteAsync(part.Delete)));
             }
             catch (KubeException e) when (e.MayPass && Stopwatch.GetElapsedTime(begun) < WaitTimeout)
             {
@@ -89,16 +89,16 @@ internal static class KubeRemoval
             c => core.ListNamespacedSecretAsync(space, labelSelector: selector, cancellationToken: c));
         return
         [
-            .. (await pods.ConfigureAwait(false)).Items.Select(pod => new Part("Pod", pod.Metadata,
+            .. (await pods).Items.Select(pod => new Part("Pod", pod.Metadata,
                 (how, c) => core.DeleteNamespacedPodAsync(
                     pod.Metadata.Name, space, how, cancellationToken: c))),
-            .. (await services.ConfigureAwait(false)).Items.Select(service => new Part("Service", service.Metadata,
+            .. (await services).Items.Select(service => new Part("Service", service.Metadata,
                 (how, c) => core.DeleteNamespacedServiceAsync(
                     service.Metadata.Name, space, how, cancellationToken: c))),
-            .. (await claims.ConfigureAwait(false)).Items.Select(claim => new Part("volume", claim.Metadata,
+            .. (await claims).Items.Select(claim => new Part("volume", claim.Metadata,
                 (how, c) => core.DeleteNamespacedPersistentVolumeClaimAsync(
                     claim.Metadata.Name, space, how, cancellationToken: c))),
-            .. (await secrets.ConfigureAwait(false)).Items.Select(secret => new Part("Secret", secret.Metadata,
+            .. (await secrets).Items.Select(secret => new Part("Secret", secret.Metadata,
                 (how, c) => core.DeleteNamespacedSecretAsync(
                     secret.Metadata.Name, space, how, cancellationToken: c))),
         ];

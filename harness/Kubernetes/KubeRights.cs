@@ -32,7 +32,7 @@ internal static class KubeRights
         IReadOnlyList<string> missing;
         try
         {
-            missing = await MissingAsync(api, NeededBy(options)).ConfigureAwait(false);
+            missing = await MissingAsync(api, NeededBy(options));
         }
         catch (KubeException)
         {
@@ -66,8 +66,8 @@ internal static class KubeRights
         KubeApi api, IEnumerable<(string Resource, string Verb)> asked)
     {
         var refused = await Task.WhenAll(asked.Select(async right =>
-            await IsAllowedAsync(api, right.Resource, right.Verb).ConfigureAwait(false)
-                ? null : $"{right.Verb} {right.Resource}")).ConfigureAwait(false);
+            await IsAllowedAsync(api, right.Resource, right.Verb)
+                ? null : $"{right.Verb} {right.Resource}"));
         return [.. refused.OfType<string>()];
     }
 
@@ -93,7 +93,7 @@ internal static class KubeRights
         };
         var review = await KubeApi.CallAsync(
             c => api.Client.AuthorizationV1.CreateSelfSubjectAccessReviewAsync(
-                question, cancellationToken: c)).ConfigureAwait(false);
+                question, cancellationToken: c));
         return review.Status?.Allowed == true;
     }
 }

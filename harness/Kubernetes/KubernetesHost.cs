@@ -63,13 +63,13 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
         StartingAsync(async () =>
         {
             Directory.CreateDirectory(options.LogDirectory);
-            var api = await ConnectAsync(cancel).ConfigureAwait(false);
+            var api = await ConnectAsync(cancel);
             options.Tell($"{api.Name} runs image {NodePods.ImageOf(options)}");
             KubeOwners.OfUser.Add(_id);
             _cluster = cluster;
             _access = new PodAccess(api, options.Kube, options.NodeAccess);
             string[] names = [.. _lives.Select((_, node) => LinkPlan.NodeName(node))];
-            var hosts = await MakePartsAsync(api, names, launch).ConfigureAwait(false);
+            var hosts = await MakePartsAsync(api, names, launch);
             _pods = [.. names.Select(name => new NamedPod(
                 api, PodSpecs.NameOf(_id, name), PodSpecs.Node,
                 Path.Combine(options.LogDirectory, name + ".log")))];
@@ -108,18 +108,18 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
             var (index, pod) = (node.Node, _pods[node.Node]);
             var plan = NodePods.Of(options, _id, node, _linkPlans.ElementAtOrDefault(index));
             options.Tell($"{plan.Name}: {string.Join(' ', plan.Arguments.Select(ShellWord.Quote))}");
-            await RemoveAsync(index).ConfigureAwait(false);
-            await pod.MakeAsync(PodSpecs.Pod(plan), options.Kube.MachineWait, cancel).ConfigureAwait(false);
+            await RemoveAsync(index);
+            await pod.MakeAsync(PodSpecs.Pod(plan), options.Kube.MachineWait, cancel);
             var shell = new PodShell(_api!, pod.Name);
             var life = _lives[index] = new RunningPod(pod, shell, _access!, () => _cluster!.AnswersAsync(index));
-            await life.OpenAsync(cancel).ConfigureAwait(false);
+            await life.OpenAsync(cancel);
             if (_access!.NeedsRouteCheck && !_isRouteChecked)
             {
-                await CheckRouteAsync(index, life, shell, cancel).ConfigureAwait(false);
+                await CheckRouteAsync(index, life, shell, cancel);
             }
 
             if (_links is not null
-                && !await _links.AttachAsync(index, _linkControls[index], cancel).ConfigureAwait(false))
+                && !await _links.AttachAsync(index, _linkControls[index], cancel))
             {
                 throw new KubeException($"the node's link proxy is not responding at {_linkControls[index]}"
                     + (life.Trouble is { } why ? "; " + why : ""));
@@ -133,9 +133,8 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
     {
         try
         {
-            await RemoveAsync(node).ConfigureAwait(false);
-            await (_volumes?.RenewAsync(LinkPlan.NodeName(node), cancel) ?? Task.CompletedTask)
-                .ConfigureAwait(false);
+            await RemoveAsync(node);
+            await (_volumes?.RenewAsync(LinkPlan.NodeName(node), cancel) ?? Task.CompletedTask);
         }
         catch (KubeException e)
         {
@@ -152,7 +151,7 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_cluster is not null)
             {
-                await KubeRemoval.ClusterAsync(_api!, _id).ConfigureAwait(false);
+                await KubeRemoval.ClusterAsync(_api!, _id);
                 KubeOwners.OfUser.Remove(_id);
             }
         }
@@ -164,8 +163,8 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
         }
         finally
         {
-            await (_watch?.DisposeAsync() ?? default).ConfigureAwait(false);
-            await (_access?.DisposeAsync() ?? default).ConfigureAwait(false);
+            await (_watch?.DisposeAsync() ?? default);
+            await (_access?.DisposeAsync() ?? default);
             _controller?.Dispose();
             _api?.Dispose();
         }
@@ -173,21 +172,21 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
 
     private async Task<KubeApi> ConnectAsync(CancellationToken cancel)
     {
-        _api = await KubeApi.ConnectAsync(options.Kube, cancel).ConfigureAwait(false);
-        await KubeRights.RequireAsync(_api, options).ConfigureAwait(false);
+        _api = await KubeApi.ConnectAsync(options.Kube, cancel);
+        await KubeRights.RequireAsync(_api, options);
         return _api;
     }
 
     private async Task CheckRouteAsync(int node, RunningPod life, PodShell shell, CancellationToken cancel)
     {
         var check = new RouteCheck(shell.SocketTablesAsync, ClientPort);
-        if (!await check.ListensAsync(life.Exit, options.System.StartTimeout, cancel).ConfigureAwait(false))
+        if (!await check.ListensAsync(life.Exit, options.System.StartTimeout, cancel))
         {
             throw new KubeException($"the node is not listening on port {ClientPort}; its log ends with: "
-                + options.System.Redact(await life.LastLogLineAsync().ConfigureAwait(false)));
+                + options.System.Redact(await life.LastLogLineAsync()));
         }
 
-        await check.RequireAsync(_cluster!.Site.Nodes[node].Address, RouteCheck.Timeout, cancel).ConfigureAwait(false);
+        await check.RequireAsync(_cluster!.Site.Nodes[node].Address, RouteCheck.Timeout, cancel);
         _isRouteChecked = true;
     }
 
@@ -200,7 +199,7 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
         if (NodePods.KeepsData(options))
         {
             _volumes = new PodVolumes(api, _id, labels, options.NodeDiskBytes ?? PodVolumes.DefaultBytes);
-            await Task.WhenAll(names.Select(_volumes.MakeAsync)).ConfigureAwait(false);
+            await Task.WhenAll(names.Select(_volumes.MakeAsync));
         }
 
         if (options.Certificates is { } certificates)
@@ -209,13 +208,11 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
             var files = Directory.EnumerateFiles(certificates, "*.pem")
                 .ToDictionary(file => Path.GetFileName(file), File.ReadAllBytes);
             await KubeApi.CallAsync(c => api.Client.CoreV1.CreateNamespacedSecretAsync(
-                PodSpecs.Secret(_id, labels, files), api.Namespace, cancellationToken: c))
-                    .ConfigureAwait(false);
+                PodSpecs.Secret(_id, labels, files), api.Namespace, cancellationToken: c));
         }
 
         var ports = NodePods.PortsOf(options, launch);
-        return await Task.WhenAll(names.Select(name => _access!.ServeAsync(_id, name, labels, ports)))
-            .ConfigureAwait(false);
+        return await Task.WhenAll(names.Select(name => _access!.ServeAsync(_id, name, labels, ports)));
     }
 
     private void See(V1Pod pod, bool isGone)
@@ -232,15 +229,15 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
 
     private async Task RemoveAsync(int node)
     {
-        await (Interlocked.Exchange(ref _lives[node], null)?.DisposeAsync() ?? default).ConfigureAwait(false);
-        await _pods[node].RemoveAsync().ConfigureAwait(false);
+        await (Interlocked.Exchange(ref _lives[node], null)?.DisposeAsync() ?? default);
+        await _pods[node].RemoveAsync();
     }
 
     private static async Task<T> StartingAsync<T>(Func<Task<T>> step, string before = "")
     {
         try
         {
-            return await step().ConfigureAwait(false);
+            return await step();
         }
         catch (Exception e) when (e is KubeException or NodeControlException)
         {

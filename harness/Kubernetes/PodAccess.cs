@@ -30,8 +30,7 @@ internal sealed class PodAccess(KubeApi api, KubePlace place, string chosen) : I
     public async Task<string> ServeAsync(
         string cluster, string name, IReadOnlyDictionary<string, string> labels, IEnumerable<int> ports) =>
         (await KubeApi.CallAsync(c => api.Client.CoreV1.CreateNamespacedServiceAsync(
-            PodSpecs.Service(cluster, name, labels, ports), api.Namespace, cancellationToken: c))
-            .ConfigureAwait(false)).Spec.ClusterIP;
+            PodSpecs.Service(cluster, name, labels, ports), api.Namespace, cancellationToken: c))).Spec.ClusterIP;
 
     /// <summary>Returns the host:port for connecting to a Pod's port, opening a tunnel if necessary.</summary>
     public string WayTo(string pod, string host, int port)
@@ -69,5 +68,5 @@ internal sealed class PodAccess(KubeApi api, KubePlace place, string chosen) : I
     }
 
     public async ValueTask DisposeAsync() =>
-        await Task.WhenAll(_tunnels.Values.Select(tunnel => tunnel.DisposeAsync().AsTask())).ConfigureAwait(false);
+        await Task.WhenAll(_tunnels.Values.Select(tunnel => tunnel.DisposeAsync().AsTask()));
 }

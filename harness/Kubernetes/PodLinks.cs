@@ -53,7 +53,7 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
     /// </summary>
     public async Task<bool> AttachAsync(int node, string control, CancellationToken cancel)
     {
-        if (await LinkControl.ConnectAsync(control, AnswerTimeout, cancel, certificates).ConfigureAwait(false)
+        if (await LinkControl.ConnectAsync(control, AnswerTimeout, cancel, certificates)
             is not { } proxy)
         {
             return false;
@@ -64,7 +64,7 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
             string? told = null;
             while (Take(node, proxy, told) is { } rules)
             {
-                await proxy.AskAsync(For(node, rules)!, cancel).ConfigureAwait(false);
+                await proxy.AskAsync(For(node, rules)!, cancel);
                 told = rules;
             }
 
@@ -86,8 +86,7 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
             proxies = [.. _proxies];
         }
 
-        var answers = await Task.WhenAll(
-            proxies.Select((proxy, node) => AskAsync(proxy, node, command, cancel))).ConfigureAwait(false);
+        var answers = await Task.WhenAll(proxies.Select((proxy, node) => AskAsync(proxy, node, command, cancel)));
         if (answers.All(answer => answer is null) && command != "rules")
         {
             throw new NodeControlException("none of the link proxies responded");
@@ -181,7 +180,7 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
 
         try
         {
-            return await proxy.AskAsync(part, cancel).ConfigureAwait(false);
+            return await proxy.AskAsync(part, cancel);
         }
         catch (NodeControlException e) when (!e.IsRefusal)
         {

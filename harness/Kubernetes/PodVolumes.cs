@@ -25,12 +25,12 @@ internal sealed class PodVolumes(
     public async Task RenewAsync(string node, CancellationToken cancel)
     {
         await KubeApi.DeleteAsync((how, c) => api.Client.CoreV1.DeleteNamespacedPersistentVolumeClaimAsync(
-            PodSpecs.NameOf(cluster, node), api.Namespace, how, cancellationToken: c)).ConfigureAwait(false);
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, cancel).ConfigureAwait(false))
+            PodSpecs.NameOf(cluster, node), api.Namespace, how, cancellationToken: c));
+        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, cancel))
         {
             try
             {
-                await MakeAsync(node).ConfigureAwait(false);
+                await MakeAsync(node);
                 return;
             }
             catch (KubeException e) when (

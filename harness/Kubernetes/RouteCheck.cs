@@ -30,14 +30,14 @@ internal sealed class RouteCheck(Func<Task<string>> socketTables, int port)
     public async Task<bool> ListensAsync(Task exit, TimeSpan timeout, CancellationToken cancel)
     {
         var waited = Stopwatch.StartNew();
-        while ((await PeersAsync(SocketRole.Listening).ConfigureAwait(false)).Count == 0)
+        while ((await PeersAsync(SocketRole.Listening)).Count == 0)
         {
             if (exit.IsCompleted || waited.Elapsed >= timeout)
             {
                 return false;
             }
 
-            await Task.Delay(Pause, cancel).ConfigureAwait(false);
+            await Task.Delay(Pause, cancel);
         }
 
         return true;
@@ -47,7 +47,7 @@ internal sealed class RouteCheck(Func<Task<string>> socketTables, int port)
     public async Task RequireAsync(string address, TimeSpan timeout, CancellationToken cancel)
     {
         var waited = Stopwatch.StartNew();
-        while (!await LeadsToPodAsync(IPEndPoint.Parse(address), cancel).ConfigureAwait(false))
+        while (!await LeadsToPodAsync(IPEndPoint.Parse(address), cancel))
         {
             if (waited.Elapsed >= timeout)
             {
@@ -59,10 +59,10 @@ internal sealed class RouteCheck(Func<Task<string>> socketTables, int port)
 
     private async Task<bool> LeadsToPodAsync(IPEndPoint address, CancellationToken cancel)
     {
-        var before = await PeersAsync(SocketRole.Connected).ConfigureAwait(false);
-        var during = await PeersWhileConnectedAsync(address, cancel).ConfigureAwait(false);
-        await Task.Delay(Pause, cancel).ConfigureAwait(false);
-        var after = await PeersAsync(SocketRole.Connected).ConfigureAwait(false);
+        var before = await PeersAsync(SocketRole.Connected);
+        var during = await PeersWhileConnectedAsync(address, cancel);
+        await Task.Delay(Pause, cancel);
+        var after = await PeersAsync(SocketRole.Connected);
         return during.Except(before).Except(after).Count() >= Connections;
     }
 
@@ -79,11 +79,11 @@ internal sealed class RouteCheck(Func<Task<string>> socketTables, int port)
                 using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
                 limit.CancelAfter(ConnectTimeout);
                 sockets.Add(new Socket(SocketType.Stream, ProtocolType.Tcp));
-                await sockets[^1].ConnectAsync(address, limit.Token).ConfigureAwait(false);
+                await sockets[^1].ConnectAsync(address, limit.Token);
             }
 
-            await Task.Delay(Pause, cancel).ConfigureAwait(false);
-            return await PeersAsync(SocketRole.Connected).ConfigureAwait(false);
+            await Task.Delay(Pause, cancel);
+            return await PeersAsync(SocketRole.Connected);
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
@@ -98,7 +98,7 @@ internal sealed class RouteCheck(Func<Task<string>> socketTables, int port)
 
     private async Task<List<IPEndPoint>> PeersAsync(SocketRole role)
     {
-        var sockets = OpenSocket.In(await socketTables().ConfigureAwait(false));
+        var sockets = OpenSocket.In(await socketTables());
         return [.. sockets.Where(each => each.Role == role && each.Local.Port == port).Select(each => each.Remote)];
     }
 }

@@ -41,10 +41,10 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
     public async Task OpenAsync(CancellationToken cancel)
     {
         // A container is reported as running shortly before its program starts.
-        if (await UntilAsync(states => states.Length > 0, null, cancel).ConfigureAwait(false) is "")
+        if (await UntilAsync(states => states.Length > 0, null, cancel) is "")
         {
             throw new NodeControlException("the sidecar could not find any of the node's processes; its log ends with: "
-                + await LastLogLineAsync().ConfigureAwait(false));
+                + await LastLogLineAsync());
         }
 
         Consider();
@@ -65,8 +65,8 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
     public async Task SignalAsync(bool orderly, CancellationToken cancel)
     {
         // Reconnect the shell first if necessary, because a signal that may have been delivered is not retried.
-        _ = await shell.StatesAsync().ConfigureAwait(false);
-        if (!await shell.SignalAsync(orderly ? "TERM" : "KILL").ConfigureAwait(false) && _signalled is null)
+        _ = await shell.StatesAsync();
+        if (!await shell.SignalAsync(orderly ? "TERM" : "KILL") && _signalled is null)
         {
             throw new NodeControlException($"the node has no running processes in {Where}");
         }
@@ -80,10 +80,10 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
     /// </summary>
     public async Task<NodeEnd> WaitForExitAsync(CancellationToken cancel)
     {
-        for (; !Exit.IsCompleted; await Task.Delay(Poll, cancel).ConfigureAwait(false))
+        for (; !Exit.IsCompleted; await Task.Delay(Poll, cancel))
         {
             var end = _signalled is null ? pod.Exit
-                : await shell.StatesAsync().ConfigureAwait(false) is ""
+                : await shell.StatesAsync() is ""
                     ? new(null) { Cause = _signalled } : null;
             if (end is not null)
             {
@@ -92,14 +92,13 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
             }
         }
 
-        return await Exit.ConfigureAwait(false);
+        return await Exit;
     }
 
     public async Task<FaultEvidence> PauseAsync(CancellationToken cancel) =>
-        $"{await HoldAsync(isHeld: true, cancel).ConfigureAwait(false)} (stopped)";
+        $"{await HoldAsync(isHeld: true, cancel)} (stopped)";
 
-    public async Task<FaultEvidence> ResumeAsync(CancellationToken cancel) =>
-        await HoldAsync(isHeld: false, cancel).ConfigureAwait(false);
+    public async Task<FaultEvidence> ResumeAsync(CancellationToken cancel) => await HoldAsync(isHeld: false, cancel);
 
     public Task<string> LastLogLineAsync() => pod.LastLogLineAsync();
 
@@ -117,7 +116,7 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
 
     private async Task<string> HoldAsync(bool isHeld, CancellationToken cancel)
     {
-        var states = await UntilAsync(IsReached, isHeld ? "STOP" : "CONT", cancel).ConfigureAwait(false);
+        var states = await UntilAsync(IsReached, isHeld ? "STOP" : "CONT", cancel);
         var seen = "process state " + (states is "" ? "gone" : string.Join(", ", states.AsEnumerable()));
         return IsReached(states) ? seen
             : throw new NodeControlException(
@@ -133,9 +132,9 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
     private async Task<string> UntilAsync(
         Func<string, bool> isReached, string? signal, CancellationToken cancel)
     {
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, cancel).ConfigureAwait(false))
+        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, cancel))
         {
-            var states = await shell.StatesAsync(signal).ConfigureAwait(false);
+            var states = await shell.StatesAsync(signal);
             if (isReached(states) || Stopwatch.GetElapsedTime(begun) > StateTimeout)
             {
                 return states;
@@ -146,9 +145,9 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
     /// <summary>Waits for the Pod's status to settle, then reports the node's exit and its cause.</summary>
     private async Task JudgeAsync()
     {
-        await Task.WhenAny(Exit, Task.Delay(Doubt)).ConfigureAwait(false);
+        await Task.WhenAny(Exit, Task.Delay(Doubt));
         if (!Exit.IsCompleted && pod.Fate is { } fate
-            && !(fate.MayLive && await answers().ConfigureAwait(false)))
+            && !(fate.MayLive && await answers()))
         {
             _exit.TrySetResult(
                 (pod.Exit ?? new NodeEnd(null)) with { Cause = fate.Text, IsLost = fate.IsOfMachine });

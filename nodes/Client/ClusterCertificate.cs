@@ -56,10 +56,9 @@ public static class ClusterCertificate
     public static async Task<Stream> ConnectAsync(string address, string? directory, CancellationToken cancel)
     {
         var certificate = SharedCertificate.Load(directory);
-        var socket = await DialAsync(address, cancel).ConfigureAwait(false);
+        var socket = await DialAsync(address, cancel);
         var plain = new NetworkStream(socket, ownsSocket: true);
-        return certificate is null
-            ? plain : await certificate.SecureAsync(plain, cancel).ConfigureAwait(false);
+        return certificate is null ? plain : await certificate.SecureAsync(plain, cancel);
     }
 
     /// <summary>
@@ -79,7 +78,7 @@ public static class ClusterCertificate
         string address, string? certificates, CancellationToken cancel)
     {
         var ours = SharedCertificate.Load(certificates);
-        var shown = await ShownAsync(address, cancel).ConfigureAwait(false);
+        var shown = await ShownAsync(address, cancel);
         return shown is null || (ours is null && !shown.Value.IsSecure) ? null
             : !shown.Value.IsSecure ? $"{address} does not use TLS: omit --certificates"
             : ours is null ? $"{address} requires the cluster's TLS certificate: add --certificates DIR"
@@ -99,7 +98,7 @@ public static class ClusterCertificate
         Socket socket;
         try
         {
-            socket = await DialAsync(address, limit.Token).ConfigureAwait(false);
+            socket = await DialAsync(address, limit.Token);
         }
         catch (Exception e) when (
             e is SocketException || (e is OperationCanceledException && !cancel.IsCancellationRequested))
@@ -121,7 +120,7 @@ public static class ClusterCertificate
                     return false;
                 },
             };
-            await secured.AuthenticateAsClientAsync(options, limit.Token).ConfigureAwait(false);
+            await secured.AuthenticateAsClientAsync(options, limit.Token);
         }
         catch (Exception e) when (e is AuthenticationException or IOException
             || (e is OperationCanceledException && !cancel.IsCancellationRequested))
@@ -139,7 +138,7 @@ public static class ClusterCertificate
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(address[..colon].Trim('[', ']'), port, cancel).ConfigureAwait(false);
+            await socket.ConnectAsync(address[..colon].Trim('[', ']'), port, cancel);
             return socket;
         }
         catch

@@ -49,7 +49,7 @@ internal sealed class GatewayClient : IKvClient
         operation.Degraded = false;
         try
         {
-            operation.Outcome = await CallAsync(operation).ConfigureAwait(false);
+            operation.Outcome = await CallAsync(operation);
         }
         catch (RpcException refused)
         {
@@ -62,8 +62,7 @@ internal sealed class GatewayClient : IKvClient
                 : Outcome.Unknown;
             operation.Reason = isConnected ? refused.Status.Detail : $"no connection to {_address}";
             if (isConnected && refused.Status.DebugException is HttpRequestException
-                && await ClusterCertificate.RefusalAsync(_address, _certificates, CancellationToken.None)
-                    .ConfigureAwait(false) is { } refusal)
+                && await ClusterCertificate.RefusalAsync(_address, _certificates, CancellationToken.None) is { } refusal)
             {
                 // The TLS mismatch means that the node never received the request.
                 operation.Outcome = Outcome.Failed;
@@ -88,15 +87,14 @@ internal sealed class GatewayClient : IKvClient
         switch (operation.Kind)
         {
             case RequestKind.Get:
-                var got = await _store.GetAsync(new GetRequest { Key = key }, options).ConfigureAwait(false);
+                var got = await _store.GetAsync(new GetRequest { Key = key }, options);
                 operation.Result = got.Value.Memory;
                 return got.Found ? Outcome.Ok : Outcome.NotFound;
             case RequestKind.Put:
-                await _store.PutAsync(new PutRequest { Key = key, Value = value }, options)
-                    .ConfigureAwait(false);
+                await _store.PutAsync(new PutRequest { Key = key, Value = value }, options);
                 return Outcome.Ok;
             case RequestKind.Delete:
-                await _store.DeleteAsync(new DeleteRequest { Key = key }, options).ConfigureAwait(false);
+                await _store.DeleteAsync(new DeleteRequest { Key = key }, options);
                 return Outcome.Ok;
             case RequestKind.CompareAndSet:
                 var swap = new CompareAndSetRequest { Key = key, Value = value };
@@ -105,11 +103,10 @@ internal sealed class GatewayClient : IKvClient
                     swap.Expected = UnsafeByteOperations.UnsafeWrap(operation.Expected);
                 }
 
-                var swapped = await _store.CompareAndSetAsync(swap, options).ConfigureAwait(false);
+                var swapped = await _store.CompareAndSetAsync(swap, options);
                 return swapped.Applied ? Outcome.Ok : Outcome.PreconditionFailed;
             default:
-                operation.Entries = await ScanAsync(key, Math.Max(1, operation.ScanLimit), options)
-                    .ConfigureAwait(false);
+                operation.Entries = await ScanAsync(key, Math.Max(1, operation.ScanLimit), options);
                 return Outcome.Ok;
         }
     }
@@ -121,7 +118,7 @@ internal sealed class GatewayClient : IKvClient
         while (true)
         {
             var scan = new ScanRequest { Start = start, Limit = (uint)(limit - entries.Count) };
-            var seen = await _store.ScanAsync(scan, options).ConfigureAwait(false);
+            var seen = await _store.ScanAsync(scan, options);
             entries.AddRange(seen.Entries.Select(e => new KvEntry(e.Key.Memory, e.Value.Memory)));
             if (!seen.More || seen.Entries.Count == 0 || entries.Count >= limit
                 || !KeyOrder.TryGetNext(entries[^1].Key.Span, out var next))

@@ -134,14 +134,14 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
             return;
         }
 
-        await _stop.CancelAsync().ConfigureAwait(false);
+        await _stop.CancelAsync();
         Task[] links;
         lock (_links)
         {
             links = [.. _links];
         }
 
-        await Task.WhenAll(links).ConfigureAwait(false);
+        await Task.WhenAll(links);
 
         // A link whose node has just closed it ends on the socket event thread, where the caller must not continue.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);

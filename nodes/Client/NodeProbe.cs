@@ -40,7 +40,7 @@ public sealed class NodeProbe : IDisposable
         try
         {
             var call = _health.CheckAsync(new HealthCheckRequest(), Options(cancel));
-            var answer = await call.ConfigureAwait(false);
+            var answer = await call;
             return answer.Status == HealthCheckResponse.Types.ServingStatus.Serving;
         }
         catch (RpcException) when (!cancel.IsCancellationRequested)
@@ -57,7 +57,7 @@ public sealed class NodeProbe : IDisposable
     {
         try
         {
-            var answer = await _admin.StatusAsync(new StatusRequest(), Options(cancel)).ConfigureAwait(false);
+            var answer = await _admin.StatusAsync(new StatusRequest(), Options(cancel));
             return new Dictionary<string, string>(answer.Values, StringComparer.Ordinal);
         }
         catch (RpcException) when (!cancel.IsCancellationRequested)
@@ -84,7 +84,7 @@ public sealed class NodeProbe : IDisposable
             // The node may reject the stream before the write completes. The read then reports the reason.
             await stream.WriteAsync(StreamFrame.Of(hello.ToFrame()))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var first = await stream.ReadAsync(cancel).ConfigureAwait(false);
+            var first = await stream.ReadAsync(cancel);
             return FrameHello.TryReadFrame(first, out var answer) && answer.Version != hello.Version
                 ? FrameHello.VersionRefusal(hello.Version, answer.Version) : null;
         }
@@ -104,7 +104,7 @@ public sealed class NodeProbe : IDisposable
         try
         {
             var request = new StatusRequest { CollectGarbage = true };
-            _ = await _admin.StatusAsync(request, Options(CollectionTimeout, cancel)).ConfigureAwait(false);
+            _ = await _admin.StatusAsync(request, Options(CollectionTimeout, cancel));
             return true;
         }
         catch (RpcException) when (!cancel.IsCancellationRequested)
@@ -131,7 +131,7 @@ public sealed class NodeProbe : IDisposable
             {
                 Change = (ChangeMembersRequest.Types.Change)change, Node = (uint)node, Address = address,
             };
-            var answer = await _admin.ChangeMembersAsync(request, Options(cancel)).ConfigureAwait(false);
+            var answer = await _admin.ChangeMembersAsync(request, Options(cancel));
             return new MembersAnswer(MembersOutcome.Agreed, answer.Text);
         }
         catch (RpcException refused) when (!cancel.IsCancellationRequested)
@@ -159,7 +159,7 @@ public sealed class NodeProbe : IDisposable
         try
         {
             var request = new ResetRequest { Incarnation = incarnation };
-            _ = await _admin.ResetAsync(request, Options(CommandTimeout, cancel)).ConfigureAwait(false);
+            _ = await _admin.ResetAsync(request, Options(CommandTimeout, cancel));
             return null;
         }
         catch (RpcException refused) when (!cancel.IsCancellationRequested)
@@ -178,7 +178,7 @@ public sealed class NodeProbe : IDisposable
         try
         {
             var options = Options(CommandTimeout + (fault.PowerOff ?? TimeSpan.Zero), cancel);
-            var reply = await _admin.HarmAsync(Request(fault), options).ConfigureAwait(false);
+            var reply = await _admin.HarmAsync(Request(fault), options);
             return new NodeFaultState(
                 DateTimeOffset.UnixEpoch + TimeSpan.FromMicroseconds(reply.WallMicros),
                 TimeSpan.FromMicroseconds(reply.MonotonicMicros), reply.HeldSyncs, reply.LostBytes,
@@ -204,7 +204,7 @@ public sealed class NodeProbe : IDisposable
         try
         {
             var request = new PeekRequest { Keys = { keys.Select(key => ByteString.CopyFrom(key)) }, Repair = repair };
-            var reply = await _admin.PeekAsync(request, Options(CommandTimeout, cancel)).ConfigureAwait(false);
+            var reply = await _admin.PeekAsync(request, Options(CommandTimeout, cancel));
             return reply.States.Count == keys.Count ? [.. reply.States.Select(it => (it.Mark, it.Head.Memory))] : null;
         }
         catch (RpcException)

@@ -49,7 +49,7 @@ internal static class HealthQuery
             var deadline = TimeProvider.System.GetUtcNow().UtcDateTime + QueryTimeout;
             var call = new Health.HealthClient(channel).CheckAsync(
                 new HealthCheckRequest(), deadline: deadline);
-            var answer = await call.ConfigureAwait(false);
+            var answer = await call;
             return answer.Status == HealthCheckResponse.Types.ServingStatus.Serving
                 ? NodeExit.Ok : NodeExit.With(Unhealthy, $"{args[1]} is up but not serving");
         }

@@ -56,7 +56,7 @@ internal sealed class NodeHost : IAsyncDisposable
         _ = CreateCore(_options);
         try
         {
-            await _app.StartAsync().ConfigureAwait(false);
+            await _app.StartAsync();
         }
         catch (IOException taken) when (taken.InnerException is AddressInUseException or SocketException)
         {
@@ -82,7 +82,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
         try
         {
-            return await ServeAsync().ConfigureAwait(false);
+            return await ServeAsync();
         }
         catch (Exception e) when (DiskTrouble(e, _options.DataDirectory) is { } trouble)
         {
@@ -92,7 +92,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _app.DisposeAsync().ConfigureAwait(false);
+        await _app.DisposeAsync();
         _stopping.Dispose();
     }
 
@@ -167,13 +167,13 @@ internal sealed class NodeHost : IAsyncDisposable
         loop.Start();
         _node.Ready(loop, unary, log);
         var links = new PeerLinks(_node, loop, _log);
-        await using (links.ConfigureAwait(false))
+        await using (links)
         {
             loop.TellPeersTo(links.Open);
             loop.PeerConnected = links.Redial;
             _health.SetServing(true);
             _log.Serves(_options.Id.ToString(), _options.Core.Name, _options.Listen.ToString(), recovered);
-            var (code, reason) = await _end.Task.ConfigureAwait(false);
+            var (code, reason) = await _end.Task;
             if (code != NodeExit.Ok)
             {
                 // Exit without a clean shutdown, because the state in memory or on disk cannot be trusted. The next
@@ -183,8 +183,8 @@ internal sealed class NodeHost : IAsyncDisposable
 
             _log.Stops(reason);
             _health.SetServing(false);
-            await _stopping.CancelAsync().ConfigureAwait(false);
-            await _app.StopAsync().ConfigureAwait(false);
+            await _stopping.CancelAsync();
+            await _app.StopAsync();
         }
 
         loop.Stop();

@@ -108,14 +108,14 @@ internal sealed class PeerLinks : ILinkOwner, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
+        await _stop.CancelAsync();
         Task[] links;
         lock (_lock)
         {
             links = [.. _links];
         }
 
-        await Task.WhenAll(links).ConfigureAwait(false);
+        await Task.WhenAll(links);
         foreach (var current in _current)
         {
             current?.Stop.Dispose();

@@ -41,7 +41,7 @@ internal sealed class CountingStream(Socket socket, ByteCounters counters)
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(endpoint, cancel).ConfigureAwait(false);
+            await socket.ConnectAsync(endpoint, cancel);
             RefuseItself(socket, endpoint.Port);
             if (onEventThread)
             {
@@ -104,7 +104,7 @@ internal sealed class CountingStream(Socket socket, ByteCounters counters)
     public override async ValueTask<int> ReadAsync(
         Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        var read = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+        var read = await base.ReadAsync(buffer, cancellationToken);
         counters.AddReceived(read);
         return read;
     }

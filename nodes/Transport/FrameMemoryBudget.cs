@@ -52,12 +52,12 @@ internal sealed class FrameMemoryBudget(TimeProvider time)
                     $"too many partially received requests (the node's buffer limit is {LimitBytes >> 20} MiB)");
             }
 
-            await _queue.WaitAsync(cancel).ConfigureAwait(false);
+            await _queue.WaitAsync(cancel);
             try
             {
                 while (!TryReserve(frame, bytes))
                 {
-                    await Task.Delay(RetryDelay, time, cancel).ConfigureAwait(false);
+                    await Task.Delay(RetryDelay, time, cancel);
                 }
             }
             finally

@@ -52,10 +52,10 @@ internal sealed class GrpcStream(IAsyncStreamReader<Frame> input, IAsyncStreamWr
     {
         try
         {
-            while (await input.MoveNext(cancel).ConfigureAwait(false))
+            while (await input.MoveNext(cancel))
             {
                 var frame = StreamEndedException.UnlessWellFormed(input.Current.Payload.Memory);
-                if (!await handle(frame).ConfigureAwait(false))
+                if (!await handle(frame))
                 {
                     return;
                 }
@@ -76,7 +76,7 @@ internal sealed class GrpcStream(IAsyncStreamReader<Frame> input, IAsyncStreamWr
         try
         {
             var payload = UnsafeByteOperations.UnsafeWrap(InOnePiece(frame));
-            await output.WriteAsync(new Frame { Payload = payload }).ConfigureAwait(false);
+            await output.WriteAsync(new Frame { Payload = payload });
         }
         catch (RpcException ended)
         {

@@ -29,7 +29,7 @@ internal static class FrameStreams
                 next = frame;
                 return new(false);
             },
-            cancel).ConfigureAwait(false);
+            cancel);
         return next;
     }
 }

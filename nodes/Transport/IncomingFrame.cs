@@ -46,7 +46,7 @@ internal sealed class IncomingFrame(Action abort) : IDisposable
         }
         else if (!_isReserved && bytes > FreeBytes)
         {
-            await room.ReserveAsync(this, bytes, cancel).ConfigureAwait(false);
+            await room.ReserveAsync(this, bytes, cancel);
             (_isReserved, _bytesAtProgress) = (true, cameBytes);
         }
         else if (_isReserved && cameBytes - _bytesAtProgress >= Limits.FrameTargetBytes)

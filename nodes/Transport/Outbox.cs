@@ -224,7 +224,7 @@ internal sealed class Outbox(
             {
                 bytes = _frame.Bytes;
                 _isWriting = true;
-                await sink.WriteAsync(_frame).ConfigureAwait(false);
+                await sink.WriteAsync(_frame);
                 _isWriting = false;
                 _frame.ReturnTo(pool);
                 traffic.AddSent(bytes);

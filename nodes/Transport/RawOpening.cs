@@ -28,20 +28,19 @@ internal static class RawOpening
         DnsEndPoint node, SharedCertificate? certificate, string cluster, ByteCounters network,
         CancellationToken end)
     {
-        var connection = await CountingStream.ConnectAsync(node, network, onEventThread: true, end)
-            .ConfigureAwait(false);
+        var connection = await CountingStream.ConnectAsync(node, network, onEventThread: true, end);
         var socket = (CountingStream)connection;
         end.UnsafeRegister(static ended => ((Stream)ended!).Dispose(), connection);
         if (certificate is not null)
         {
-            connection = await certificate.SecureAsync(connection, end).ConfigureAwait(false);
+            connection = await certificate.SecureAsync(connection, end);
             end.UnsafeRegister(static ended => ((Stream)ended!).Dispose(), connection);
         }
 
-        await connection.WriteAsync(Line(cluster), end).ConfigureAwait(false);
-        if (await ReadAsync(connection, end).ConfigureAwait(false) is (null, _))
+        await connection.WriteAsync(Line(cluster), end);
+        if (await ReadAsync(connection, end) is (null, _))
         {
-            await connection.DisposeAsync().ConfigureAwait(false);
+            await connection.DisposeAsync();
             return null;
         }
 
@@ -62,7 +61,7 @@ internal static class RawOpening
         var said = new byte[MaxLineBytes];
         for (var at = 0; at < said.Length; at++)
         {
-            await input.ReadExactlyAsync(said.AsMemory(at, 1), cancel).ConfigureAwait(false);
+            await input.ReadExactlyAsync(said.AsMemory(at, 1), cancel);
             if (at < s_line.Length && said[at] != s_line[at])
             {
                 return (null, said[..(at + 1)]);

@@ -61,7 +61,7 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
             while (_frames.Take() is { } frame)
             {
                 Incoming?.Finish();
-                if (!await handle(StreamEndedException.UnlessWellFormed(frame)).ConfigureAwait(false))
+                if (!await handle(StreamEndedException.UnlessWellFormed(frame)))
                 {
                     return;
                 }
@@ -69,7 +69,7 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
 
             if (Incoming is not null && _frames.Unfinished is ( > 0 and var length, var came))
             {
-                await Incoming.GoOnAsync(length, came, cancel).ConfigureAwait(false);
+                await Incoming.GoOnAsync(length, came, cancel);
             }
 
             if (++_readsInPlace == MaxReadsInPlace)
@@ -79,7 +79,7 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
             }
 
             Volatile.Write(ref _silentSeconds, 0);
-            var bytes = await _input.ReadAsync(_frames.Free(), cancel).ConfigureAwait(false);
+            var bytes = await _input.ReadAsync(_frames.Free(), cancel);
             Volatile.Write(ref _silentSeconds, int.MinValue);
             if (bytes == 0)
             {
@@ -112,7 +112,7 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _abort();
-        await _timer.DisposeAsync().ConfigureAwait(false);
+        await _timer.DisposeAsync();
         await _heartbeat.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -134,24 +134,23 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
 
     private async Task WriteAsync(StreamFrame message, int length, CancellationToken cancel)
     {
-        await _turn.WaitAsync(cancel).ConfigureAwait(false);
+        await _turn.WaitAsync(cancel);
         try
         {
             BinaryPrimitives.WriteInt32LittleEndian(_sending, length);
             if (message.Bytes <= _sending.Length - LengthBytes)
             {
                 message.CopyTo(_sending.AsSpan(LengthBytes));
-                await _output.WriteAsync(_sending.AsMemory(0, LengthBytes + message.Bytes), cancel)
-                    .ConfigureAwait(false);
+                await _output.WriteAsync(_sending.AsMemory(0, LengthBytes + message.Bytes), cancel);
                 return;
             }
 
             // Send a large frame without copying it, and on another thread so as not to delay the loop's owner.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            await _output.WriteAsync(_sending.AsMemory(0, LengthBytes), cancel).ConfigureAwait(false);
+            await _output.WriteAsync(_sending.AsMemory(0, LengthBytes), cancel);
             foreach (var part in message.Parts)
             {
-                await _output.WriteAsync(part.Buffer.AsMemory(0, part.Length), cancel).ConfigureAwait(false);
+                await _output.WriteAsync(part.Buffer.AsMemory(0, part.Length), cancel);
             }
         }
         finally

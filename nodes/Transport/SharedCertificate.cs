@@ -109,12 +109,12 @@ internal sealed class SharedCertificate
         var secured = new SslStream(connection);
         try
         {
-            await handshake(secured).ConfigureAwait(false);
+            await handshake(secured);
             return secured;
         }
         catch
         {
-            await secured.DisposeAsync().ConfigureAwait(false);
+            await secured.DisposeAsync();
             throw;
         }
     }

@@ -94,7 +94,7 @@ internal sealed class StreamLink
         while (!stop.IsCancellationRequested)
         {
             _redial = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            var (reason, wasUp) = await RunSessionAsync(stop).ConfigureAwait(false);
+            var (reason, wasUp) = await RunSessionAsync(stop);
             _owner.LinkDown(this, reason);
             pauseMillis = wasUp ? FirstPauseMillis : Math.Min(pauseMillis * 2, LongestPauseMillis);
 
@@ -102,7 +102,7 @@ internal sealed class StreamLink
             // once. Always wait a little, or two nodes whose streams keep breaking would redial each other in a loop.
             var backoff = Pause(pauseMillis / 2 + (int)_jitter.Below(pauseMillis / 2 + 1));
             await Pause(FirstPauseMillis / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await Task.WhenAny(backoff, _redial.Task).ConfigureAwait(false);
+            await Task.WhenAny(backoff, _redial.Task);
         }
 
         Task Pause(int millis) => Task.Delay(TimeSpan.FromMilliseconds(millis), _settings.Time, stop);
@@ -131,12 +131,12 @@ internal sealed class StreamLink
         try
         {
             session.CancelAfter(HandshakeTimeout);
-            var stream = await OpenAsync(session.Token).ConfigureAwait(false);
+            var stream = await OpenAsync(session.Token);
 
             // Restart the timeout for slow links: opening took two round trips, and the handshake needs a third.
             session.CancelAfter(HandshakeTimeout);
-            await stream.WriteAsync(StreamFrame.Of(_hello.ToFrame())).ConfigureAwait(false);
-            var answer = await stream.ReadAsync(session.Token).ConfigureAwait(false);
+            await stream.WriteAsync(StreamFrame.Of(_hello.ToFrame()));
+            var answer = await stream.ReadAsync(session.Token);
             if (answer.IsEmpty)
             {
                 return (Closed, false);
@@ -154,7 +154,7 @@ internal sealed class StreamLink
             _owner.LinkUp(this, outbox);
 
             // The session's token already closes the connection. Passing it here would cost a registration per read.
-            await stream.ReadWhileAsync(HandleAsync, CancellationToken.None).ConfigureAwait(false);
+            await stream.ReadWhileAsync(HandleAsync, CancellationToken.None);
             return (Closed, true);
         }
         catch (StreamEndedException ended)
@@ -171,10 +171,10 @@ internal sealed class StreamLink
         finally
         {
             SetSession(null);
-            await session.CancelAsync().ConfigureAwait(false);
+            await session.CancelAsync();
             if (outbox is not null)
             {
-                await outbox.CloseAsync().ConfigureAwait(false);
+                await outbox.CloseAsync();
             }
         }
     }
@@ -183,7 +183,7 @@ internal sealed class StreamLink
     {
         var (certificate, cluster) = (_settings.Certificate, _settings.Cluster ?? "");
         IFrameStream? raw = _settings.UsesGrpc ? null : await RawOpening
-            .OpenAsync(_address, certificate, cluster, _settings.Network, end).ConfigureAwait(false);
+            .OpenAsync(_address, certificate, cluster, _settings.Network, end);
         return raw ?? GrpcStream.Open(_address, certificate, cluster, _settings.Network, end);
     }
 
@@ -200,7 +200,7 @@ internal sealed class StreamLink
         _settings.Traffic.AddReceived(frame.Length);
         Unhandled.Enter(frame.Length);
         _owner.Received(this, frame);
-        await Unhandled.WaitAsync().ConfigureAwait(false);
+        await Unhandled.WaitAsync();
         return true;
     }
 

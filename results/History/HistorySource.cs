@@ -42,12 +42,12 @@ internal sealed class HistorySource : IDisposable
         {
             try
             {
-                await text.CopyToAsync(pipe.Writer).ConfigureAwait(false);
+                await text.CopyToAsync(pipe.Writer);
             }
             finally
             {
-                await pipe.Writer.CompleteAsync().ConfigureAwait(false);
-                await text.DisposeAsync().ConfigureAwait(false);
+                await pipe.Writer.CompleteAsync();
+                await text.DisposeAsync();
             }
         });
     }

@@ -57,7 +57,7 @@ internal static class Program
 
         if (command == EchoStore.CliCommand && args.Length == 3)
         {
-            return await EchoStore.RunAsync(args[1], args[2]).ConfigureAwait(false);
+            return await EchoStore.RunAsync(args[1], args[2]);
         }
 
         if (args is ["relay", var target, var millis])
@@ -105,19 +105,18 @@ internal static class Program
         cancel.CancelAfter(limit);
         try
         {
-            await RunAsync(command, args, cancel.Token).ConfigureAwait(false);
+            await RunAsync(command, args, cancel.Token);
             return 0;
         }
         catch (OperationCanceledException)
         {
-            await Console.Error.WriteLineAsync($"{command}: interrupted, or not done within {limit}")
-                .ConfigureAwait(false);
+            await Console.Error.WriteLineAsync($"{command}: interrupted, or not done within {limit}");
             return 130;
         }
         catch (Exception e) when (e is ClusterStartException or NodeControlException or TimeoutException
             or InvalidOperationException or ArgumentException)
         {
-            await Console.Error.WriteLineAsync($"{command}: {e.Message}").ConfigureAwait(false);
+            await Console.Error.WriteLineAsync($"{command}: {e.Message}");
             return 1;
         }
     }
@@ -158,7 +157,7 @@ internal static class Program
                     IsalOptions.Parse(args.AsSpan(1))!, cancel);
                 break;
             case "load":
-                await LoadCommand.RunAsync(Console.Out, LoadWarmup, LoadMeasured, cancel).ConfigureAwait(false);
+                await LoadCommand.RunAsync(Console.Out, LoadWarmup, LoadMeasured, cancel);
                 break;
             case "log":
                 LogCommand.Run(Console.Out, DiskDirectory.Find(), LogBytes, LogRounds, LogGroups);
@@ -178,34 +177,32 @@ internal static class Program
                 PromisesCommand.Run(Console.Out, operations, cancel);
                 break;
             case "containers":
-                await ContainersCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
+                await ContainersCommand.RunAsync(Console.Out, cancel);
                 break;
             case "adapters":
-                await AdaptersCommand.RunAsync(Console.Out, [64], LoadWarmup, LoadMeasured, cancel)
-                    .ConfigureAwait(false);
+                await AdaptersCommand.RunAsync(Console.Out, [64], LoadWarmup, LoadMeasured, cancel);
                 break;
             case "clients":
-                await ClientsCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
+                await ClientsCommand.RunAsync(Console.Out, cancel);
                 break;
             case "gateway":
-                await GatewayCommand.RunAsync(Console.Out, new GatewayOptions(), cancel).ConfigureAwait(false);
+                await GatewayCommand.RunAsync(Console.Out, new GatewayOptions(), cancel);
                 break;
             case "recovery":
                 await RecoveryCommand.RunAsync(
-                    Console.Out, RecoveryRecords, RecoveryRounds, RecoveryQuiet, cancel)
-                    .ConfigureAwait(false);
+                    Console.Out, RecoveryRecords, RecoveryRounds, RecoveryQuiet, cancel);
                 break;
             case "unary":
-                await UnaryCommand.RunAsync(Console.Out, new UnaryOptions(), cancel).ConfigureAwait(false);
+                await UnaryCommand.RunAsync(Console.Out, new UnaryOptions(), cancel);
                 break;
             case "coverage":
                 CoverageCommand.Run(Console.Out, args[1]);
                 break;
             case "tail":
-                await TailCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
+                await TailCommand.RunAsync(Console.Out, cancel);
                 break;
             case "idle":
-                await IdleCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
+                await IdleCommand.RunAsync(Console.Out, cancel);
                 break;
             case "study":
                 StudyCommand.Run(Console.Out, args[1]);
@@ -214,17 +211,17 @@ internal static class Program
                 Console.Out.WriteLine(Machine.InOneLine());
                 break;
             case "syncs":
-                await SyncsCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
+                await SyncsCommand.RunAsync(Console.Out, cancel);
                 break;
             case "calibration":
                 await CalibrationCommand.RunAsync(
-                    Console.Out, args.ElementAtOrDefault(1), args.ElementAtOrDefault(2), cancel).ConfigureAwait(false);
+                    Console.Out, args.ElementAtOrDefault(1), args.ElementAtOrDefault(2), cancel);
                 break;
             case "links":
-                await LinksCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
+                await LinksCommand.RunAsync(Console.Out, cancel);
                 break;
             default:
-                await ClusterCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
+                await ClusterCommand.RunAsync(Console.Out, cancel);
                 break;
         }
     }

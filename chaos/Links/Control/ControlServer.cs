@@ -15,10 +15,10 @@ internal sealed class ControlServer(ProxyServer proxy, Action<string> log, Contr
     private async Task ServeAsync(Socket socket, CancellationToken stop)
     {
         using var plain = new NetworkStream(socket);
-        var connection = tls is null ? plain : await tls.SecureAsync(plain, stop).ConfigureAwait(false);
+        var connection = tls is null ? plain : await tls.SecureAsync(plain, stop);
         var (buffer, filled) = (new byte[MaxLineBytes], 0);
         while (filled < buffer.Length
-            && await connection.ReadAsync(buffer.AsMemory(filled), stop).ConfigureAwait(false) is > 0 and var count)
+            && await connection.ReadAsync(buffer.AsMemory(filled), stop) is > 0 and var count)
         {
             filled += count;
             while (Array.IndexOf(buffer, (byte)'\n', 0, filled) is >= 0 and var end)
@@ -26,8 +26,7 @@ internal sealed class ControlServer(ProxyServer proxy, Action<string> log, Contr
                 var line = Encoding.UTF8.GetString(buffer, 0, end).TrimEnd('\r');
                 buffer.AsSpan(end + 1, filled - end - 1).CopyTo(buffer);
                 filled -= end + 1;
-                await connection.WriteAsync(Encoding.UTF8.GetBytes(Commands.Answer(proxy, line, log)), stop)
-                    .ConfigureAwait(false);
+                await connection.WriteAsync(Encoding.UTF8.GetBytes(Commands.Answer(proxy, line, log)), stop);
             }
         }
     }

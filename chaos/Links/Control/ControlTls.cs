@@ -64,7 +64,7 @@ internal sealed class ControlTls
                 RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null
                     && shown.GetRawCertData().AsSpan().SequenceEqual(_own.RawDataMemory.Span),
             };
-            await secured.AuthenticateAsServerAsync(options, cancel).ConfigureAwait(false);
+            await secured.AuthenticateAsServerAsync(options, cancel);
             return secured;
         }
         catch (AuthenticationException stranger)

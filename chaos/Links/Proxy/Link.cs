@@ -44,7 +44,7 @@ internal sealed class Link(LinkSpec spec, RuleBoard board)
 
     public async Task CarryAsync(Socket client, CancellationToken stop)
     {
-        await _slots.WaitAsync(stop).ConfigureAwait(false);
+        await _slots.WaitAsync(stop);
         var connection = new LinkConnection(
             board, client, spec.Target, new Flow(_upPair, _up), new Flow(_downPair, _down), TargetClosed);
         Interlocked.Increment(ref _accepted);
@@ -53,7 +53,7 @@ internal sealed class Link(LinkSpec spec, RuleBoard board)
         using var end = stop.Register(() => connection.Abort());
         try
         {
-            await connection.RunAsync().ConfigureAwait(false);
+            await connection.RunAsync();
         }
         finally
         {

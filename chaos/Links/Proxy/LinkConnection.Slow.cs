@@ -33,7 +33,7 @@ internal sealed partial class LinkConnection
         {
             var passing = PassAsync(flow, bytes + Math.Max(0, read ?? 0));
             var isStalled = !passing.IsCompleted;
-            await passing.ConfigureAwait(false);
+            await passing;
             blockedUntil = isStalled ? Stopwatch.GetTimestamp() : blockedUntil;
             var rules = board.Current;
             var pace = rules.PaceOf(flow.Pair);
@@ -65,7 +65,7 @@ internal sealed partial class LinkConnection
                 pace?.Passed(Stopwatch.GetElapsedTime(first.ReadAt), overdue);
                 var sending = TrySendAsync(flow, flow.Sink!, first.Bytes);
                 var isSinkFull = !sending.IsCompleted;
-                if (!await sending.ConfigureAwait(false))
+                if (!await sending)
                 {
                     return SinkGone;
                 }
@@ -86,7 +86,7 @@ internal sealed partial class LinkConnection
             Task?[] news = [rules.Superseded, reading, due];
             Task next = Task.WhenAny(news.OfType<Task>());
             turns = next.IsCompleted ? turns + 1 : 0;
-            await next.ConfigureAwait(false);
+            await next;
             if (turns >= TurnsWithoutWait)
             {
                 turns = 0;
@@ -96,7 +96,7 @@ internal sealed partial class LinkConnection
             due = due is { IsCompleted: true } ? null : due;
             if (reading is { IsCompleted: true })
             {
-                read = await reading.ConfigureAwait(false);
+                read = await reading;
                 reading = null;
             }
         }
@@ -106,7 +106,7 @@ internal sealed partial class LinkConnection
     {
         try
         {
-            return await source.ReceiveAsync(buffer, SocketFlags.None).ConfigureAwait(false);
+            return await source.ReceiveAsync(buffer, SocketFlags.None);
         }
         catch (Exception e) when (IsGone(e))
         {

@@ -38,18 +38,18 @@ internal sealed partial class LinkConnection(
     public async Task RunAsync()
     {
         Up.Source = client;
-        await OpenAsync().ConfigureAwait(false);
-        if (!await DialAsync().ConfigureAwait(false))
+        await OpenAsync();
+        if (!await DialAsync())
         {
             targetClosed();
 
             // The refusal travels from the target to the client, so that direction's rule applies to it.
-            await PassAsync(Down, 0).ConfigureAwait(false);
+            await PassAsync(Down, 0);
             Abort();
             return;
         }
 
-        await Task.WhenAll(PumpAsync(Up, Down), PumpAsync(Down, Up)).ConfigureAwait(false);
+        await Task.WhenAll(PumpAsync(Up, Down), PumpAsync(Down, Up));
         Close(reset: false);
     }
 
@@ -81,15 +81,15 @@ internal sealed partial class LinkConnection(
         RuleSnapshot rules;
         do
         {
-            await PassAsync(Up, 0).ConfigureAwait(false);
-            await PassAsync(Down, 0).ConfigureAwait(false);
+            await PassAsync(Up, 0);
+            await PassAsync(Down, 0);
             rules = board.Current;
         }
         while (IsStalledBy(rules));
         var roundTrip = rules.Of(Up.Pair).Delay + rules.Of(Down.Pair).Delay;
         if (roundTrip > TimeSpan.Zero)
         {
-            await UntilAsync(Stopwatch.GetTimestamp() + LinkPace.Ticks(roundTrip.TotalSeconds)).ConfigureAwait(false);
+            await UntilAsync(Stopwatch.GetTimestamp() + LinkPace.Ticks(roundTrip.TotalSeconds));
         }
 
         Obey(rules);
@@ -102,7 +102,7 @@ internal sealed partial class LinkConnection(
         limit.CancelAfter(DialTimeout);
         try
         {
-            await _server.ConnectAsync(target, limit.Token).ConfigureAwait(false);
+            await _server.ConnectAsync(target, limit.Token);
         }
         catch (Exception e) when (IsGone(e) || e is OperationCanceledException)
         {
@@ -128,7 +128,7 @@ internal sealed partial class LinkConnection(
             {
                 var receive = source.ReceiveAsync(buffer, SocketFlags.None);
                 turns = receive.IsCompleted ? turns + 1 : 0;
-                count = await receive.ConfigureAwait(false);
+                count = await receive;
             }
             catch (Exception e) when (IsGone(e))
             {
@@ -137,7 +137,7 @@ internal sealed partial class LinkConnection(
 
             if (!board.Current.Of(flow.Pair).IsFree)
             {
-                count = await CarryAsync(flow, buffer, count).ConfigureAwait(false);
+                count = await CarryAsync(flow, buffer, count);
             }
 
             // The target may have exited. Probe its port before forwarding the close, so that an immediate reconnect is
@@ -147,7 +147,7 @@ internal sealed partial class LinkConnection(
                 targetClosed();
             }
 
-            if (count >= 0 && !await TrySendAsync(flow, sink, buffer[..count]).ConfigureAwait(false))
+            if (count >= 0 && !await TrySendAsync(flow, sink, buffer[..count]))
             {
                 count = SinkGone;
             }
@@ -160,7 +160,7 @@ internal sealed partial class LinkConnection(
             if (count < 0)
             {
                 // The reset travels from the disconnected side to the other, so that direction's rule applies to it.
-                await PassAsync(count == SourceGone ? flow : reverse, 0).ConfigureAwait(false);
+                await PassAsync(count == SourceGone ? flow : reverse, 0);
                 Abort();
                 return;
             }
@@ -193,7 +193,7 @@ internal sealed partial class LinkConnection(
 
             while (!bytes.IsEmpty)
             {
-                var sent = await sink.SendAsync(bytes, SocketFlags.None).ConfigureAwait(false);
+                var sent = await sink.SendAsync(bytes, SocketFlags.None);
                 flow.Totals.Add(sent);
                 bytes = bytes[sent..];
             }
@@ -212,7 +212,7 @@ internal sealed partial class LinkConnection(
         for (var rules = board.Current; rules.Of(flow.Pair).Stalls; rules = board.Current)
         {
             flow.Hold(bytesInHand);
-            await rules.Superseded.WaitAsync(_end.Token).ConfigureAwait(false);
+            await rules.Superseded.WaitAsync(_end.Token);
         }
 
         flow.Release();

@@ -72,8 +72,7 @@ internal sealed class ProxyServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _mirrors?.Dispose();
-        await Task.WhenAll(_listeners.Values.Distinct().Select(listener => listener.DisposeAsync().AsTask()))
-            .ConfigureAwait(false);
+        await Task.WhenAll(_listeners.Values.Distinct().Select(listener => listener.DisposeAsync().AsTask()));
     }
 
     /// <summary>Routes a connection on a shared address to the link of the party that opened it.</summary>
@@ -85,6 +84,6 @@ internal sealed class ProxyServer : IAsyncDisposable
         var party = (_parties is { Count: > 0 } ? _parties.GetValueOrDefault(from.Address)
             : Dialler.PartyOf(from, door.Listen, [door.To, .. links.Select(link => link.Spec.From)])) ?? Client;
         var link = Array.Find(links, l => l.Spec.From == party) ?? Array.Find(links, l => l.Spec.From == Others);
-        await (link?.CarryAsync(client, stop) ?? Task.CompletedTask).ConfigureAwait(false);
+        await (link?.CarryAsync(client, stop) ?? Task.CompletedTask);
     }
 }

@@ -49,21 +49,21 @@ internal static class ClusterCommands
         .With([ClusterUp.Data, ClusterTarget.State]).Does(context, async (spec, parse, cancel) =>
         {
             var path = ClusterTarget.StatePath(spec);
-            using var alone = await StateLock.AcquireAsync(path, cancel).ConfigureAwait(false);
+            using var alone = await StateLock.AcquireAsync(path, cancel);
             await using var cluster = await ClusterUp.StartAsync(
-                path, spec, context.ForRuns(parse), context.Out.WriteLine, cancel).ConfigureAwait(false);
+                path, spec, context.ForRuns(parse), context.Out.WriteLine, cancel);
             var (state, all) = (cluster.State, false);
             using (var line = new ProgressLine(context))
             {
                 line.Show("waiting for all nodes to catch up");
-                all = await cluster.AllCaughtUpAsync(cancel).ConfigureAwait(false);
+                all = await cluster.AllCaughtUpAsync(cancel);
             }
 
             context.Out.WriteLine(cluster.Host.Start == StartMode.New
                 ? $"{state.Shape} is up, durability {state.Durability}"
                 : $"{state.Shape} from {state.StartedUtc} resumed with its data, durability {state.Durability}, in "
                     + state.DirectoryPath);
-            await WriteTableAsync(context, cluster, cancel).ConfigureAwait(false);
+            await WriteTableAsync(context, cluster, cancel);
             if (state.Certificates is { } certificates)
             {
                 context.Out.WriteLine(
@@ -82,11 +82,10 @@ internal static class ClusterCommands
         {
             var path = ClusterTarget.StatePath(spec);
             var state = PersistentHost.Read(path);
-            await using var cluster = await PersistentCluster.OpenAsync(new PersistentHost(path, state), cancel)
-                .ConfigureAwait(false);
+            await using var cluster = await PersistentCluster.OpenAsync(new PersistentHost(path, state), cancel);
             context.Out.WriteLine(
                 $"{state.Strategy}, durability {state.Durability}, started {state.StartedUtc}, logs in {state.LogDirectory}");
-            await WriteTableAsync(context, cluster, cancel).ConfigureAwait(false);
+            await WriteTableAsync(context, cluster, cancel);
             return state.IsUp ? ExitCodes.Ok : context.Say(ClusterTarget.NoNodeRuns(state));
         });
 
@@ -98,8 +97,7 @@ internal static class ClusterCommands
             "down", "Stops the cluster and removes its data.", "harness cluster down", "harness cluster down --keep")
             .With([keep, ClusterTarget.State]).Does(context, async (spec, _, cancel) =>
             {
-                await using var host = await PersistentHost.LockAsync(ClusterTarget.StatePath(spec), cancel)
-                    .ConfigureAwait(false);
+                await using var host = await PersistentHost.LockAsync(ClusterTarget.StatePath(spec), cancel);
                 var state = host.State;
                 if (!state.IsUp)
                 {
@@ -110,7 +108,7 @@ internal static class ClusterCommands
                     ? throw new NodeControlException(
                         "cannot keep data with --durability memory, so the cluster was not stopped; omit --keep, and start "
                         + "with --durability os next time")
-                    : await host.DownAsync(spec.Get(keep), cancel).ConfigureAwait(false);
+                    : await host.DownAsync(spec.Get(keep), cancel);
                 return context.Say($"{ended} of {state.Members.Count} nodes stopped, " + (spec.Get(keep)
                     ? $"data kept in {state.DirectoryPath}; to resume: harness cluster up" : "data removed"));
             });
@@ -147,13 +145,13 @@ internal static class ClusterCommands
 
                 UsageException.ThrowIf(
                     !spec.Get(yes), "cluster reset discards all data in the cluster; add --yes to confirm");
-                return context.Say(await ClusterReset.RunAsync(addresses, certificates, cancel).ConfigureAwait(false));
+                return context.Say(await ClusterReset.RunAsync(addresses, certificates, cancel));
             });
     }
 
     private static async Task WriteTableAsync(CliContext context, PersistentCluster cluster, CancellationToken cancel)
     {
-        var (state, (_, statuses)) = (cluster.State, await cluster.LookAsync(cancel).ConfigureAwait(false));
+        var (state, (_, statuses)) = (cluster.State, await cluster.LookAsync(cancel));
         var table = new ScreenTable(
             "node", "address", "pid", "state", "role", "leader", "term", "commit", "applied", "lag", "keys", "bytes",
             "caught up", "standing", "slots ready", "bytes rebuilt", "bytes fetched", "rebuild");
@@ -178,7 +176,7 @@ internal static class ClusterCommands
         table.Write(context.Out, context.Width);
         var answering = state.Members.Where((_, i) => statuses[i] is not null).Select(m => m.Address);
         if (await WireCheck.MismatchAsync(state.System, answering, state.Certificates, any: true, cancel)
-            .ConfigureAwait(false) is { } mismatch)
+             is { } mismatch)
         {
             context.Out.WriteLine(mismatch);
         }

@@ -67,8 +67,7 @@ internal static class CompareCommand
             {
                 return await context.MakeAsync(
                     options.Run, () => DryRun.ShowAsync(options, context, cancel),
-                    view => context.Compare(options, view, cancel), makesRuns ? spec.PlacesLine : null)
-                    .ConfigureAwait(false);
+                    view => context.Compare(options, view, cancel), makesRuns ? spec.PlacesLine : null);
             }
             catch (ResultsException) when (finished.NotFound is { } where)
             {

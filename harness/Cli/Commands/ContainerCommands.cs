@@ -27,14 +27,12 @@ internal static class ContainerCommands
             {
                 if (kube.IsChosen(parse))
                 {
-                    return await KubeChecks.PruneAsync(context, kube.Read(parse), parse.GetValue(all), cancel)
-                        .ConfigureAwait(false);
+                    return await KubeChecks.PruneAsync(context, kube.Read(parse), parse.GetValue(all), cancel);
                 }
 
-                using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
-                var faults = await UndoLog.PruneAsync(engine, parse.GetValue(all), context.Out.WriteLine)
-                    .ConfigureAwait(false);
-                var removed = await Removal.LeftoversAsync(engine, parse.GetValue(all)).ConfigureAwait(false);
+                using var engine = await Engine.ConnectAsync(cancel);
+                var faults = await UndoLog.PruneAsync(engine, parse.GetValue(all), context.Out.WriteLine);
+                var removed = await Removal.LeftoversAsync(engine, parse.GetValue(all));
                 var nothing = faults == default ? "nothing was left behind" : "nothing else was left behind";
                 var text = removed is { Clusters: 0 } ? nothing : string.Create(
                     CultureInfo.InvariantCulture,
@@ -42,7 +40,7 @@ internal static class ContainerCommands
                 context.Out.WriteLine(text);
                 if (parse.GetValue(images))
                 {
-                    var count = await Removal.ImagesAsync(engine).ConfigureAwait(false);
+                    var count = await Removal.ImagesAsync(engine);
                     context.Out.WriteLine(
                         string.Create(CultureInfo.InvariantCulture, $"removed {count} images"));
                 }
@@ -82,11 +80,11 @@ internal static class ContainerCommands
     {
         var path = (program ?? context.NodeProgram) is { } given
             ? Path.GetFullPath(given, context.DirectoryPath) : null;
-        using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
+        using var engine = await Engine.ConnectAsync(cancel);
         try
         {
-            var image = await NodeImage.EnsureAsync(engine, filesWith(path), repository, cancel).ConfigureAwait(false);
-            await (tag is null ? Task.CompletedTask : image.TagAsync(engine, tag)).ConfigureAwait(false);
+            var image = await NodeImage.EnsureAsync(engine, filesWith(path), repository, cancel);
+            await (tag is null ? Task.CompletedTask : image.TagAsync(engine, tag));
             var how = image.LoadedIn is { } took
                 ? string.Create(CultureInfo.InvariantCulture, $"built and loaded in {took.TotalSeconds:F1} s")
                 : "already exists";

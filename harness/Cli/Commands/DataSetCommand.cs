@@ -67,14 +67,12 @@ internal static class DataSetCommand
         if (run.Spec.Get(Prefix) is { } prefix)
         {
             UsageException.ThrowIf(!run.Spec.Get(Remove), "--prefix applies only to --remove", Prefix);
-            return context.Say(
-                await DataSetRemover.RemoveByPrefixAsync(run, workload, prefix, view, cancel).ConfigureAwait(false));
+            return context.Say(await DataSetRemover.RemoveByPrefixAsync(run, workload, prefix, view, cancel));
         }
 
         if (run.Spec.Get(Remove))
         {
-            return context.Say(
-                await DataSetRemover.RemoveAsync(run, view, run.Spec.Get(Force), cancel).ConfigureAwait(false));
+            return context.Say(await DataSetRemover.RemoveAsync(run, view, run.Spec.Get(Force), cancel));
         }
 
         // All records are loaded, so no warning may say that some will be missing.
@@ -89,7 +87,7 @@ internal static class DataSetCommand
             view.Note(note);
         }
 
-        var set = await DataSetLoader.LoadAsync(run, view, cancel).ConfigureAwait(false);
+        var set = await DataSetLoader.LoadAsync(run, view, cancel);
         return context.Say($"data set '{run.DataSet}': {set.LoadText}");
     }
 }

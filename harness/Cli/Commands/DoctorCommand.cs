@@ -47,7 +47,7 @@ internal static class DoctorCommand
             spec = Runs.Planning.ConnectionResolver.Resolve(spec, context.DirectoryPath);
             if (spec.Has(Flags.Strategy))
             {
-                return await StoreDoctor.TryAsync(spec, context.ForRuns(parse), context, cancel).ConfigureAwait(false);
+                return await StoreDoctor.TryAsync(spec, context.ForRuns(parse), context, cancel);
             }
 
             UsageException.ThrowIf(
@@ -56,7 +56,7 @@ internal static class DoctorCommand
             Diagnosis[] findings = spec.Get(Flags.Cluster) == ClusterKind.Kubernetes ?
             [
                 Writable(root),
-                .. (await KubeChecks.FindAsync(RunOptions.Unchecked(spec).Kube, cancel).ConfigureAwait(false))
+                .. (await KubeChecks.FindAsync(RunOptions.Unchecked(spec).Kube, cancel))
                     .Select(found => new Diagnosis(
                         found.IsOk ? Severity.Ok : found.IsFatal ? Severity.Fail : Severity.Warn, found.Text)),
             ]
@@ -70,8 +70,8 @@ internal static class DoctorCommand
                 BindPorts(),
                 Writable(root),
                 .. Features(context.Os),
-                await NodeStartsAsync(cancel).ConfigureAwait(false),
-                await DockerAsync(cancel).ConfigureAwait(false),
+                await NodeStartsAsync(cancel),
+                await DockerAsync(cancel),
             ];
             foreach (var finding in findings)
             {
@@ -150,7 +150,7 @@ internal static class DoctorCommand
     {
         try
         {
-            var took = await StartNodeAsync(options => new ProcessHost(options), cancel).ConfigureAwait(false);
+            var took = await StartNodeAsync(options => new ProcessHost(options), cancel);
             return new(Severity.Ok, Invariant($"the node program started and responded in {took.TotalMilliseconds:F0} ms"));
         }
         catch (ClusterStartException e)
@@ -175,7 +175,7 @@ internal static class DoctorCommand
                 Seed = 1,
             };
             var begun = System.Diagnostics.Stopwatch.GetTimestamp();
-            await using var cluster = await Cluster.StartAsync(options, host, cancel).ConfigureAwait(false);
+            await using var cluster = await Cluster.StartAsync(options, host, cancel);
             return System.Diagnostics.Stopwatch.GetElapsedTime(begun);
         }
         finally
@@ -188,8 +188,8 @@ internal static class DoctorCommand
     {
         try
         {
-            using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
-            var orphans = await Removal.OrphansAsync(engine, cancel).ConfigureAwait(false);
+            using var engine = await Engine.ConnectAsync(cancel);
+            var orphans = await Removal.OrphansAsync(engine, cancel);
             if (orphans.Count > 0)
             {
                 return new(Severity.Warn, Invariant(
@@ -202,7 +202,7 @@ internal static class DoctorCommand
                     + "test one with: harness doctor --system raft --cluster docker --node-image IMAGE");
             }
 
-            _ = await StartNodeAsync(options => new DockerHost(options), cancel).ConfigureAwait(false);
+            _ = await StartNodeAsync(options => new DockerHost(options), cancel);
             return new(Severity.Ok, $"{engine.Name}: a node started and responded in a container (--cluster docker)");
         }
         catch (ClusterStartException e)

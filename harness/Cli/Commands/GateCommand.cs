@@ -81,5 +81,5 @@ internal static class GateCommand
             GateFiles.Harness, GateFiles.Comment, GateFiles.Force,
         ])
         .Does(context, async (spec, _, cancel) => context.Say(
-            await GateFiles.WriteAsync(spec, context.DirectoryPath, cancel).ConfigureAwait(false)));
+            await GateFiles.WriteAsync(spec, context.DirectoryPath, cancel)));
 }

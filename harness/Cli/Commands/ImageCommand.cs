@@ -28,7 +28,7 @@ internal static class ImageCommand
 
                 var exitCode = await ContainerCommands.MakeAsync(
                     context, parse.GetValue(program), HarnessFiles.Of, name, ContainerLayout.HarnessImage,
-                    cancel).ConfigureAwait(false);
+                    cancel);
                 context.Out.WriteLine($"docker run --rm -v \"$PWD:/results\" {name} run --kill 2");
                 return exitCode;
             });

@@ -26,7 +26,7 @@ internal static class KeyCommands
             "harness get greeting --nodes 127.0.0.1:9000").With(key).With(raw);
         return Does(command, context, async (parse, client, timeout) =>
         {
-            var result = await client.GetAsync(Key(parse, key), timeout).ConfigureAwait(false);
+            var result = await client.GetAsync(Key(parse, key), timeout);
             if (result.Outcome == Outcome.Ok)
             {
                 WriteValue(context, result.Value.Span, parse.GetValue(raw));
@@ -57,7 +57,7 @@ internal static class KeyCommands
             var put = parse.GetValue(ifAbsent)
                 ? client.PutIfAbsentAsync(Key(parse, key), bytes, timeout)
                 : client.PutAsync(Key(parse, key), bytes, timeout);
-            return Done(context, "set", await put.ConfigureAwait(false));
+            return Done(context, "set", await put);
         });
     }
 
@@ -75,8 +75,7 @@ internal static class KeyCommands
         {
             var old = Encoding.UTF8.GetBytes(parse.GetRequiredValue(expected));
             var bytes = Value(parse.GetRequiredValue(value), null, context);
-            var result = await client.CompareAndSetAsync(Key(parse, key), old, bytes, timeout)
-                .ConfigureAwait(false);
+            var result = await client.CompareAndSetAsync(Key(parse, key), old, bytes, timeout);
             return Done(context, "cas", result);
         });
     }
@@ -87,7 +86,7 @@ internal static class KeyCommands
         var command = new CliCommand("delete", "Removes one key.", "harness delete greeting").With(key);
         return Does(command, context, async (parse, client, timeout) =>
         {
-            var result = await client.DeleteAsync(Key(parse, key), timeout).ConfigureAwait(false);
+            var result = await client.DeleteAsync(Key(parse, key), timeout);
             return Done(context, "delete", result);
         });
     }
@@ -107,8 +106,7 @@ internal static class KeyCommands
         return Does(command, context, async (parse, client, timeout) =>
         {
             var first = Encoding.UTF8.GetBytes(parse.GetValue(start) ?? "");
-            var result = await client.ScanAsync(first, parse.GetValue(limit) ?? 10, timeout)
-                .ConfigureAwait(false);
+            var result = await client.ScanAsync(first, parse.GetValue(limit) ?? 10, timeout);
             if (result.Outcome != Outcome.Ok)
             {
                 return Explain(context, "scan", result);
@@ -145,9 +143,9 @@ internal static class KeyCommands
         CliCommand command, CliContext context, Func<ParseResult, IKvClient, TimeSpan, Task<int>> act) =>
         command.With(ClusterTarget.All).Does(context, async (spec, parse, cancel) =>
         {
-            await using var client = await ClusterTarget.ConnectAsync(spec, cancel).ConfigureAwait(false);
+            await using var client = await ClusterTarget.ConnectAsync(spec, cancel);
             var timeout = TimeSpan.FromTicks(Math.Max(1, spec.Get(ClusterTarget.Timeout) / 100));
-            return await act(parse, client, timeout).WaitAsync(cancel).ConfigureAwait(false);
+            return await act(parse, client, timeout).WaitAsync(cancel);
         });
 
     private static Argument<string> KeyArgument() =>

@@ -17,7 +17,7 @@ internal static class StoreDoctor
         var run = RunResolver.ResolveCluster(spec, where);
         RunRules.CheckPlace(run);
         var trial = new StoreTrial(run, found => Show(found, context.Out), cancel);
-        if (!await trial.RunAsync().ConfigureAwait(false))
+        if (!await trial.RunAsync())
         {
             return ExitCodes.Missed;
         }

@@ -27,7 +27,7 @@ internal static class SystemsCommand
                 table.Add(
                     name, system.Kind, PromiseText.Of(system.Facts.Promises),
                     string.Join(", ", system.DurabilityLevels.Select(level => level.Word())),
-                    await StandingAsync(system, cancel).ConfigureAwait(false));
+                    await StandingAsync(system, cancel));
             }
 
             table.Write(context.Out, context.Width);
@@ -78,7 +78,7 @@ internal static class SystemsCommand
             return "no: " + OfficialImages.Offer(system, missing);
         }
 
-        var version = await system.VersionAsync(cancel).ConfigureAwait(false);
+        var version = await system.VersionAsync(cancel);
         return string.IsNullOrEmpty(version) ? "yes" : version;
     }
 }

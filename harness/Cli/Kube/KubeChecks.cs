@@ -16,8 +16,8 @@ internal static class KubeChecks
     public static async Task<int> PruneAsync(
         CliContext context, KubePlace place, bool all, CancellationToken cancel)
     {
-        using var api = await KubeApi.ConnectAsync(place, cancel).ConfigureAwait(false);
-        var removed = await KubeRemoval.LeftoversAsync(api, all).ConfigureAwait(false);
+        using var api = await KubeApi.ConnectAsync(place, cancel);
+        var removed = await KubeRemoval.LeftoversAsync(api, all);
         var left = KubeOwners.OfUser.WhyLeft(removed.Left);
         if (removed.Clusters > 0)
         {
@@ -39,14 +39,14 @@ internal static class KubeChecks
     {
         try
         {
-            using var api = await KubeApi.ConnectAsync(place, cancel).ConfigureAwait(false);
-            var missing = await KubeRights.MissingAsync(api).ConfigureAwait(false);
+            using var api = await KubeApi.ConnectAsync(place, cancel);
+            var missing = await KubeRights.MissingAsync(api);
             if (missing.Count > 0)
             {
                 return [new Found(true, api.Name), new Found(false, KubeRights.Refusal(api, missing))];
             }
 
-            var orphans = await KubeRemoval.OrphansAsync(api).ConfigureAwait(false);
+            var orphans = await KubeRemoval.OrphansAsync(api);
             return
             [
                 new Found(true, api.Name),

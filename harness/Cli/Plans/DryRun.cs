@@ -22,10 +22,10 @@ internal static class DryRun
     public static async Task<int> ShowAsync(RunOptions options, CliContext context, CancellationToken cancel)
     {
         ResultsRoot.RequireReachable(options.ResultsRoot);
-        var run = await PreparedRun.OfAsync(options, cancel).ConfigureAwait(false);
+        var run = await PreparedRun.OfAsync(options, cancel);
         Write(context, [.. PlanText.Of(run), ("directory", PlanText.DirectoryOf(run)),
             ("takes", PlanText.Time(PlanText.SecondsOf(run)))]);
-        return await JudgeAsync(run, context, cancel).ConfigureAwait(false);
+        return await JudgeAsync(run, context, cancel);
     }
 
     /// <summary>Prints a gate's plan: the run of a main round, and the duration of each kind of round.</summary>
@@ -33,7 +33,7 @@ internal static class DryRun
     {
         ResultsRoot.RequireReachable(options.Run.ResultsRoot);
         var plan = options.RoundsOf(options.Run, options.Run);
-        var main = await PreparedRun.OfAsync(plan.Shape(options.Run, RoundKind.Main, 0), cancel).ConfigureAwait(false);
+        var main = await PreparedRun.OfAsync(plan.Shape(options.Run, RoundKind.Main, 0), cancel);
         Write(context,
         [
             .. PlanText.Of(main),
@@ -41,7 +41,7 @@ internal static class DryRun
             ("directory", Path.Combine(options.Run.ResultsRoot, "gate-TIME")),
             ("takes", $"until the result is conclusive, or --budget {DurationText.Format(options.BudgetNanos)} is spent"),
         ]);
-        return await JudgeAsync(main, context, cancel).ConfigureAwait(false);
+        return await JudgeAsync(main, context, cancel);
 
         static string Round(RunOptions run) => $"{JsonNamingPolicy.SnakeCaseLower.ConvertName(run.Round.ToString())}: "
             + (run.Precondition > 0 ? $"up to {Units.Count(run.Precondition, "operation")} at full speed, then " : "")
@@ -56,15 +56,14 @@ internal static class DryRun
         ResultsRoot.RequireReachable(options.ResultsRoot);
         var directory = Path.Combine(options.ResultsRoot, "find-rate-TIME");
         var run = await PreparedRun.OfAsync(
-            SearchedRun.At(options, options.RatePerSecond ?? 0, 0, Path.Combine(directory, "runs")), cancel)
-            .ConfigureAwait(false);
+            SearchedRun.At(options, options.RatePerSecond ?? 0, 0, Path.Combine(directory, "runs")), cancel);
         Write(context, [.. PlanText.Of(run),
             ("runs", FormattableString.Invariant(
                 $"about {SearchedRun.TypicalCount}; this is the first, the others differ in rate and seed")),
             .. SeriesRecords.Plan([options]).Select(line => ("runs", line)),
             ("directory", directory),
             ("takes", PlanText.Time(SearchedRun.TypicalCount * PlanText.SecondsOf(run)))]);
-        return await JudgeAsync(run, context, cancel).ConfigureAwait(false);
+        return await JudgeAsync(run, context, cancel);
     }
 
     /// <summary>Prints the first runs of a hunt.</summary>
@@ -74,11 +73,11 @@ internal static class DryRun
         ResultsRoot.RequireReachable(options.Run.ResultsRoot);
         var order = new HuntOrder(options.Scope, options.Run.Seed);
         var trials = Enumerable.Range(0, shown).Select(_ => order.Next(new StoreKnowledge())).ToList();
-        var first = await PreparedRun.OfAsync(options.RunOf(trials[0]), cancel).ConfigureAwait(false);
+        var first = await PreparedRun.OfAsync(options.RunOf(trials[0]), cancel);
         Write(context, [.. trials.Select(trial => ("runs", trial.ToString())), ("runs", "and so on; the plan adapts to the results of the trial and of earlier runs"),
             .. HuntReport.NotGiven(options.Refused).Select(line => ("skipped", line)),
             ("directory", Path.Combine(options.Run.ResultsRoot, "hunt-TIME"))]);
-        return await JudgeAsync(first, context, cancel).ConfigureAwait(false);
+        return await JudgeAsync(first, context, cancel);
     }
 
     /// <summary>Prints a comparison's plan, including the runs it would perform.</summary>
@@ -107,7 +106,7 @@ internal static class DryRun
         var runs = new List<PreparedRun>();
         foreach (var run in FirstRuns(options))
         {
-            runs.Add(await PreparedRun.OfAsync(run, cancel).ConfigureAwait(false));
+            runs.Add(await PreparedRun.OfAsync(run, cancel));
         }
 
         foreach (var run in runs)
@@ -134,7 +133,7 @@ internal static class DryRun
 
         foreach (var run in runs)
         {
-            var exitCode = await JudgeAsync(run, context, cancel).ConfigureAwait(false);
+            var exitCode = await JudgeAsync(run, context, cancel);
             if (exitCode != ExitCodes.Ok)
             {
                 return exitCode;
@@ -154,7 +153,7 @@ internal static class DryRun
     {
         try
         {
-            await run.CheckAsync(cancel).ConfigureAwait(false);
+            await run.CheckAsync(cancel);
             return ExitCodes.Ok;
         }
         catch (ClusterStartException e)

@@ -102,8 +102,8 @@ internal sealed class LiveView : IRunView
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await _drawing.ConfigureAwait(false);
+        await _stop.CancelAsync();
+        await _drawing;
         _stop.Dispose();
     }
 
@@ -192,14 +192,14 @@ internal sealed class LiveView : IRunView
                 live.UpdateTarget(Picture());
                 try
                 {
-                    await Task.Delay(Refresh, _stop.Token).ConfigureAwait(false);
+                    await Task.Delay(Refresh, _stop.Token);
                 }
                 catch (OperationCanceledException)
                 {
                     return;
                 }
             }
-        }).ConfigureAwait(false);
+        });
     }
 
     private void Event(string markup)

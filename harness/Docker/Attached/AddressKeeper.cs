@@ -26,12 +26,12 @@ internal sealed class AddressKeeper(Engine engine, Toolbox toolbox)
     {
         var api = engine.Client.Containers;
         List<string> placeholders = [];
-        await _turn.WaitAsync().ConfigureAwait(false);
+        await _turn.WaitAsync();
         try
         {
             // A container at another address is better than one that stays down. The run warns of the change.
             await OccupyAsync(addresses, placeholders).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await Engine.CallAsync(c => api.StartContainerAsync(container, new(), c)).ConfigureAwait(false);
+            await Engine.CallAsync(c => api.StartContainerAsync(container, new(), c));
         }
         finally
         {
@@ -54,18 +54,17 @@ internal sealed class AddressKeeper(Engine engine, Toolbox toolbox)
                 continue;
             }
 
-            var free = await FreeBelowAsync(network, NumberOf(address)).ConfigureAwait(false);
+            var free = await FreeBelowAsync(network, NumberOf(address));
             for (var i = 0; free <= MaxPlaceholders && i < free; i++)
             {
-                placeholders.Add(await toolbox.StartInAsync(network).ConfigureAwait(false));
+                placeholders.Add(await toolbox.StartInAsync(network));
             }
         }
     }
 
     private async Task<long> FreeBelowAsync(string id, long address)
     {
-        var network = await Engine.CallAsync(c => engine.Client.Networks.InspectNetworkAsync(id, c))
-            .ConfigureAwait(false);
+        var network = await Engine.CallAsync(c => engine.Client.Networks.InspectNetworkAsync(id, c));
         var subnet = network.IPAM.Config.First(each => each.Subnet.Contains('.', StringComparison.Ordinal)).Subnet;
 
         // The subnet's first two addresses are its own and the gateway's.

@@ -23,7 +23,7 @@ internal sealed class AttachedFaults(
         try
         {
             // Undoing the fault would otherwise start or resume a container that the user has stopped.
-            var target = index == FaultTarget.NoNode ? null : await nodes[index].RefreshAsync().ConfigureAwait(false);
+            var target = index == FaultTarget.NoNode ? null : await nodes[index].RefreshAsync();
             if (target is { IsRunning: false } or { State.Paused: true })
             {
                 throw new NodeControlException($"{target.Name} is not running");
@@ -31,16 +31,16 @@ internal sealed class AttachedFaults(
 
             if (fault.Kind == FaultKinds.Partition)
             {
-                return await PartitionAsync(fault, index).ConfigureAwait(false);
+                return await PartitionAsync(fault, index);
             }
 
             if (fault.Kind == FaultKinds.Pause)
             {
-                return await PauseAsync(fault, nodes[index], cancel).ConfigureAwait(false);
+                return await PauseAsync(fault, nodes[index], cancel);
             }
 
-            return fault.Kind.EndsNode ? await EndAsync(fault, nodes[index], cancel).ConfigureAwait(false)
-                : await ThrottleAsync(fault, nodes[index], cancel).ConfigureAwait(false);
+            return fault.Kind.EndsNode ? await EndAsync(fault, nodes[index], cancel)
+                : await ThrottleAsync(fault, nodes[index], cancel);
         }
         catch (NodeControlException)
         {
@@ -57,37 +57,37 @@ internal sealed class AttachedFaults(
 
     public Task<FaultEvidence> HealAsync(PlannedFault fault) => _heals[fault.Id]();
 
-    public async ValueTask DisposeAsync() => await _log.UndoAllAsync(_faultOf.Keys, options.Warn).ConfigureAwait(false);
+    public async ValueTask DisposeAsync() => await _log.UndoAllAsync(_faultOf.Keys, options.Warn);
 
     /// <summary>Kills or stops a container. Docker then suspends its restart policy until the next start.</summary>
     private async Task<FaultEvidence> EndAsync(PlannedFault fault, AttachedNode node, CancellationToken cancel)
     {
         var running = node.Running;
         var isOrderly = fault.Kind != FaultKinds.Kill;
-        await RecordAsync(fault, node.Container, UndoStep.Start).ConfigureAwait(false);
+        await RecordAsync(fault, node.Container, UndoStep.Start);
         _heals[fault.Id] = () => StartAsync(fault, node);
         node.IsHeldDown = true;
         var begun = Stopwatch.GetTimestamp();
-        await running.SignalAsync(isOrderly, cancel).ConfigureAwait(false);
+        await running.SignalAsync(isOrderly, cancel);
         var grace = node.Container.Details.Config?.StopTimeout is { Ticks: >= 0 } own ? own : GracePeriod;
-        if (isOrderly && !await TimeProvider.System.EndsWithinAsync(grace, running.Exit, cancel).ConfigureAwait(false))
+        if (isOrderly && !await TimeProvider.System.EndsWithinAsync(grace, running.Exit, cancel))
         {
-            await running.SignalAsync(orderly: false, cancel).ConfigureAwait(false);
+            await running.SignalAsync(orderly: false, cancel);
         }
 
         var exit = await TimeProvider.System.WithinAsync(ExitTimeout, running.Exit.WaitAsync, cancel)
-            .ConfigureAwait(false) ?? throw new NodeControlException($"{node.First.Name} did not stay down");
+             ?? throw new NodeControlException($"{node.First.Name} did not stay down");
         var took = Stopwatch.GetElapsedTime(begun);
-        await node.RefreshAsync().ConfigureAwait(false);
+        await node.RefreshAsync();
         return Invariant($"{node.First.Name} ended with {exit} after {took.TotalMilliseconds:F0} ms");
     }
 
     private async Task<FaultEvidence> StartAsync(PlannedFault fault, AttachedNode node)
     {
-        var before = await node.RefreshAsync().ConfigureAwait(false);
+        var before = await node.RefreshAsync();
         var endedEarly = before.IsRunning && node.IsHeldDown && !fault.Kind.EndsAtOnce;
-        await UndoAsync(fault).ConfigureAwait(false);
-        await node.RefreshAsync().ConfigureAwait(false);
+        await UndoAsync(fault);
+        await node.RefreshAsync();
         node.IsHeldDown = false;
         if (endedEarly)
         {
@@ -99,17 +99,17 @@ internal sealed class AttachedFaults(
 
     private async Task<FaultEvidence> PauseAsync(PlannedFault fault, AttachedNode node, CancellationToken cancel)
     {
-        await RecordAsync(fault, node.Container, UndoStep.Unpause).ConfigureAwait(false);
+        await RecordAsync(fault, node.Container, UndoStep.Unpause);
         _heals[fault.Id] = async () =>
         {
-            var before = await node.RefreshAsync().ConfigureAwait(false);
-            await UndoAsync(fault).ConfigureAwait(false);
-            await node.RefreshAsync().ConfigureAwait(false);
+            var before = await node.RefreshAsync();
+            await UndoAsync(fault);
+            await node.RefreshAsync();
             return before.State.Paused ? (FaultEvidence)"container state running"
                 : new Refuted($"another program resumed {before.Name} before the fault was over");
         };
-        var evidence = await node.Running.PauseAsync(cancel).ConfigureAwait(false);
-        await node.RefreshAsync().ConfigureAwait(false);
+        var evidence = await node.Running.PauseAsync(cancel);
+        await node.RefreshAsync();
         return evidence;
     }
 
@@ -136,15 +136,14 @@ internal sealed class AttachedFaults(
 
         var running = node.Running;
         var before = running.ThrottledPeriods() ?? 0;
-        await RecordAsync(fault, node.Container, step, former).ConfigureAwait(false);
+        await RecordAsync(fault, node.Container, step, former);
         _heals[fault.Id] = async () =>
         {
-            await UndoAsync(fault).ConfigureAwait(false);
+            await UndoAsync(fault);
             return Invariant($"former limit restored; throttled in {running.ThrottledPeriods() - before} periods");
         };
-        await _log.ApplyAsync(node.Container, step, limit).ConfigureAwait(false);
-        return await ContainerFaults.AwaitThrottlingAsync(running, node.First.Name, fault, cpus, before, cancel)
-            .ConfigureAwait(false);
+        await _log.ApplyAsync(node.Container, step, limit);
+        return await ContainerFaults.AwaitThrottlingAsync(running, node.First.Name, fault, cpus, before, cancel);
     }
 
     /// <summary>
@@ -156,8 +155,8 @@ internal sealed class AttachedFaults(
         var target = index == FaultTarget.NoNode ? fault.Target : FaultTarget.Apart(index, nodes.Count);
         var away = index == FaultTarget.NoNode ? target.Away(nodes.Count) : [index];
         var inspecting = options.Containers!.Coordinators.Select(id => UserContainer.InspectAsync(engine, id));
-        var coordinators = await Task.WhenAll(inspecting).ConfigureAwait(false);
-        await Task.WhenAll(nodes.Select(node => node.RefreshAsync())).ConfigureAwait(false);
+        var coordinators = await Task.WhenAll(inspecting);
+        await Task.WhenAll(nodes.Select(node => node.RefreshAsync()));
         List<Task<Cut>> cutting = [];
         foreach (var (one, node) in nodes.Index())
         {
@@ -174,10 +173,10 @@ internal sealed class AttachedFaults(
             }
         }
 
-        var cuts = await Task.WhenAll(cutting).ConfigureAwait(false);
+        var cuts = await Task.WhenAll(cutting);
         _heals[fault.Id] = async () =>
         {
-            var dropped = (await Task.WhenAll(cuts.Select(ReconnectAsync)).ConfigureAwait(false)).Sum();
+            var dropped = (await Task.WhenAll(cuts.Select(ReconnectAsync))).Sum();
             return dropped > 0 ? (FaultEvidence)Invariant($"routes removed; the kernel had discarded {dropped} packets")
                 : new Refuted("no packet met the partition; the nodes were idle, or reach each other through other addresses");
         };
@@ -188,25 +187,25 @@ internal sealed class AttachedFaults(
     private async Task<Cut> CutAsync(PlannedFault fault, AttachedNode node, List<string> addresses)
     {
         var container = node.Container;
-        var entry = await RecordAsync(fault, container, UndoStep.RemoveRoutes, fault.Id).ConfigureAwait(false);
-        var unrouted = await Blackholes.AddAsync(toolbox, container, fault.Id, addresses).ConfigureAwait(false);
+        var entry = await RecordAsync(fault, container, UndoStep.RemoveRoutes, fault.Id);
+        var unrouted = await Blackholes.AddAsync(toolbox, container, fault.Id, addresses);
         return new Cut(node, container.State.Pid, entry, unrouted);
     }
 
     /// <summary>Returns the number of packets that the cut discarded.</summary>
     private async Task<long> ReconnectAsync(Cut cut)
     {
-        var container = await cut.Node.RefreshAsync().ConfigureAwait(false);
+        var container = await cut.Node.RefreshAsync();
         var unrouted = container.State.Pid != cut.Pid ? cut.UnroutedBefore
-            : await Blackholes.RemoveAsync(toolbox, container, cut.Entry.Value).ConfigureAwait(false);
-        await _log.ForgetAsync(cut.Entry).ConfigureAwait(false);
+            : await Blackholes.RemoveAsync(toolbox, container, cut.Entry.Value);
+        await _log.ForgetAsync(cut.Entry);
         _faultOf.TryRemove(cut.Entry, out _);
         return unrouted - cut.UnroutedBefore;
     }
 
     private async Task<UndoEntry> RecordAsync(PlannedFault fault, UserContainer target, UndoStep step, long value = 0)
     {
-        var entry = await _log.AddAsync(target, step, value).ConfigureAwait(false);
+        var entry = await _log.AddAsync(target, step, value);
         _faultOf[entry] = fault.Id;
         return entry;
     }
@@ -215,7 +214,7 @@ internal sealed class AttachedFaults(
     {
         foreach (var (entry, _) in _faultOf.Where(each => each.Value == fault.Id))
         {
-            await _log.UndoAsync(entry).ConfigureAwait(false);
+            await _log.UndoAsync(entry);
             _faultOf.TryRemove(entry, out _);
         }
     }

@@ -27,7 +27,7 @@ internal sealed class AttachedNode(Engine engine, UserContainer first)
     public async Task<UserContainer> RefreshAsync()
     {
         var wasHeld = IsHeldDown;
-        var now = await UserContainer.InspectAsync(engine, First.Id).ConfigureAwait(false);
+        var now = await UserContainer.InspectAsync(engine, First.Id);
         lock (_lock)
         {
             HasExitedUnasked |= !wasHeld && !IsHeldDown && now.State.Pid != _pid;

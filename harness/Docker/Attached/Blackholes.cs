@@ -18,16 +18,16 @@ internal static class Blackholes
         Toolbox toolbox, UserContainer container, long fault, IEnumerable<string> addresses)
     {
         var commands = addresses.Select(address => Route("add", address, fault)).Prepend(Counters);
-        return UnroutedIn(await toolbox.RunAsync(container, commands).ConfigureAwait(false));
+        return UnroutedIn(await toolbox.RunAsync(container, commands));
     }
 
     /// <summary>Deletes the routes that a fault still has. Returns the number of packets that had no route.</summary>
     public static async Task<long> RemoveAsync(Toolbox toolbox, UserContainer container, long fault)
     {
-        var tables = await toolbox.RunAsync(container, "ip -4 route", "ip -6 route").ConfigureAwait(false);
+        var tables = await toolbox.RunAsync(container, "ip -4 route", "ip -6 route");
         var commands = LinesOf(tables).Where(words => words is ["blackhole", ..] && words.Contains($"{FirstMetric + fault}"))
             .Select(words => Route("del", words[1], fault)).Distinct().Append(Counters);
-        return UnroutedIn(await toolbox.RunAsync(container, commands).ConfigureAwait(false));
+        return UnroutedIn(await toolbox.RunAsync(container, commands));
     }
 
     private static string Route(string verb, string address, long fault) =>

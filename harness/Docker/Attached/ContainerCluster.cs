@@ -65,15 +65,15 @@ internal sealed class ContainerCluster : ICluster
 
     public static async Task<ICluster> AttachAsync(ClusterOptions options, CancellationToken cancel)
     {
-        var cluster = new ContainerCluster(await Engine.ConnectAsync(cancel).ConfigureAwait(false), options);
+        var cluster = new ContainerCluster(await Engine.ConnectAsync(cancel), options);
         try
         {
-            await cluster.OpenAsync(cancel).ConfigureAwait(false);
+            await cluster.OpenAsync(cancel);
             return cluster;
         }
         catch
         {
-            await cluster.DisposeAsync().ConfigureAwait(false);
+            await cluster.DisposeAsync();
             throw;
         }
     }
@@ -84,7 +84,7 @@ internal sealed class ContainerCluster : ICluster
     public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var begun = Stopwatch.GetTimestamp();
-        var undone = await _faults.HealAsync(fault).ConfigureAwait(false);
+        var undone = await _faults.HealAsync(fault);
         if (!fault.Kind.EndsNode || undone.Refutation is not null)
         {
             return undone;
@@ -92,7 +92,7 @@ internal sealed class ContainerCluster : ICluster
 
         await PrepareForPartitionsAsync(_nodes[node]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var timeout = _options.System.StartTimeout;
-        while (await StatusAsync(node, cancel).ConfigureAwait(false) is not { IsCaughtUp: true })
+        while (await StatusAsync(node, cancel) is not { IsCaughtUp: true })
         {
             if (Stopwatch.GetElapsedTime(begun) > timeout)
             {
@@ -101,14 +101,14 @@ internal sealed class ContainerCluster : ICluster
                     Invariant($"{name} was started, but not ready within {timeout.TotalSeconds} s; see: docker logs {name}"));
             }
 
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
 
         return undone.Then(Invariant($"ready after {Stopwatch.GetElapsedTime(begun).TotalMilliseconds:F0} ms"));
     }
 
     public async Task<int?> LeaderAsync(CancellationToken cancel) => _claims.Observe(
-        await Task.WhenAll(Enumerable.Range(0, Count).Select(node => StatusAsync(node, cancel))).ConfigureAwait(false));
+        await Task.WhenAll(Enumerable.Range(0, Count).Select(node => StatusAsync(node, cancel))));
 
     public Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel) =>
         _nodes[node] is { IsDown: false, Container.State.Paused: false }
@@ -132,17 +132,17 @@ internal sealed class ContainerCluster : ICluster
         }
 
         // A running container is never reported as down, which would mean that its counters start again from zero.
-        await _probes!.SampleAsync(node, cancel).ConfigureAwait(false);
+        await _probes!.SampleAsync(node, cancel);
         var status = _probes.LastStatuses[node];
         return NodeStatus.Row(name, status is null ? "unknown" : "up", target.Running.Sample(), status);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _faults.DisposeAsync().ConfigureAwait(false);
-        await (_probes?.DisposeAsync() ?? default).ConfigureAwait(false);
-        await Task.WhenAll(_tunnels.Select(tunnel => tunnel.DisposeAsync().AsTask())).ConfigureAwait(false);
-        await _toolbox.DisposeAsync().ConfigureAwait(false);
+        await _faults.DisposeAsync();
+        await (_probes?.DisposeAsync() ?? default);
+        await Task.WhenAll(_tunnels.Select(tunnel => tunnel.DisposeAsync().AsTask()));
+        await _toolbox.DisposeAsync();
         _engine.Dispose();
     }
 
@@ -150,14 +150,14 @@ internal sealed class ContainerCluster : ICluster
     {
         foreach (var found in _options.Containers!.Nodes)
         {
-            var container = await UserContainer.InspectAsync(_engine, found.Id).ConfigureAwait(false);
+            var container = await UserContainer.InspectAsync(_engine, found.Id);
             var node = new AttachedNode(_engine, container);
             _nodes.Add(node);
             _tunnels.Add(new NodeTunnel(_engine, _toolbox, _options, found, () => node.Container));
         }
 
-        await Task.WhenAll(_tunnels.Select(tunnel => tunnel.PrepareAsync())).ConfigureAwait(false);
-        await Task.WhenAll(_nodes.Select(PrepareForPartitionsAsync)).ConfigureAwait(false);
+        await Task.WhenAll(_tunnels.Select(tunnel => tunnel.PrepareAsync()));
+        await Task.WhenAll(_nodes.Select(PrepareForPartitionsAsync));
         var system = (ExternalSystem)_options.System;
         if (_tunnels.Exists(tunnel => tunnel.UsesToolbox))
         {
@@ -171,7 +171,7 @@ internal sealed class ContainerCluster : ICluster
         while (_nodes.Exists(node => node.Running.Sample().CpuSeconds is null)
             && Stopwatch.GetElapsedTime(begun) < StatisticsTimeout)
         {
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
     }
 

@@ -17,15 +17,14 @@ internal static class HarmRules
         UsageException.ThrowIf(
             options.Faults.Contains(FaultKinds.Partition) && found.Nodes.Count + found.Coordinators.Count == 1,
             $"partition: {found.Nodes[0].Name} has no peer among the containers; use pause to cut it off from its clients");
-        var running = await Engine.CallAsync(c => engine.Client.Containers.ListContainersAsync(new(), c))
-            .ConfigureAwait(false);
+        var running = await Engine.CallAsync(c => engine.Client.Containers.ListContainersAsync(new(), c));
         foreach (var node in found.Nodes)
         {
-            var container = await UserContainer.InspectAsync(engine, node.Id).ConfigureAwait(false);
+            var container = await UserContainer.InspectAsync(engine, node.Id);
             var guest = running.FirstOrDefault(each => each.HostConfig?.NetworkMode?.Split(':') is ["container", var host]
                 && (host == node.Name || node.Id.StartsWith(host, StringComparison.Ordinal))
                 && each.Labels?.ContainsKey(Containers.ContainerLabels.Cluster) != true);
-            var inMemory = await MemoryMountsAsync(engine, container).ConfigureAwait(false);
+            var inMemory = await MemoryMountsAsync(engine, container);
             foreach (var kind in options.Faults)
             {
                 var why = WhyNot(kind, container, node, guest?.Names[0].TrimStart('/'), inMemory);
@@ -93,7 +92,7 @@ internal static class HarmRules
         foreach (var mount in container.Details.Mounts ?? [])
         {
             var volume = mount.Type != "volume" ? null
-                : await Engine.CallAsync(c => engine.Client.Volumes.InspectAsync(mount.Name!, c)).ConfigureAwait(false);
+                : await Engine.CallAsync(c => engine.Client.Volumes.InspectAsync(mount.Name!, c));
             if (mount.Type == "tmpfs" || volume?.Options?.Contains(new("type", "tmpfs")) == true)
             {
                 paths.Add(mount.Destination);

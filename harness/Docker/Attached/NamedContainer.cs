@@ -24,11 +24,10 @@ internal sealed partial record NamedContainer(
     /// <summary>Lists the containers in the order of their names.</summary>
     public static async Task<NamedContainer[]> ListAsync(Engine engine, ContainerChoice choice)
     {
-        var listed = await Engine.CallAsync(c => engine.Client.Containers.ListContainersAsync(new() { All = true }, c))
-            .ConfigureAwait(false);
+        var listed = await Engine.CallAsync(c => engine.Client.Containers.ListContainersAsync(new() { All = true }, c));
         var meant = listed.Where(each =>
             IsInProject(each) || choice.Names.Any(name => IsCalled(each, name.Split(':')[0])));
-        await UndoLog.RequireNoneAsync(engine, [.. meant.Select(each => each.ID)]).ConfigureAwait(false);
+        await UndoLog.RequireNoneAsync(engine, [.. meant.Select(each => each.ID)]);
         var running = listed.Where(each => each.State is "running" or "paused").ToList();
         var project = running.FindAll(IsInProject);
         if (choice.Project is not null && project.Count == 0)
@@ -53,8 +52,7 @@ internal sealed partial record NamedContainer(
             matches.ForEach(each => chosen[each.ID] = port);
         }
 
-        var all = await Task.WhenAll(project.Select(each => each.ID).Union(chosen.Keys).Select(ReadAsync))
-            .ConfigureAwait(false);
+        var all = await Task.WhenAll(project.Select(each => each.ID).Union(chosen.Keys).Select(ReadAsync));
         return [.. all.OfType<NamedContainer>().OrderBy(each => each.Container.Name, StringComparer.Ordinal)];
 
         bool IsInProject(ContainerListResponse container) =>
@@ -64,9 +62,8 @@ internal sealed partial record NamedContainer(
         {
             try
             {
-                var container = await UserContainer.InspectAsync(engine, id).ConfigureAwait(false);
-                var top = await Engine.CallAsync(c => engine.Client.Containers.ListProcessesAsync(id, new(), c))
-                    .ConfigureAwait(false);
+                var container = await UserContainer.InspectAsync(engine, id);
+                var top = await Engine.CallAsync(c => engine.Client.Containers.ListProcessesAsync(id, new(), c));
                 List<string> commands = [.. (top.Processes ?? []).Select(columns => columns[^1])];
                 return new NamedContainer(container, commands, chosen.ContainsKey(id), chosen.GetValueOrDefault(id));
             }

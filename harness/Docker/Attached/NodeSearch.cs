@@ -17,7 +17,7 @@ internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions 
 
     public async Task<FoundContainers> FindAsync(ContainerChoice choice, CancellationToken cancel)
     {
-        var all = await NamedContainer.ListAsync(engine, choice).ConfigureAwait(false);
+        var all = await NamedContainer.ListAsync(engine, choice);
         var areChosen = choice.Names.Count > 0;
         var servers = all.Where(each => (each.IsChosen || !areChosen) && MayBeNode(each)).ToList();
         UsageException.ThrowIf(servers.Count == 0,
@@ -26,10 +26,10 @@ internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions 
         Dictionary<string, ServerIdentity> entries = [];
         foreach (var address in options.AttachTo)
         {
-            entries[address] = await ServerIdentity.AskAsync(_system, address, cancel).ConfigureAwait(false);
+            entries[address] = await ServerIdentity.AskAsync(_system, address, cancel);
         }
 
-        var candidates = await Task.WhenAll(servers.Select(each => AskAsync(each, cancel))).ConfigureAwait(false);
+        var candidates = await Task.WhenAll(servers.Select(each => AskAsync(each, cancel)));
         var members = Membership.Of([.. candidates], entries, areChosen);
 
         // Separate servers that began as copies of one data directory may still share their group.
@@ -65,20 +65,19 @@ internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions 
     {
         var node = NodeOf(named);
         await using var tunnel = new NodeTunnel(engine, toolbox, options, node, () => named.Container);
-        await tunnel.PrepareAsync().ConfigureAwait(false);
+        await tunnel.PrepareAsync();
         var probe = _system.CreateProbe(NodePlace.Of([tunnel.Address]));
         using var connections = probe as IDisposable;
         var isReady = await TimeProvider.System
-            .WithinAsync(Timeout, token => probe.IsServingAsync(tunnel.Address, token), cancel).ConfigureAwait(false);
+            .WithinAsync(Timeout, token => probe.IsServingAsync(tunnel.Address, token), cancel);
         if (!isReady)
         {
             var failure = probe.FailureAt(tunnel.Address) ?? ProbeFailure.Late;
             return new Candidate(node, new ServerIdentity(null, null), Leads: false, failure.Why);
         }
 
-        var identity = await ServerIdentity.AskAsync(_system, tunnel.Address, cancel).ConfigureAwait(false);
-        var status = await NodeStatus.AskAsync(probe, tunnel.Address, Timeout, TimeProvider.System, cancel)
-            .ConfigureAwait(false);
+        var identity = await ServerIdentity.AskAsync(_system, tunnel.Address, cancel);
+        var status = await NodeStatus.AskAsync(probe, tunnel.Address, Timeout, TimeProvider.System, cancel);
         return new Candidate(node, identity, status is { IsLeader: true });
     }
 }

@@ -37,7 +37,7 @@ internal sealed class NodeTunnel(
 
         if (UsesToolbox)
         {
-            await toolbox.BesideAsync(current()).ConfigureAwait(false);
+            await toolbox.BesideAsync(current());
         }
 
         // Keep the name for which the client verifies certificates.
@@ -49,7 +49,7 @@ internal sealed class NodeTunnel(
 
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync().ConfigureAwait(false);
+        await _end.CancelAsync();
         await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _listener.Dispose();
         _end.Dispose();
@@ -81,7 +81,7 @@ internal sealed class NodeTunnel(
         {
             while (true)
             {
-                open.Add(ServeAsync(await _listener.AcceptTcpClientAsync(end).ConfigureAwait(false), end));
+                open.Add(ServeAsync(await _listener.AcceptTcpClientAsync(end), end));
 
                 // A connection that failed was closed, which is all that a probe needs to know.
                 open.RemoveAll(each => each.IsCompleted);
@@ -106,13 +106,13 @@ internal sealed class NodeTunnel(
 
         if (Route(container) is not { } route)
         {
-            await toolbox.RelayAsync(container, node.Port, near, end).ConfigureAwait(false);
+            await toolbox.RelayAsync(container, node.Port, near, end);
             return;
         }
 
         using var server = new TcpClient { NoDelay = true };
-        await server.ConnectAsync(route.Host, route.Port, end).ConfigureAwait(false);
+        await server.ConnectAsync(route.Host, route.Port, end);
         var far = server.GetStream();
-        await Task.WhenAny(near.CopyToAsync(far, end), far.CopyToAsync(near, end)).ConfigureAwait(false);
+        await Task.WhenAny(near.CopyToAsync(far, end), far.CopyToAsync(near, end));
     }
 }

@@ -30,9 +30,8 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
     public async Task<string> RunAsync(UserContainer container, params IEnumerable<string> commands)
     {
         var script = string.Join(" && ", commands.Select(command => "busybox " + command));
-        using var stream = await ExecAsync(container, hasInput: false, "sh", "-c", script + " && echo done")
-            .ConfigureAwait(false);
-        var (output, errors) = await Engine.CallAsync(stream.ReadOutputToEndAsync).ConfigureAwait(false);
+        using var stream = await ExecAsync(container, hasInput: false, "sh", "-c", script + " && echo done");
+        var (output, errors) = await Engine.CallAsync(stream.ReadOutputToEndAsync);
         return output.EndsWith("done\n", StringComparison.Ordinal) ? output : throw new EngineException(
             $"cannot change the routes of {container.Name}: {TableLayout.Printable(errors.Trim())}");
     }
@@ -42,17 +41,16 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
     {
         // Servers often trust loopback. Using it would lend that trust to every user of this machine.
         var host = container.Addresses is [var own, ..] ? own : "127.0.0.1";
-        using var far = await ExecAsync(container, hasInput: true, "nc", host, $"{port}").ConfigureAwait(false);
+        using var far = await ExecAsync(container, hasInput: true, "nc", host, $"{port}");
         await Task.WhenAny(
-            far.CopyFromAsync(near, cancel), far.CopyOutputToAsync(Stream.Null, near, Stream.Null, cancel))
-            .ConfigureAwait(false);
+            far.CopyFromAsync(near, cancel), far.CopyOutputToAsync(Stream.Null, near, Stream.Null, cancel));
     }
 
     public async ValueTask DisposeAsync()
     {
         try
         {
-            await Removal.ClusterAsync(engine, _containers.Id).ConfigureAwait(false);
+            await Removal.ClusterAsync(engine, _containers.Id);
         }
         catch (EngineException e)
         {
@@ -66,13 +64,11 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
         {
             if (NodeImage.CanBeMadeFor(engine) && ProgramSearch.Find("busybox", "/") is { } program)
             {
-                return await NodeImage.EnsureAsync(engine, FilesOf(program), "testbed-busybox", CancellationToken.None)
-                    .ConfigureAwait(false);
+                return await NodeImage.EnsureAsync(engine, FilesOf(program), "testbed-busybox", CancellationToken.None);
             }
 
-            await new ImagePull(PublicImage, progress).EnsureAsync(engine, CancellationToken.None)
-                .ConfigureAwait(false);
-            return await NodeImage.GivenAsync(engine, PublicImage).ConfigureAwait(false);
+            await new ImagePull(PublicImage, progress).EnsureAsync(engine, CancellationToken.None);
+            return await NodeImage.GivenAsync(engine, PublicImage);
         }
         catch (ClusterStartException e)
         {
@@ -96,26 +92,26 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
     /// <summary>Starts a helper in a network, or in a container's namespace, and returns its id.</summary>
     public async Task<string> StartInAsync(string networkMode)
     {
-        var image = await _image.Value.ConfigureAwait(false);
+        var image = await _image.Value;
         var plan = _containers.Plan($"helper-{Interlocked.Increment(ref _started)}", image.Name, ["sleep", $"{int.MaxValue}"]);
         plan.Entrypoint = ["busybox"];
         plan.User = "0:0";
         plan.HostConfig!.NetworkMode = networkMode;
         plan.HostConfig.CapAdd = options.Faults.Contains(Faults.FaultKinds.Partition) ? ["NET_ADMIN"] : [];
-        var id = await _containers.CreateAsync(plan).ConfigureAwait(false);
-        await Engine.CallAsync(c => engine.Client.Containers.StartContainerAsync(id, new(), c)).ConfigureAwait(false);
+        var id = await _containers.CreateAsync(plan);
+        await Engine.CallAsync(c => engine.Client.Containers.StartContainerAsync(id, new(), c));
         return id;
     }
 
     private async Task<MultiplexedStream> ExecAsync(UserContainer container, bool hasInput, params string[] words)
     {
-        var helper = await BesideAsync(container).ConfigureAwait(false);
+        var helper = await BesideAsync(container);
         var command = new ContainerExecCreateParameters
         {
             Cmd = ["busybox", .. words], AttachStdin = hasInput, AttachStdout = true, AttachStderr = true,
         };
         var api = engine.Client.Exec;
-        var made = await Engine.CallAsync(c => api.CreateContainerExecAsync(helper, command, c)).ConfigureAwait(false);
-        return await Engine.CallAsync(c => api.StartContainerExecAsync(made.ID, new(), c)).ConfigureAwait(false);
+        var made = await Engine.CallAsync(c => api.CreateContainerExecAsync(helper, command, c));
+        return await Engine.CallAsync(c => api.StartContainerExecAsync(made.ID, new(), c));
     }
 }

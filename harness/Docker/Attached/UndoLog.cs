@@ -34,7 +34,7 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
     /// <summary>Refuses containers under another run's fault, which would pass for their normal state.</summary>
     public static async Task RequireNoneAsync(Engine engine, IReadOnlyList<string> containers)
     {
-        var entries = await ReadAsync(engine, _ => true).ConfigureAwait(false);
+        var entries = await ReadAsync(engine, _ => true);
         if (entries.Find(each => containers.Contains(each.Container)) is { } entry)
         {
             throw new UsageException(
@@ -45,13 +45,13 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
     /// <summary>Undoes the faults of dead harnesses, or of all. Counts the successes and the failures.</summary>
     public static async Task<(int Undone, int Left)> PruneAsync(Engine engine, bool all, Action<string> tell)
     {
-        var isOrphan = await Removal.OrphanTestAsync(engine).ConfigureAwait(false);
-        var entries = await ReadAsync(engine, labels => all || isOrphan(labels)).ConfigureAwait(false);
+        var isOrphan = await Removal.OrphanTestAsync(engine);
+        var entries = await ReadAsync(engine, labels => all || isOrphan(labels));
         await using var toolbox = new Toolbox(engine, new ClusterOptions
         {
             Strategy = "", LogDirectory = "", DataDirectory = "", Seed = 0, Faults = [FaultKinds.Partition], Warn = tell,
         });
-        var left = await new UndoLog(engine, toolbox, "").UndoAllAsync(entries, tell).ConfigureAwait(false);
+        var left = await new UndoLog(engine, toolbox, "").UndoAllAsync(entries, tell);
         return (entries.Count - left, left);
     }
 
@@ -67,7 +67,7 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
             [HarnessContainer.Label] = engine.OwnContainer ?? "",
         };
         var volume = new VolumesCreateParameters { Name = entry.Volume, Labels = labels };
-        await Engine.CallAsync(c => engine.Client.Volumes.CreateAsync(volume, c)).ConfigureAwait(false);
+        await Engine.CallAsync(c => engine.Client.Volumes.CreateAsync(volume, c));
         return entry;
     }
 
@@ -77,17 +77,17 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
         UserContainer container;
         try
         {
-            container = await UserContainer.InspectAsync(engine, entry.Container).ConfigureAwait(false);
+            container = await UserContainer.InspectAsync(engine, entry.Container);
         }
         catch (EngineException e) when (e.Status == HttpStatusCode.NotFound)
         {
             // The user has removed the container.
-            await ForgetAsync(entry).ConfigureAwait(false);
+            await ForgetAsync(entry);
             return;
         }
 
-        await ApplyAsync(container, entry.Step, entry.Value, entry.Addresses).ConfigureAwait(false);
-        await ForgetAsync(entry).ConfigureAwait(false);
+        await ApplyAsync(container, entry.Step, entry.Value, entry.Addresses);
+        await ForgetAsync(entry);
     }
 
     /// <summary>Tries every entry, and returns the number of failures.</summary>
@@ -98,7 +98,7 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
         {
             try
             {
-                await UndoAsync(entry).ConfigureAwait(false);
+                await UndoAsync(entry);
                 tell($"undid a fault of {entry.Name}");
             }
             catch (EngineException e)
@@ -135,7 +135,7 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
     private static async Task<List<UndoEntry>> ReadAsync(Engine engine, Func<IDictionary<string, string>, bool> matches)
     {
         var listed = await Engine.CallAsync(c =>
-            engine.Client.Volumes.ListAsync(new() { Filters = Engine.Filter(Label) }, c)).ConfigureAwait(false);
+            engine.Client.Volumes.ListAsync(new() { Filters = Engine.Filter(Label) }, c));
         List<UndoEntry> entries = [];
         foreach (var volume in (listed.Volumes ?? []).Where(volume => matches(volume.Labels)))
         {

@@ -38,7 +38,7 @@ internal sealed record UserContainer(ContainerInspectResponse Details)
         select (Number(port.Key.Split('/')[0]), new IPEndPoint(host, Number(binding.HostPort)));
 
     public static async Task<UserContainer> InspectAsync(Engine engine, string id) =>
-        new(await Engine.CallAsync(c => engine.Client.Containers.InspectContainerAsync(id, c)).ConfigureAwait(false));
+        new(await Engine.CallAsync(c => engine.Client.Containers.InspectContainerAsync(id, c)));
 
     public string? Label(string name) =>
         Details.Config?.Labels is { } labels && labels.TryGetValue(name, out var value) ? value : null;

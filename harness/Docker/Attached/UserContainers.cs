@@ -6,23 +6,23 @@ internal sealed class UserContainers : IUserContainers
     public async Task<FoundContainers> FindAsync(
         ContainerChoice choice, ClusterOptions options, CancellationToken cancel)
     {
-        using var engine = await Engine.ConnectAsync("or omit --compose and --containers", cancel).ConfigureAwait(false);
+        using var engine = await Engine.ConnectAsync("or omit --compose and --containers", cancel);
         await using var toolbox = new Toolbox(engine, options);
-        return await new NodeSearch(engine, toolbox, options).FindAsync(choice, cancel).ConfigureAwait(false);
+        return await new NodeSearch(engine, toolbox, options).FindAsync(choice, cancel);
     }
 
     public async Task CheckAsync(ClusterOptions options, CancellationToken cancel)
     {
-        using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
+        using var engine = await Engine.ConnectAsync(cancel);
         ContainerFaults.RequireLimits(engine.Info, options);
-        await HarmRules.CheckAsync(engine, options).ConfigureAwait(false);
+        await HarmRules.CheckAsync(engine, options);
     }
 
     public async Task<ICluster> AttachAsync(ClusterOptions options, CancellationToken cancel)
     {
         try
         {
-            return await ContainerCluster.AttachAsync(options, cancel).ConfigureAwait(false);
+            return await ContainerCluster.AttachAsync(options, cancel);
         }
         catch (EngineException e)
         {

@@ -16,7 +16,7 @@ internal sealed class ImagePull(string name, Action<string> progress) : IProgres
     /// <summary>Pulls the image unless the engine has it. Throws <see cref="ClusterStartException"/>.</summary>
     public async Task EnsureAsync(Engine engine, CancellationToken cancel)
     {
-        if (await NodeImage.FindAsync(engine, name).ConfigureAwait(false) is not null)
+        if (await NodeImage.FindAsync(engine, name) is not null)
         {
             return;
         }
@@ -28,7 +28,7 @@ internal sealed class ImagePull(string name, Action<string> progress) : IProgres
         {
             // Without a tag, the engine would pull every tag of the repository.
             var wanted = new ImagesCreateParameters { FromImage = repository, Tag = tag ?? "latest" };
-            await engine.Client.Images.CreateImageAsync(wanted, new AuthConfig(), this, cancel).ConfigureAwait(false);
+            await engine.Client.Images.CreateImageAsync(wanted, new AuthConfig(), this, cancel);
         }
         catch (Exception e) when (Engine.IsRefusal(e))
         {

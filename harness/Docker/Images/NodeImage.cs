@@ -37,15 +37,15 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
         var begun = Stopwatch.GetTimestamp();
         var hash = ImageArchive.HashOf(RunnableIn(engine, files), engine.Architecture);
         var name = $"{repository}:{hash}";
-        if (await FindAsync(engine, name).ConfigureAwait(false) is { } there)
+        if (await FindAsync(engine, name) is { } there)
         {
             return there;
         }
 
-        await LoadAsync(engine, files, hash, name, cancel).ConfigureAwait(false);
-        var loaded = await FindAsync(engine, name).ConfigureAwait(false)
+        await LoadAsync(engine, files, hash, name, cancel);
+        var loaded = await FindAsync(engine, name)
             ?? throw new ClusterStartException($"Docker loaded the image {name} but cannot find it");
-        await Removal.OldImagesAsync(engine, repository, KeptImages).ConfigureAwait(false);
+        await Removal.OldImagesAsync(engine, repository, KeptImages);
         return loaded with { LoadedIn = Stopwatch.GetElapsedTime(begun) };
     }
 
@@ -59,7 +59,7 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
 
     /// <summary>Looks up an image that the user specified.</summary>
     public static async Task<NodeImage> GivenAsync(Engine engine, string name) =>
-        await FindAsync(engine, name).ConfigureAwait(false)
+        await FindAsync(engine, name)
             ?? throw new ClusterStartException($"Docker image '{name}' not found; build or pull it first");
 
     /// <summary>Appends <c>:latest</c> if the name has no tag.</summary>
@@ -76,8 +76,7 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
     {
         try
         {
-            var found = await Engine.CallAsync(c => engine.Client.Images.InspectImageAsync(name, c))
-                .ConfigureAwait(false);
+            var found = await Engine.CallAsync(c => engine.Client.Images.InspectImageAsync(name, c));
             return new NodeImage(
                 name, found.Size, found.Config?.Labels?.TryGetValue(ContainerLabels.Build, out var build) == true
                 ? build : "", null);
@@ -99,7 +98,7 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
             archive.Position = 0;
             await engine.Client.Images.LoadImageAsync(
                 new ImageLoadParameters { Quiet = true }, archive,
-                new InlineProgress<JSONMessage>(m => refused ??= m.Error?.Message), cancel).ConfigureAwait(false);
+                new InlineProgress<JSONMessage>(m => refused ??= m.Error?.Message), cancel);
         }
         catch (Exception e) when (Engine.IsRefusal(e) && !cancel.IsCancellationRequested)
         {

@@ -77,20 +77,19 @@ internal sealed class AttachedCluster : ICluster
 
     public async Task<int?> LeaderAsync(CancellationToken cancel) =>
         _leaderClaims.Observe(await Task.WhenAll(
-            Enumerable.Range(0, Count).Select(i => StatusAsync(i, cancel))).ConfigureAwait(false));
+            Enumerable.Range(0, Count).Select(i => StatusAsync(i, cancel))));
 
     public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
     {
-        var (status, _) = await AskAsync(Addresses[node], _statusTimeout, cancel).ConfigureAwait(false);
+        var (status, _) = await AskAsync(Addresses[node], _statusTimeout, cancel);
         return status is null || HasStorageMetrics ? status
             : await status.WithReadinessAsync(
-                _probe, Addresses[node], _statusTimeout, TimeProvider.System, cancel)
-                .ConfigureAwait(false);
+                _probe, Addresses[node], _statusTimeout, TimeProvider.System, cancel);
     }
 
     public async Task<NodeRow> SampleAsync(int node, CancellationToken cancel)
     {
-        var (status, state) = await AskAsync(Addresses[node], _sampleTimeout, cancel).ConfigureAwait(false);
+        var (status, state) = await AskAsync(Addresses[node], _sampleTimeout, cancel);
         _said[node] = status;
         return NodeStatus.Row(FormattableString.Invariant($"n{node}"), state, status?.Use ?? default, status);
     }
@@ -113,7 +112,7 @@ internal sealed class AttachedCluster : ICluster
         limit.CancelAfter(timeout);
         try
         {
-            var status = NodeStatus.Of(await _probe.StatusAsync(address, limit.Token).ConfigureAwait(false));
+            var status = NodeStatus.Of(await _probe.StatusAsync(address, limit.Token));
             return (status, status is null ? "down" : "up");
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)

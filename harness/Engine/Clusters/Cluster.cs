@@ -145,12 +145,12 @@ internal sealed class Cluster : ICluster
             var cluster = new Cluster(options, host(options));
             try
             {
-                await cluster.StartAllAsync(cancel).ConfigureAwait(false);
+                await cluster.StartAllAsync(cancel);
                 return cluster;
             }
             catch (Exception e)
             {
-                await cluster.DisposeAsync().ConfigureAwait(false);
+                await cluster.DisposeAsync();
                 if (e is not ClusterStartException failure || !cluster.Host.PortWasTaken)
                 {
                     throw;
@@ -171,7 +171,7 @@ internal sealed class Cluster : ICluster
     public static async Task<Cluster> OpenAsync(ClusterOptions options, INodeHost host, CancellationToken cancel)
     {
         var cluster = new Cluster(options, host);
-        await cluster.OpenAsync(cancel).ConfigureAwait(false);
+        await cluster.OpenAsync(cancel);
         return cluster;
     }
 
@@ -182,7 +182,7 @@ internal sealed class Cluster : ICluster
         ClusterOptions options, Func<ClusterOptions, INodeHost> host, CancellationToken cancel)
     {
         await using var cluster = new Cluster(options, host(options));
-        await cluster.Host.CheckAsync(cluster.Launch, cancel).ConfigureAwait(false);
+        await cluster.Host.CheckAsync(cluster.Launch, cancel);
     }
 
     public Task<FaultEvidence> KillAsync(int node, CancellationToken cancel) => this[node].KillAsync(cancel);
@@ -204,22 +204,21 @@ internal sealed class Cluster : ICluster
     public void UseProgram(int node, string program) => _nodes[node].Program = program;
 
     public async Task<int?> LeaderAsync(CancellationToken cancel) => _leaderClaims.Observe(
-        await Task.WhenAll(_nodes.Select(node => StatusIfUpAsync(node.Index, cancel))).ConfigureAwait(false));
+        await Task.WhenAll(_nodes.Select(node => StatusIfUpAsync(node.Index, cancel))));
 
     public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
     {
-        var status = await StatusIfUpAsync(node, cancel).ConfigureAwait(false);
+        var status = await StatusIfUpAsync(node, cancel);
         return status is null || Options.System.HasStatusApi ? status
             : await status.WithReadinessAsync(
-                Probe, Site.Nodes[node].Address, Options.ProbeTimeout, Options.Time, cancel)
-                .ConfigureAwait(false);
+                Probe, Site.Nodes[node].Address, Options.ProbeTimeout, Options.Time, cancel);
     }
 
     public async Task<NodeRow> SampleAsync(int node, CancellationToken cancel)
     {
         var sampled = _nodes[node];
-        await sampled.CheckSilenceAsync(cancel).ConfigureAwait(false);
-        var status = _said[node] = await StatusIfUpAsync(node, cancel).ConfigureAwait(false);
+        await sampled.CheckSilenceAsync(cancel);
+        var status = _said[node] = await StatusIfUpAsync(node, cancel);
         var use = Site.IsRemote ? status?.Use ?? default : sampled.Running?.Sample() ?? default;
         if (use.DiskWriteBytes is null && status?.Use is { } reported)
         {
@@ -233,12 +232,11 @@ internal sealed class Cluster : ICluster
         Probe is GrpcNodeProbe && (await Task.WhenAll(Site.Nodes.Select(async node =>
         {
             using var admin = new NodeProbe(node.Address, Options.Certificates);
-            return await admin.CollectGarbageAsync(cancel).ConfigureAwait(false);
-        })).ConfigureAwait(false)).All(collected => collected);
+            return await admin.CollectGarbageAsync(cancel);
+        }))).All(collected => collected);
 
     /// <summary>Returns true if the node responds to any of several probes, regardless of its recorded state.</summary>
-    public async Task<bool> AnswersAsync(int node) =>
-        await InsistAsync(node, CancellationToken.None).ConfigureAwait(false) is not null;
+    public async Task<bool> AnswersAsync(int node) => await InsistAsync(node, CancellationToken.None) is not null;
 
     /// <summary>Voids the run because the store failed. A node of -1 means no particular node.</summary>
     public void ReportCrash(string what, int node = -1) => Report(new NodeFailure(node, what));
@@ -263,11 +261,11 @@ internal sealed class Cluster : ICluster
             return;
         }
 
-        await _closing.CancelAsync().ConfigureAwait(false);
+        await _closing.CancelAsync();
         await Task.WhenAll(_nodes.Select(node => node.Returning).Append(_followingLogs))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Members.DisposeAsync().ConfigureAwait(false);
-        await Host.DisposeAsync().ConfigureAwait(false);
+        await Members.DisposeAsync();
+        await Host.DisposeAsync();
         _ownProbe?.Dispose();
         foreach (var watch in Launch.Watches)
         {
@@ -298,7 +296,7 @@ internal sealed class Cluster : ICluster
 
     private async Task OpenAsync(CancellationToken cancel)
     {
-        Site = await Host.OpenAsync(this, Launch, cancel).ConfigureAwait(false);
+        Site = await Host.OpenAsync(this, Launch, cancel);
         Probe = Site.Probe ?? Options.System.CreateProbe(Site.Places, Options.Certificates);
         _ownProbe = Site.Probe is null ? Probe as IDisposable : null;
         Array.ForEach(_nodes, node => node.Adopt(Site.Nodes[node.Index]));
@@ -307,39 +305,38 @@ internal sealed class Cluster : ICluster
     private async Task StartAllAsync(CancellationToken cancel)
     {
         var system = Options.System;
-        await OpenAsync(cancel).ConfigureAwait(false);
+        await OpenAsync(cancel);
 
         var begun = Options.Time.GetTimestamp();
         var members = _nodes.Where(node => !Site.Nodes[node.Index].IsRemoved).ToList();
         var bootstraps = Site.IsFormed && system.NeedsBootstrap;
         if (bootstraps)
         {
-            await Bootstrap.ChooseAsync(preferred: 0, cancel).ConfigureAwait(false);
+            await Bootstrap.ChooseAsync(preferred: 0, cancel);
         }
 
         var stages = members.GroupBy(StageOf).OrderBy(each => each.Key).ToList();
         foreach (var stage in stages)
         {
             // Launch the whole stage before waiting, because some stores are only ready once their peers are up.
-            await ForAllAsync(stage, (node, token) => node.LaunchAsync(token), cancel).ConfigureAwait(false);
+            await ForAllAsync(stage, (node, token) => node.LaunchAsync(token), cancel);
             var formsCluster = stage == stages[^1] && !Site.IsFormed;
-            await (formsCluster ? SetUpAsync(stage, cancel) : ReadyAsync(stage, cancel)).ConfigureAwait(false);
+            await (formsCluster ? SetUpAsync(stage, cancel) : ReadyAsync(stage, cancel));
         }
 
         if (!system.UsesBundledNode)
         {
-            await Host.StartSidecarsAsync(cancel).ConfigureAwait(false);
-            await ReadyAsync(members, cancel).ConfigureAwait(false);
+            await Host.StartSidecarsAsync(cancel);
+            await ReadyAsync(members, cancel);
         }
 
         StartTime = Options.Time.GetElapsedTime(begun);
         if (system.HasStatusApi)
         {
-            ThrowIf(await WireCheck.MismatchAsync(Probe, [Site.Nodes[0].Address], any: false, cancel)
-                .ConfigureAwait(false));
+            ThrowIf(await WireCheck.MismatchAsync(Probe, [Site.Nodes[0].Address], any: false, cancel));
 
             // Remote nodes may run a different build from the one installed with the harness.
-            var status = Site.IsRemote ? await InsistAsync(0, cancel).ConfigureAwait(false) : null;
+            var status = Site.IsRemote ? await InsistAsync(0, cancel) : null;
             NodeBuild = status?.Build is { Length: > 0 } build ? build : null;
         }
 
@@ -358,25 +355,25 @@ internal sealed class Cluster : ICluster
     private async Task SetUpAsync(IEnumerable<ClusterNode> nodes, CancellationToken cancel)
     {
         var system = Options.System;
-        await SetUpEarlyAsync(nodes, cancel).ConfigureAwait(false);
+        await SetUpEarlyAsync(nodes, cancel);
         try
         {
-            await ReadyAsync(nodes, cancel).ConfigureAwait(false);
+            await ReadyAsync(nodes, cancel);
         }
         catch (ClusterStartException e) when (e.Stage == StartStage.Ready && system.HasOnlyLateSetup)
         {
             // The nodes may be waiting for the setup, while the setup waits for them.
-            if (await system.SetUpAsync(Site.Places, beforeReady: false, cancel).ConfigureAwait(false) is not null)
+            if (await system.SetUpAsync(Site.Places, beforeReady: false, cancel) is not null)
             {
                 throw;
             }
 
-            await ReadyAsync(nodes, cancel).ConfigureAwait(false);
+            await ReadyAsync(nodes, cancel);
             _setupNotes.Add("the nodes became ready only after the setup steps; to skip the wait, give those steps \"before_ready\": true");
             return;
         }
 
-        ThrowIf(await system.SetUpAsync(Site.Places, beforeReady: false, cancel).ConfigureAwait(false));
+        ThrowIf(await system.SetUpAsync(Site.Places, beforeReady: false, cancel));
     }
 
     /// <summary>
@@ -387,13 +384,13 @@ internal sealed class Cluster : ICluster
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var setup = Options.System.SetUpAsync(Site.Places, beforeReady: true, stop.Token);
         var exits = nodes.Select(node => node.Running?.Exit ?? Task.CompletedTask);
-        if (await Task.WhenAny(exits.Prepend(setup)).ConfigureAwait(false) == setup)
+        if (await Task.WhenAny(exits.Prepend(setup)) == setup)
         {
-            ThrowIf(await setup.ConfigureAwait(false));
+            ThrowIf(await setup);
             return;
         }
 
-        await stop.CancelAsync().ConfigureAwait(false);
+        await stop.CancelAsync();
         await ((Task)setup).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -420,18 +417,18 @@ internal sealed class Cluster : ICluster
         {
             try
             {
-                await start(node, stop.Token).ConfigureAwait(false);
+                await start(node, stop.Token);
             }
             catch (ClusterStartException e)
             {
                 failure ??= e;
-                await stop.CancelAsync().ConfigureAwait(false);
+                await stop.CancelAsync();
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
                 // The user pressed Ctrl-C, or another node failed.
             }
-        })).ConfigureAwait(false);
+        }));
         cancel.ThrowIfCancellationRequested();
         if (failure is not null)
         {
@@ -455,7 +452,7 @@ internal sealed class Cluster : ICluster
         NodeStatus? status = null;
         for (var asked = 0; asked < MaxProbes && status is null; asked++)
         {
-            status = await AskAsync(node, cancel).ConfigureAwait(false);
+            status = await AskAsync(node, cancel);
         }
 
         return status;
@@ -463,7 +460,7 @@ internal sealed class Cluster : ICluster
 
     private async Task<NodeStatus?> StatusIfUpAsync(
         int node, CancellationToken cancel) =>
-        _nodes[node].State == NodeState.Up ? await AskAsync(node, cancel).ConfigureAwait(false) : null;
+        _nodes[node].State == NodeState.Up ? await AskAsync(node, cancel) : null;
 
     private Task<NodeStatus?> AskAsync(int node, CancellationToken cancel) =>
         NodeStatus.AskAsync(Probe, Site.Nodes[node].Address, Options.ProbeTimeout, Options.Time, cancel);

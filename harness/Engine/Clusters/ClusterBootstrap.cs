@@ -27,7 +27,7 @@ internal sealed class ClusterBootstrap(Cluster cluster)
         var begun = time.GetTimestamp();
         while (cluster.Options.System.NeedsBootstrap)
         {
-            await ChooseAsync(node, cancel).ConfigureAwait(false);
+            await ChooseAsync(node, cancel);
             var founder = _founder;
             if (founder == node || (founder == NoFounder && Members.Any(member => member.StaysRunning)))
             {
@@ -41,7 +41,7 @@ internal sealed class ClusterBootstrap(Cluster cluster)
                     $"{cluster[node].Name} cannot start before {cluster[founder].Name}, which must bootstrap the cluster");
             }
 
-            await Task.Delay(Poll, time, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, time, cancel);
         }
     }
 
@@ -49,7 +49,7 @@ internal sealed class ClusterBootstrap(Cluster cluster)
     /// <param name="preferred">The node that wins a tie.</param>
     public async Task ChooseAsync(int preferred, CancellationToken cancel)
     {
-        await _choosing.WaitAsync(cancel).ConfigureAwait(false);
+        await _choosing.WaitAsync(cancel);
         try
         {
             if (_founder != NoFounder || Members.Any(member => member.State != NodeState.Down))
@@ -58,7 +58,7 @@ internal sealed class ClusterBootstrap(Cluster cluster)
             }
 
             int[] nodes = [.. Members.Select(member => member.Index).OrderBy(node => node != preferred)];
-            _founder = nodes is [var only] ? only : await NewestAsync(nodes, cancel).ConfigureAwait(false);
+            _founder = nodes is [var only] ? only : await NewestAsync(nodes, cancel);
         }
         finally
         {
@@ -70,7 +70,7 @@ internal sealed class ClusterBootstrap(Cluster cluster)
     {
         var system = cluster.Options.System;
         var positions = await Task.WhenAll(
-            nodes.Select(node => system.PositionAsync(cluster.Site.Places, node, cancel))).ConfigureAwait(false);
+            nodes.Select(node => system.PositionAsync(cluster.Site.Places, node, cancel)));
 
         // Do not guess: a node without a position may hold writes that the others lack, and their loss would be blamed
         // on the store.

@@ -14,16 +14,16 @@ internal static class ClusterFactory
     {
         if (HostOf(kind, options) is { } host)
         {
-            return await Cluster.StartAsync(options, host, cancel).ConfigureAwait(false);
+            return await Cluster.StartAsync(options, host, cancel);
         }
 
         if (options.Containers is not null)
         {
-            return await options.UserContainers!.AttachAsync(options, cancel).ConfigureAwait(false);
+            return await options.UserContainers!.AttachAsync(options, cancel);
         }
 
         return await WireCheck.MismatchAsync(
-            options.System, options.AttachTo, options.Certificates, any: false, cancel).ConfigureAwait(false)
+            options.System, options.AttachTo, options.Certificates, any: false, cancel)
             is { } mismatch
             ? throw new ClusterStartException(mismatch)
             : new AttachedCluster(options.AttachTo, system: options.System, certificates: options.Certificates)

@@ -87,11 +87,11 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     /// <summary>Runs an action with exclusive access to the node.</summary>
     public async Task<T> ActAsync<T>(Func<Task<T>> act, CancellationToken cancel)
     {
-        await _gate.WaitAsync(cancel).ConfigureAwait(false);
+        await _gate.WaitAsync(cancel);
         _steps++;
         try
         {
-            return await act().ConfigureAwait(false);
+            return await act();
         }
         finally
         {
@@ -133,7 +133,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         {
             var life = Living("paused");
             Require(_state != NodeState.Paused, "is already paused");
-            var seen = await life.PauseAsync(cancel).ConfigureAwait(false);
+            var seen = await life.PauseAsync(cancel);
             _checksWhilePaused = 0;
             _ = TryBecome(NodeState.Paused);
             return seen;
@@ -161,9 +161,8 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         async () =>
         {
             _joins = true;
-            var killed = _state == NodeState.Down
-                ? "already down" : await KillNowAsync(cancel).ConfigureAwait(false);
-            await cluster.Host.WipeAsync(index, cancel).ConfigureAwait(false);
+            var killed = _state == NodeState.Down ? "already down" : await KillNowAsync(cancel);
+            await cluster.Host.WipeAsync(index, cancel);
             return killed.Then("data removed");
         },
         cancel);
@@ -191,8 +190,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             cluster.Bootstrap.IsFounder(index));
         Recipe = launch.Recipe;
         cluster.Probe.Forget(cluster.Site.Nodes[index].Address);
-        var life = await cluster.Host.LaunchAsync(launch with { Program = Program }, cancel)
-            .ConfigureAwait(false);
+        var life = await cluster.Host.LaunchAsync(launch with { Program = Program }, cancel);
         lock (_lock)
         {
             _life = life;
@@ -215,13 +213,12 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         var (life, address, system) = (_life!, cluster.Site.Nodes[index].Address, cluster.Options.System);
         var begun = Time.GetTimestamp();
         var timeout = system.StatusTimeoutOrAtLeast(ProbeTimeout);
-        while (!await Time.WithinAsync(timeout, token => cluster.Probe.IsServingAsync(address, token), cancel)
-            .ConfigureAwait(false))
+        while (!await Time.WithinAsync(timeout, token => cluster.Probe.IsServingAsync(address, token), cancel))
         {
             var (waited, failure) = (Time.GetElapsedTime(begun), cluster.Probe.FailureAt(address));
             if (LastExit is { } exit)
             {
-                throw await FailedAsync(StartStage.Launch, $"did not start: {exit}").ConfigureAwait(false);
+                throw await FailedAsync(StartStage.Launch, $"did not start: {exit}");
             }
 
             if (failure is { IsFinal: true })
@@ -244,24 +241,24 @@ internal sealed class ClusterNode(Cluster cluster, int index)
                     StartStage.Ready,
                     $"is running but was not ready within {(int)system.StartTimeout.TotalSeconds} s"
                         + (failure is null ? "" : ": " + failure.Why),
-                    life.Trouble).ConfigureAwait(false);
+                    life.Trouble);
             }
 
             // Back off, because frequent polling would slow the node's startup on a busy machine.
-            await Task.Delay(waited.TotalSeconds < 1 ? FirstPoll : SlowPoll, Time, cancel).ConfigureAwait(false);
+            await Task.Delay(waited.TotalSeconds < 1 ? FirstPoll : SlowPoll, Time, cancel);
         }
 
-        await (cluster.Site.Links?.RefreshPortsAsync(cancel) ?? Task.CompletedTask).ConfigureAwait(false);
+        await (cluster.Site.Links?.RefreshPortsAsync(cancel) ?? Task.CompletedTask);
         if (!TryBecome(NodeState.Up))
         {
-            throw await FailedAsync(StartStage.Launch, $"exited right after it started: {LastExit}").ConfigureAwait(false);
+            throw await FailedAsync(StartStage.Launch, $"exited right after it started: {LastExit}");
         }
 
         HasFailed = false;
         cluster.Bootstrap.OnReady(index);
 
         async Task<ClusterStartException> FailedAsync(StartStage stage, string what, string? trouble = null) => new(
-            $"{Name} {what}; its log ends with: {system.Redact(await life.LastLogLineAsync().ConfigureAwait(false))}"
+            $"{Name} {what}; its log ends with: {system.Redact(await life.LastLogLineAsync())}"
                 + (trouble is null ? "" : "; " + trouble))
         {
             Stage = stage, Node = index,
@@ -279,7 +276,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         if (steps % 2 == 0 && !_isReportedAlive
             && (state == NodeState.Down
                 || (state == NodeState.Paused && _checksWhilePaused++ < MaxChecksWhilePaused))
-            && await cluster.Host.StillAnswersAsync(index, cancel).ConfigureAwait(false) && steps == _steps)
+            && await cluster.Host.StillAnswersAsync(index, cancel) && steps == _steps)
         {
             _isReportedAlive = true;
             cluster.ReportFlaw(
@@ -295,8 +292,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     private async Task<FaultEvidence> KillNowAsync(CancellationToken cancel)
     {
         var life = Living("killed");
-        var exit = await EndAsync(life, () => life.SignalAsync(orderly: false, cancel), bySignal: true, cancel)
-            .ConfigureAwait(false);
+        var exit = await EndAsync(life, () => life.SignalAsync(orderly: false, cancel), bySignal: true, cancel);
         return new NodeKilled(exit, life.Where);
     }
 
@@ -305,22 +301,22 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         var life = Living("stopped");
         if (_state == NodeState.Paused)
         {
-            _ = await ResumeNowAsync(cancel).ConfigureAwait(false);
+            _ = await ResumeNowAsync(cancel);
         }
 
         var begun = Time.GetTimestamp();
         NodeEnd? orderly = null;
-        _ = await EndAsync(life, SignalAsync, bySignal: true, cancel).ConfigureAwait(false);
+        _ = await EndAsync(life, SignalAsync, bySignal: true, cancel);
         return new NodeStopped(
             orderly, orderly is null ? StopTimeout : Time.GetElapsedTime(begun), life.Where, life.StopRequest);
 
         async Task SignalAsync()
         {
-            await life.SignalAsync(orderly: true, cancel).ConfigureAwait(false);
-            orderly = await ExitWithinAsync(life, StopTimeout, cancel).ConfigureAwait(false);
+            await life.SignalAsync(orderly: true, cancel);
+            orderly = await ExitWithinAsync(life, StopTimeout, cancel);
             if (orderly is null)
             {
-                await life.SignalAsync(orderly: false, cancel).ConfigureAwait(false);
+                await life.SignalAsync(orderly: false, cancel);
             }
         }
     }
@@ -329,7 +325,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     {
         var life = Living("resumed");
         Require(_state == NodeState.Paused, "is not paused");
-        var seen = await life.ResumeAsync(cancel).ConfigureAwait(false);
+        var seen = await life.ResumeAsync(cancel);
         _ = TryBecome(NodeState.Up);
         return seen;
     }
@@ -342,11 +338,11 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             // If an earlier start was cancelled after the launch, just resume waiting for it.
             if (_state != NodeState.Starting)
             {
-                await cluster.Bootstrap.WaitForTurnAsync(index, cancel).ConfigureAwait(false);
-                await LaunchAsync(cancel).ConfigureAwait(false);
+                await cluster.Bootstrap.WaitForTurnAsync(index, cancel);
+                await LaunchAsync(cancel);
             }
 
-            await ReadyAsync(cancel).ConfigureAwait(false);
+            await ReadyAsync(cancel);
         }
         catch (ClusterStartException) when (_life == _killedWhileStarting && LastExit is { IsOwn: false })
         {
@@ -357,11 +353,11 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             if (LastExit is not null)
             {
                 // The exit must be reported before the run continues.
-                await _watching.ConfigureAwait(false);
+                await _watching;
             }
             else if (e.Stage == StartStage.Ready && _life!.Trouble is null)
             {
-                await ReportAsync(e.Message, _life, exit: null, NodeActivity.Starting).ConfigureAwait(false);
+                await ReportAsync(e.Message, _life, exit: null, NodeActivity.Starting);
             }
 
             throw new NodeControlException(e.Message);
@@ -377,11 +373,11 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         _exitExpected |= !bySignal;
         try
         {
-            await cause().ConfigureAwait(false);
-            var exit = await ExitWithinAsync(life, ExitTimeout, cancel).ConfigureAwait(false)
+            await cause();
+            var exit = await ExitWithinAsync(life, ExitTimeout, cancel)
                 ?? throw new NodeControlException(
                     FormattableString.Invariant($"{Name} was still running after {ExitTimeout.TotalSeconds} s"));
-            await watching.ConfigureAwait(false);
+            await watching;
             return exit;
         }
         catch (NodeControlException)
@@ -394,14 +390,14 @@ internal sealed class ClusterNode(Cluster cluster, int index)
 
     private Task<NodeEnd?> ExitWithinAsync(IRunningNode life, TimeSpan timeout, CancellationToken cancel) =>
         Time.WithinAsync<NodeEnd?>(
-            timeout, async token => await life.WaitForExitAsync(token).ConfigureAwait(false), cancel);
+            timeout, async token => await life.WaitForExitAsync(token), cancel);
 
     /// <summary>
     /// Waits for the node to exit, and reports the exit if it was unexpected. All exits are handled here.
     /// </summary>
     private async Task WatchAsync(IRunningNode life)
     {
-        var exit = await life.Exit.ConfigureAwait(false);
+        var exit = await life.Exit;
         exit = exit with { IsPortTaken = exit.Code == NodeEnd.PortInUse && cluster.Options.System.UsesBundledNode };
         var activity = MarkDown(exit);
         var isError = exit is { IsOwn: true, Code: not 0 } or { CrashSignal: not null };
@@ -414,8 +410,8 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         var what = $"{Name} {exit.Cause ?? $"exited unexpectedly with {exit}"}";
         if (!exit.IsLost)
         {
-            var lastLine = await life.LastLogLineAsync().ConfigureAwait(false);
-            await ReportAsync($"{what}; its log ends with: {lastLine}", life, exit, activity).ConfigureAwait(false);
+            var lastLine = await life.LastLogLineAsync();
+            await ReportAsync($"{what}; its log ends with: {lastLine}", life, exit, activity);
         }
         else if (activity == NodeActivity.Serving)
         {
@@ -427,7 +423,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     {
         // A node that was meant to go down does not count as failed, because healing the fault restarts it.
         HasFailed |= activity is NodeActivity.Serving or NodeActivity.Starting;
-        var log = cluster.Options.System.Redact(await life.LogTailAsync().ConfigureAwait(false));
+        var log = cluster.Options.System.Redact(await life.LogTailAsync());
         var lastLines = LogTail.LastLinesOf(log);
         var isPanic = exit is { MayBePanic: true } && LogTail.ShowsCrash(lastLines);
         var isCrash = isPanic || exit?.CrashSignal is not null;
@@ -449,14 +445,14 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         {
             try
             {
-                Loss = $"{what}; then: {await EnsureRunningAsync(closing).ConfigureAwait(false)}";
+                Loss = $"{what}; then: {await EnsureRunningAsync(closing)}";
                 return;
             }
             catch (NodeControlException e)
             {
                 // The usual cause is that no replacement machine is available yet.
                 Loss = $"{what}, and did not come back: {e.Message}";
-                await Task.Delay(RetryPause, Time, closing).ConfigureAwait(false);
+                await Task.Delay(RetryPause, Time, closing);
             }
         }
     }

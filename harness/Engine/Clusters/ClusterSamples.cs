@@ -8,6 +8,5 @@ internal static class ClusterSamples
     public static async Task<IReadOnlyList<NodeRow>> SampleAsync(
         this ICluster cluster, CancellationToken cancel) =>
         await Task.WhenAll(
-            Enumerable.Range(0, cluster.Count).Select(node => cluster.SampleAsync(node, cancel)))
-            .ConfigureAwait(false);
+            Enumerable.Range(0, cluster.Count).Select(node => cluster.SampleAsync(node, cancel)));
 }

@@ -35,8 +35,7 @@ internal static class CodecKernel
     public static async Task<string> DescribeAsync(string clients, ICluster cluster, CancellationToken cancel)
     {
         var statuses = await Task.WhenAll(
-            Enumerable.Range(0, cluster.Count).Select(node => cluster.StatusAsync(node, cancel)))
-            .ConfigureAwait(false);
+            Enumerable.Range(0, cluster.Count).Select(node => cluster.StatusAsync(node, cancel)));
         var nodes = statuses.Select(status => status?.Text("codec_kernel") ?? "")
             .Where(name => name.Length > 0)
             .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();

@@ -34,11 +34,11 @@ internal static class LogEvents
         {
             if (!isBehind)
             {
-                await Task.Delay(Poll, time, cancel).ConfigureAwait(false);
+                await Task.Delay(Poll, time, cancel);
             }
 
             var begun = time.GetTimestamp();
-            var filled = await RandomAccess.ReadAsync(log, buffer, offset, cancel).ConfigureAwait(false);
+            var filled = await RandomAccess.ReadAsync(log, buffer, offset, cancel);
             var whole = Array.LastIndexOf(buffer, (byte)'\n', Math.Max(0, filled - 1), filled) + 1;
             if (whole == 0 && filled == buffer.Length)
             {

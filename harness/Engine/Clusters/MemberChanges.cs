@@ -26,7 +26,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
 
     /// <summary>Returns the lowest node number that is unused according to the leader.</summary>
     public async Task<int> FreeNumberAsync(CancellationToken cancel) =>
-        FreeNumber(await UntilAsync(_ => true, "no leader was found", cancel).ConfigureAwait(false));
+        FreeNumber(await UntilAsync(_ => true, "no leader was found", cancel));
 
     /// <summary>
     /// Adds a node as a learner, and promotes it to voter once it has caught up. Calls <paramref name="start"/> to
@@ -37,15 +37,15 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         CancellationToken cancel)
     {
         var begun = Stopwatch.GetTimestamp();
-        await AskAsync(MembersChange.AddLearner, node, address, cancel).ConfigureAwait(false);
+        await AskAsync(MembersChange.AddLearner, node, address, cancel);
         progress(Invariant($"n{node} is allowed to join"));
-        await start(cancel).ConfigureAwait(false);
+        await start(cancel);
         await UntilAsync(s => s.IncarnationIn("learners", node) > 0 || s.Voter(node) > 0,
-            Invariant($"n{node} did not become a learner"), cancel).ConfigureAwait(false);
+            Invariant($"n{node} did not become a learner"), cancel);
         progress(Invariant($"n{node} is a learner ({Stopwatch.GetElapsedTime(begun).TotalSeconds:F2} s)"));
-        await AskAsync(MembersChange.Promote, node, "", cancel).ConfigureAwait(false);
+        await AskAsync(MembersChange.Promote, node, "", cancel);
         await UntilAsync(s => s.Voter(node) > 0 && s.AreMembersSettled,
-            Invariant($"n{node} did not become a voter"), cancel).ConfigureAwait(false);
+            Invariant($"n{node} did not become a voter"), cancel);
         return new MemberVotes(node, Stopwatch.GetElapsedTime(begun));
     }
 
@@ -53,22 +53,20 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
     public async Task<FaultEvidence> RemoveAsync(int node, CancellationToken cancel)
     {
         var begun = Stopwatch.GetTimestamp();
-        await AskAsync(MembersChange.Remove, node, "", cancel).ConfigureAwait(false);
-        await UntilAsync(
-            s => !s.IsMember(node) && s.AreMembersSettled, Invariant($"n{node} was not removed"), cancel)
-            .ConfigureAwait(false);
+        await AskAsync(MembersChange.Remove, node, "", cancel);
+        await UntilAsync(s => !s.IsMember(node) && s.AreMembersSettled, Invariant($"n{node} was not removed"), cancel);
         return new MemberRemoved(node, Stopwatch.GetElapsedTime(begun));
     }
 
     public async Task<FaultEvidence> TransferAsync(int node, CancellationToken cancel)
     {
         var begun = Stopwatch.GetTimestamp();
-        var before = await LeaderAsync(cancel).ConfigureAwait(false);
+        var before = await LeaderAsync(cancel);
         // The leader abandons a transfer if the target lags for too long. Repeating the request is harmless.
         var status = await UntilAsync(
             s => s.KnownLeader == Invariant($"n{node}"),
             Invariant($"n{node} did not become the leader"), cancel,
-            () => AskAsync(MembersChange.Transfer, node, "", cancel)).ConfigureAwait(false);
+            () => AskAsync(MembersChange.Transfer, node, "", cancel));
         return new LeaderChanged(before?.KnownLeader, before?.Term, node, status.Term, Stopwatch.GetElapsedTime(begun));
     }
 
@@ -76,7 +74,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
     public async Task<FaultEvidence> ReplacedAsync(int node, long former, CancellationToken cancel)
     {
         var status = await UntilAsync(s => s.Voter(node) > former && s.AreMembersSettled,
-            Invariant($"no new incarnation of n{node} became a voter"), cancel).ConfigureAwait(false);
+            Invariant($"no new incarnation of n{node} became a voter"), cancel);
         return new MemberReplaced(node, former, status.Voter(node));
     }
 
@@ -84,11 +82,10 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
     /// Returns the highest incarnation number under which the node is a voter, or 0 if it is not a voter.
     /// </summary>
     public async Task<long> VoterAsync(int node, CancellationToken cancel) =>
-        (await LeaderAsync(cancel).ConfigureAwait(false))?.Voter(node) ?? 0;
+        (await LeaderAsync(cancel))?.Voter(node) ?? 0;
 
     /// <summary>Returns the leader, or null if there is none.</summary>
-    public async Task<int?> LeadsAsync(CancellationToken cancel) =>
-        NodeStatus.Leader(await StatusesAsync(cancel).ConfigureAwait(false));
+    public async Task<int?> LeadsAsync(CancellationToken cancel) => NodeStatus.Leader(await StatusesAsync(cancel));
 
     public void Dispose()
     {
@@ -115,8 +112,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         {
             foreach (var at in addresses())
             {
-                var answer = await Probe(at).ChangeMembersAsync(change, node, address, cancel)
-                    .ConfigureAwait(false);
+                var answer = await Probe(at).ChangeMembersAsync(change, node, address, cancel);
                 if (answer.Outcome == MembersOutcome.Agreed)
                 {
                     return;
@@ -130,7 +126,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
                 last = answer.Outcome == MembersOutcome.AskLater ? answer.Text : last;
             }
 
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
 
         throw new NodeControlException($"gave up after {WaitTimeout.TotalSeconds:F0} s: {last}");
@@ -150,16 +146,16 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         {
             if (ask is not null && (asked == long.MinValue || Stopwatch.GetElapsedTime(asked) > AskAgain))
             {
-                await ask().ConfigureAwait(false);
+                await ask();
                 asked = Stopwatch.GetTimestamp();
             }
 
-            if (await LeaderAsync(cancel).ConfigureAwait(false) is { } status && condition(status))
+            if (await LeaderAsync(cancel) is { } status && condition(status))
             {
                 return status;
             }
 
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
 
         throw new NodeControlException(Invariant($"{failure} within {WaitTimeout.TotalSeconds:F0} s"));
@@ -167,13 +163,13 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
 
     private async Task<NodeStatus?> LeaderAsync(CancellationToken cancel)
     {
-        var statuses = await StatusesAsync(cancel).ConfigureAwait(false);
+        var statuses = await StatusesAsync(cancel);
         return NodeStatus.Leader(statuses) is { } leader ? statuses[leader] : null;
     }
 
     private Task<NodeStatus?[]> StatusesAsync(CancellationToken cancel) =>
         Task.WhenAll(addresses().Select(
-            async a => NodeStatus.Of(await Probe(a).StatusAsync(cancel).ConfigureAwait(false))));
+            async a => NodeStatus.Of(await Probe(a).StatusAsync(cancel))));
 
     private NodeProbe Probe(string address)
     {

@@ -64,8 +64,7 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
     /// <summary>Queries a node's status. Returns null if the node does not respond in time.</summary>
     public static async Task<NodeStatus?> AskAsync(
         INodeProbe probe, string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel) =>
-        Of(await time.WithinAsync(timeout, token => probe.StatusAsync(address, token), cancel)
-            .ConfigureAwait(false));
+        Of(await time.WithinAsync(timeout, token => probe.StatusAsync(address, token), cancel));
 
     /// <summary>
     /// Returns the leader, or null if no node claims leadership. A deposed leader may still claim it, so the highest
@@ -92,8 +91,7 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
     public async Task<NodeStatus> WithReadinessAsync(
         INodeProbe probe, string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel)
     {
-        var isReady = await time.WithinAsync(timeout, token => probe.IsServingAsync(address, token), cancel)
-            .ConfigureAwait(false);
+        var isReady = await time.WithinAsync(timeout, token => probe.IsServingAsync(address, token), cancel);
         return new NodeStatus(new Dictionary<string, string>(this) { ["caught_up"] = isReady ? "1" : "0" });
     }
 

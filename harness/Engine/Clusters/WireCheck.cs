@@ -23,7 +23,7 @@ internal static class WireCheck
 
         var probe = system.CreateProbe([], certificates);
         using var connections = probe as IDisposable;
-        return await MismatchAsync(probe, addresses, any, cancel).ConfigureAwait(false);
+        return await MismatchAsync(probe, addresses, any, cancel);
     }
 
     /// <summary>Checks for a version mismatch using an existing probe.</summary>
@@ -32,12 +32,12 @@ internal static class WireCheck
     {
         foreach (var address in addresses)
         {
-            if (!await probe.IsServingAsync(address, cancel).ConfigureAwait(false))
+            if (!await probe.IsServingAsync(address, cancel))
             {
                 continue;
             }
 
-            if (await probe.WireRefusalAsync(address, cancel).ConfigureAwait(false) is { } refusal)
+            if (await probe.WireRefusalAsync(address, cancel) is { } refusal)
             {
                 return $"{address}: {refusal}; use the same version for the harness and the nodes";
             }
@@ -56,8 +56,7 @@ internal static class WireCheck
         SystemDescription system, IEnumerable<string> addresses, string? certificates, bool any,
         CancellationToken cancel)
     {
-        if (await MismatchAsync(system, addresses, certificates, any, cancel)
-            .ConfigureAwait(false) is { } mismatch)
+        if (await MismatchAsync(system, addresses, certificates, any, cancel) is { } mismatch)
         {
             throw new AttachException(mismatch);
         }

@@ -21,14 +21,14 @@ internal sealed class FaultTrial(
         Sample link = canPartition
             ? new(TrialStep.LinkFault, FaultKinds.Partition, [.. OnLinks.Where(kind => !kind.Links!.Clients)])
             : new(TrialStep.LinkFault, FaultKinds.Isolate, OnLinks);
-        await TryAsync(wanted.Any(OnLinks.Contains) ? [link] : []).ConfigureAwait(false);
+        await TryAsync(wanted.Any(OnLinks.Contains) ? [link] : []);
 
         Sample[] disk =
         [
             new(TrialStep.SlowDisk, FaultKinds.SlowDisk, [FaultKinds.SlowDisk, FaultKinds.DiskError]),
             new(TrialStep.PowerOff, FaultKinds.PowerOff, [FaultKinds.PowerOff]),
         ];
-        await TryAsync([.. disk.Where(sample => wanted.Any(sample.StandsFor.Contains))]).ConfigureAwait(false);
+        await TryAsync([.. disk.Where(sample => wanted.Any(sample.StandsFor.Contains))]);
     }
 
     private async Task TryAsync(List<Sample> samples)
@@ -42,11 +42,11 @@ internal sealed class FaultTrial(
         try
         {
             var prepared = options with { Faults = [.. samples.Select(sample => sample.Kind)] };
-            await using var cluster = await ClusterFactory.StartAsync(run.Kind, prepared, cancel).ConfigureAwait(false);
+            await using var cluster = await ClusterFactory.StartAsync(run.Kind, prepared, cancel);
             await using var client = run.System.Connect(
                 LoadSource.ClientOptionsOf(run, cluster, run.Certificates), run.Settings, cluster.FurtherAddresses);
             var requests = new RequestTrial(client, run.System.StartTimeout / 2, cancel);
-            if (await requests.WriteAsync('a').ConfigureAwait(false) is { } why)
+            if (await requests.WriteAsync('a') is { } why)
             {
                 throw new ClusterStartException("all writes failed: " + why);
             }
@@ -54,7 +54,7 @@ internal sealed class FaultTrial(
             foreach (var sample in samples)
             {
                 var injection = InjectAsync(sample, cluster, requests.LastNode ?? 0);
-                await Task.WhenAll(injection, requests.WriteDuringAsync(injection)).ConfigureAwait(false);
+                await Task.WhenAll(injection, requests.WriteDuringAsync(injection));
             }
         }
         catch (ClusterStartException e)
@@ -67,13 +67,13 @@ internal sealed class FaultTrial(
     private async Task InjectAsync(Sample sample, ICluster cluster, int writtenNode)
     {
         // Target the leader if there is one, because it always has network traffic and fsync calls to intercept.
-        var node = await cluster.LeaderAsync(cancel).ConfigureAwait(false) ?? writtenNode;
+        var node = await cluster.LeaderAsync(cancel) ?? writtenNode;
         var fault = Abilities.PlanOf(sample.Kind, run).Faults[0];
         string? failure = null;
         FaultEvidence? evidence = null;
         try
         {
-            evidence = await cluster.InjectAsync(fault, node, cancel).ConfigureAwait(false);
+            evidence = await cluster.InjectAsync(fault, node, cancel);
             if (!sample.Kind.EndsNode)
             {
                 Task healing = cluster.HealAsync(fault, node, cancel);

@@ -31,7 +31,7 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
     /// Tests concurrent writes. Retries once, in case of an election or connections that are still opening.
     /// </summary>
     public async Task<string?> WriteConcurrentlyAsync() =>
-        await WriteAtOnceAsync().ConfigureAwait(false) is null ? null : await WriteAtOnceAsync().ConfigureAwait(false);
+        await WriteAtOnceAsync() is null ? null : await WriteAtOnceAsync();
 
     /// <summary>Keeps writing until the task completes, so that a fault has traffic and syncs to act on.</summary>
     public async Task WriteDuringAsync(Task task)
@@ -39,7 +39,7 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
         while (!task.IsCompleted)
         {
             _ = client.PutAsync(Key('w'), First, Timeout);
-            await Task.Delay(Pause, cancel).ConfigureAwait(false);
+            await Task.Delay(Pause, cancel);
         }
     }
 
@@ -58,14 +58,14 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
     private async Task<string?> RetryAsync(Func<Task<KvResult>> request, TimeSpan limit)
     {
         var begun = TimeProvider.System.GetTimestamp();
-        while (await ExpectAsync(request(), Outcome.Ok).ConfigureAwait(false) is { } why)
+        while (await ExpectAsync(request(), Outcome.Ok) is { } why)
         {
             if (client.Fault is not null || TimeProvider.System.GetElapsedTime(begun) > limit)
             {
                 return why;
             }
 
-            await Task.Delay(Pause, cancel).ConfigureAwait(false);
+            await Task.Delay(Pause, cancel);
         }
 
         return null;
@@ -73,34 +73,31 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
 
     public Task<string?> HoldsAsync(char name) => HoldsAsync(name, First);
 
-    public async Task<string?> ReadAsync(char written) =>
-        await HoldsAsync(written).ConfigureAwait(false) ?? await HoldsAsync('-', null).ConfigureAwait(false);
+    public async Task<string?> ReadAsync(char written) => await HoldsAsync(written) ?? await HoldsAsync('-', null);
 
     public async Task<string?> CompareAndSetAsync(char name) =>
-        await WriteAsync(name).ConfigureAwait(false)
+        await WriteAsync(name)
         ?? await ExpectAsync(client.CompareAndSetAsync(Key(name), First, Second, Timeout), Outcome.Ok)
-            .ConfigureAwait(false)
         ?? await ExpectAsync(client.CompareAndSetAsync(Key(name), First, First, Timeout), Outcome.PreconditionFailed)
-            .ConfigureAwait(false)
-        ?? await HoldsAsync(name, Second).ConfigureAwait(false);
+        ?? await HoldsAsync(name, Second);
 
     public async Task<string?> ScanAsync(char written)
     {
         var scan = client.ScanAsync(_prefix, 1, Timeout);
-        return await ExpectAsync(scan, Outcome.Ok).ConfigureAwait(false)
-            ?? ((await scan.ConfigureAwait(false)).Entries is [var entry] && entry.Key.Span.SequenceEqual(Key(written))
+        return await ExpectAsync(scan, Outcome.Ok)
+            ?? ((await scan).Entries is [var entry] && entry.Key.Span.SequenceEqual(Key(written))
                 ? null : "a scan with limit 1 did not return the expected key");
     }
 
     public async Task<string?> DeleteAsync(char name) =>
-        await WriteAsync(name).ConfigureAwait(false)
-        ?? await ExpectAsync(client.DeleteAsync(Key(name), Timeout), Outcome.Ok).ConfigureAwait(false)
-        ?? await HoldsAsync(name, null).ConfigureAwait(false);
+        await WriteAsync(name)
+        ?? await ExpectAsync(client.DeleteAsync(Key(name), Timeout), Outcome.Ok)
+        ?? await HoldsAsync(name, null);
 
     private async Task<string?> WriteAtOnceAsync()
     {
         var writes = Enumerable.Range('A', Writers).Select(name => client.PutAsync(Key((char)name), First, Timeout));
-        var answers = await Task.WhenAll(writes.Select(write => ExpectAsync(write, Outcome.Ok))).ConfigureAwait(false);
+        var answers = await Task.WhenAll(writes.Select(write => ExpectAsync(write, Outcome.Ok)));
         var errors = answers.OfType<string>().ToList();
         return errors.Count <= Writers / 4 ? null
             : FormattableString.Invariant($"{errors.Count} of {Writers} concurrent writes failed: {errors[0]}");
@@ -112,11 +109,11 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
     /// </summary>
     private async Task<string?> HoldsAsync(char name, byte[]? value)
     {
-        for (var begun = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancel).ConfigureAwait(false))
+        for (var begun = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancel))
         {
             var read = client.GetAsync(Key(name), Timeout);
-            var why = await ExpectAsync(read, value is null ? Outcome.NotFound : Outcome.Ok).ConfigureAwait(false)
-                ?? ((await read.ConfigureAwait(false)).Value.Span.SequenceEqual(value) ? null
+            var why = await ExpectAsync(read, value is null ? Outcome.NotFound : Outcome.Ok)
+                ?? ((await read).Value.Span.SequenceEqual(value) ? null
                     : "a read returned different bytes than were written; values are binary, not text");
             if (why is null || TimeProvider.System.GetElapsedTime(begun) > Timeout)
             {
@@ -127,7 +124,7 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
 
     private async Task<string?> ExpectAsync(Task<KvResult> request, Outcome expected)
     {
-        var result = await request.WaitAsync(cancel).ConfigureAwait(false);
+        var result = await request.WaitAsync(cancel);
         LastNode = result.Node;
         WasRefused = result.Outcome is Outcome.Failed or Outcome.Unknown;
         return result.Outcome == expected ? null : client.Fault ?? result.Reason

@@ -50,10 +50,10 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         };
         try
         {
-            await TryAsync(options).ConfigureAwait(false);
+            await TryAsync(options);
             if (IsStarted && !Store.UsesBundledNode)
             {
-                await new FaultTrial(run, options, Limits, report, cancel).RunAsync(Faults).ConfigureAwait(false);
+                await new FaultTrial(run, options, Limits, report, cancel).RunAsync(Faults);
             }
 
             return true;
@@ -73,8 +73,8 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
 
     private async Task TryAsync(ClusterOptions options)
     {
-        await CheckProgramsAsync().ConfigureAwait(false);
-        await using var cluster = await StartAsync(options).ConfigureAwait(false);
+        await CheckProgramsAsync();
+        await using var cluster = await StartAsync(options);
         cluster.UnexpectedExit += failure =>
             (_crash, _node) = (_crash ?? failure.What, failure.Node < 0 ? null : failure.Node);
         _step = TrialStep.Write;
@@ -82,27 +82,27 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             LoadSource.ClientOptionsOf(run, cluster, run.Certificates), run.Settings, cluster.FurtherAddresses))
         {
             var requests = new RequestTrial(client, Store.StartTimeout / 2, cancel);
-            await RequireAsync(TrialStep.Write, () => requests.WriteAsync('a'), "a value is stored").ConfigureAwait(false);
+            await RequireAsync(TrialStep.Write, () => requests.WriteAsync('a'), "a value is stored");
             if (!IsForHunt)
             {
                 await RequireAsync(TrialStep.Read, () => requests.ReadAsync('a'), "the value is read back, and an unwritten key is absent")
-                    .ConfigureAwait(false);
+                    ;
             }
 
             await OfferAsync(TrialStep.CompareAndSet, requests, () => requests.CompareAndSetAsync('b'),
-                "succeeds on a match, and fails on a mismatch").ConfigureAwait(false);
+                "succeeds on a match, and fails on a mismatch");
             await (Store.CanScan
                 ? OfferAsync(TrialStep.Scan, requests, () => requests.ScanAsync('a'), "finds the next key")
-                : Skip(TrialStep.Scan, "not supported by this kind of client")).ConfigureAwait(false);
+                : Skip(TrialStep.Scan, "not supported by this kind of client"));
             await OfferAsync(TrialStep.Delete, requests, () => requests.DeleteAsync('c'), "the key is absent afterwards")
-                .ConfigureAwait(false);
-            await WriteConcurrentlyAsync(requests).ConfigureAwait(false);
-            await FindLeaderAsync(cluster).ConfigureAwait(false);
+                ;
+            await WriteConcurrentlyAsync(requests);
+            await FindLeaderAsync(cluster);
 
             // Restart the first and last nodes, which are the most likely to have different roles.
             foreach (var node in IsStarted && !IsForHunt ? new[] { cluster.Count - 1, 0 }.Distinct() : [])
             {
-                await RestartAsync((Cluster)cluster, node, requests).ConfigureAwait(false);
+                await RestartAsync((Cluster)cluster, node, requests);
             }
 
             // Test transactions last. A client program that does not support them is marked as failed and cannot be
@@ -110,7 +110,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             if (Store.CanTransact && run.Promises.Isolation is not null)
             {
                 await OfferAsync(TrialStep.Transaction, requests, () => requests.TransactAsync('e'), "an append is committed")
-                    .ConfigureAwait(false);
+                    ;
             }
         }
 
@@ -120,7 +120,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         }
 
         await (IsStarted ? RequireAsync(TrialStep.CleanUp, () => CleanUpAsync((Cluster)cluster), "all nodes and data were removed")
-            : Skip(TrialStep.CleanUp, "no nodes to remove; test keys with the prefix 'doctor-' remain in the store")).ConfigureAwait(false);
+            : Skip(TrialStep.CleanUp, "no nodes to remove; test keys with the prefix 'doctor-' remain in the store"));
     }
 
     private async Task CheckProgramsAsync()
@@ -129,7 +129,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         if (run.Kind == ClusterKind.Attach)
         {
             _step = TrialStep.Ready;
-            run = await Attachment.ResolveAsync(run, cancel).ConfigureAwait(false);
+            run = await Attachment.ResolveAsync(run, cancel);
             Say(Severity.Ok, "all attached nodes are ready");
             return;
         }
@@ -138,7 +138,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         Require(!isImage && Store.Missing is { } missing ? OfficialImages.Offer(Store, missing) : null);
         Say(Severity.Ok, isImage ? "in the image " + image
             : Store.Program is not { Length: > 0 } program ? "found"
-            : program + (await Store.VersionAsync(cancel).ConfigureAwait(false) is { } version ? $" ({version})" : ""));
+            : program + (await Store.VersionAsync(cancel) is { } version ? $" ({version})" : ""));
     }
 
     private async Task<ICluster> StartAsync(ClusterOptions options)
@@ -146,7 +146,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         Begin(TrialStep.Start);
         try
         {
-            var cluster = await ClusterFactory.StartAsync(run.Kind, options, cancel).ConfigureAwait(false);
+            var cluster = await ClusterFactory.StartAsync(run.Kind, options, cancel);
             SayUpTo(IsStarted ? TrialStep.Write : TrialStep.Start);
             return cluster;
         }
@@ -180,7 +180,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
     private async Task WriteConcurrentlyAsync(RequestTrial requests)
     {
         Begin(TrialStep.Concurrency);
-        var why = await requests.WriteConcurrentlyAsync().ConfigureAwait(false);
+        var why = await requests.WriteConcurrentlyAsync();
         Require(_crash);
         if (why is null)
         {
@@ -202,7 +202,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         }
 
         int? leader;
-        while ((leader = await cluster.LeaderAsync(cancel).ConfigureAwait(false)) is null)
+        while ((leader = await cluster.LeaderAsync(cancel)) is null)
         {
             if (_watch.Elapsed >= ElectionTimeout)
             {
@@ -213,7 +213,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
                 return;
             }
 
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
 
         Say(Severity.Ok, LinkPlan.NodeName(leader.Value) + " is the leader");
@@ -223,39 +223,39 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
     {
         Begin(TrialStep.Restart);
         _node = node;
-        _ = await cluster.KillAsync(node, cancel).ConfigureAwait(false);
-        await cluster[node].CheckSilenceAsync(cancel).ConfigureAwait(false);
+        _ = await cluster.KillAsync(node, cancel);
+        await cluster[node].CheckSilenceAsync(cancel);
         Require(_crash);
-        _ = await cluster.StartAsync(node, cancel).ConfigureAwait(false);
+        _ = await cluster.StartAsync(node, cancel);
 
         // A built-in node serves before it has caught up. Wait, or the next kill could destroy the last copy.
         while (Store.HasStatusApi
-            && !(await cluster.StatusAsync(node, cancel).ConfigureAwait(false) is { } status && Store.Serves(status)))
+            && !(await cluster.StatusAsync(node, cancel) is { } status && Store.Serves(status)))
         {
             Require(_watch.Elapsed < Store.StartTimeout ? null : $"{cluster[node].Name} restarted but did not catch up");
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
 
-        Require(await requests.WriteAsync('d').ConfigureAwait(false) is { } why ? "writes failed after the restart: " + why : null);
+        Require(await requests.WriteAsync('d') is { } why ? "writes failed after the restart: " + why : null);
         var text = $"{cluster[node].Name} was killed and restarted, and writes succeed{Took}";
 
         // A lost value is only a warning here. A full run determines whether the loss violates the store's guarantees.
-        var isKept = await requests.HoldsAsync('a').ConfigureAwait(false) is null;
+        var isKept = await requests.HoldsAsync('a') is null;
         Say(isKept ? Severity.Ok : Severity.Warn, isKept ? text : text + "; but an earlier value can no longer be read");
-        Require(await requests.WriteAsync('a').ConfigureAwait(false));
+        Require(await requests.WriteAsync('a'));
         _node = null;
     }
 
     private static async Task<string?> CleanUpAsync(Cluster cluster)
     {
-        await cluster.DisposeAsync().ConfigureAwait(false);
+        await cluster.DisposeAsync();
         return cluster.Host.Leftover;
     }
 
     private async Task RequireAsync(TrialStep step, Func<Task<string?>> attempt, string success)
     {
         Begin(step);
-        Require(await attempt().ConfigureAwait(false) ?? _crash);
+        Require(await attempt() ?? _crash);
         Say(Severity.Ok, success);
     }
 
@@ -263,11 +263,11 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
     private async Task OfferAsync(TrialStep step, RequestTrial requests, Func<Task<string?>> attempt, string success)
     {
         Begin(step);
-        var why = await attempt().ConfigureAwait(false);
+        var why = await attempt();
         if (why is not null && requests.WasRefused && step != TrialStep.Transaction)
         {
             // Retry once, since an election can cause a single error.
-            why = await attempt().ConfigureAwait(false);
+            why = await attempt();
         }
 
         Require(_crash);

@@ -98,12 +98,12 @@ internal sealed class GeneratorGroup(
     /// </summary>
     public async Task<long?> AgreeAsync(CancellationToken cancel)
     {
-        var answers = await AskAsync(Probes, cancel).ConfigureAwait(false);
+        var answers = await AskAsync(Probes, cancel);
         Array.ForEach(_clocks, clock => clock.Agree());
         _before = ErrorOf(answers);
         foreach (var generator in Enumerable.Range(0, count).Where(each => answers[each].Count == 0))
         {
-            var why = await EndOfAsync(generator).ConfigureAwait(false);
+            var why = await EndOfAsync(generator);
             _problems.Add(Invariant($"generator {generator} did not respond before the load began{why}"));
         }
 
@@ -122,8 +122,7 @@ internal sealed class GeneratorGroup(
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, _broken.Token);
         var watching = WatchClocksAsync(over.Token);
         await Task.WhenAll(_links.Select((link, generator) => link!.RunAsync(new RunOrder(
-            _clocks[generator].AheadNanos, startNanos, durationNanos, countFromNanos))))
-            .ConfigureAwait(false);
+            _clocks[generator].AheadNanos, startNanos, durationNanos, countFromNanos))));
 
         // Stop waiting for unresponsive generators after the scheduled end of the load (or Ctrl-C) plus a grace period.
         var timeout = Grace + _operationTimeout;
@@ -133,21 +132,19 @@ internal sealed class GeneratorGroup(
         {
             late.CancelAfter(timeout);
             Array.ForEach(_links, link => _ = link!.StopAsync());
-        }).ConfigureAwait(false);
+        });
         var reports = await Task.WhenAll(Enumerable.Range(0, count).Select(
-            generator => EndAsync(generator, startNanos, () => stop.IsCancellationRequested, late.Token)))
-            .ConfigureAwait(false);
-        await over.CancelAsync().ConfigureAwait(false);
-        await watching.ConfigureAwait(false);
-        _after = ErrorOf(await AskAsync(Probes, CancellationToken.None).ConfigureAwait(false));
+            generator => EndAsync(generator, startNanos, () => stop.IsCancellationRequested, late.Token)));
+        await over.CancelAsync();
+        await watching;
+        _after = ErrorOf(await AskAsync(Probes, CancellationToken.None));
         return _failure is { } failure ? throw failure : Merge([.. reports.OfType<LoadReport>()], now());
     }
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_links.OfType<GeneratorLink>().Select(link => link.DisposeAsync().AsTask()))
-            .ConfigureAwait(false);
-        await places.DisposeAsync().ConfigureAwait(false);
+        await Task.WhenAll(_links.OfType<GeneratorLink>().Select(link => link.DisposeAsync().AsTask()));
+        await places.DisposeAsync();
         _broken.Dispose();
     }
 
@@ -164,11 +161,10 @@ internal sealed class GeneratorGroup(
     {
         try
         {
-            var place = await places.StartAsync(generator, _key, cancel).ConfigureAwait(false);
+            var place = await places.StartAsync(generator, _key, cancel);
             _at[generator] = place;
             var link = await GeneratorLink.ConnectAsync(
-                place, job.Client.Certificates, now, batch => Take(generator, batch), cancel)
-                .ConfigureAwait(false);
+                place, job.Client.Certificates, now, batch => Take(generator, batch), cancel);
             _links[generator] = link;
             var part = job.PartOf(generator, count);
             await link.PrepareAsync(
@@ -181,7 +177,7 @@ internal sealed class GeneratorGroup(
                         Certificates = place.Certificates ?? part.Client.Certificates,
                     },
                 },
-                cancel).ConfigureAwait(false);
+                cancel);
         }
         catch (ClusterStartException e)
         {
@@ -215,14 +211,14 @@ internal sealed class GeneratorGroup(
         GeneratorEnd? end = null;
         try
         {
-            end = await _links[generator]!.End.WaitAsync(late).ConfigureAwait(false);
+            end = await _links[generator]!.End.WaitAsync(late);
         }
         catch (OperationCanceledException)
         {
             // Timed out. The generator is treated as lost below.
         }
 
-        var why = end is null ? await EndOfAsync(generator).ConfigureAwait(false) : "";
+        var why = end is null ? await EndOfAsync(generator) : "";
         lock (_gate)
         {
             if (end is null)
@@ -249,7 +245,7 @@ internal sealed class GeneratorGroup(
         for (var i = 0; _at[generator]!.Ended() is null && i < MaxLooks; i++)
         {
             // The connection closes shortly before the process exit becomes visible.
-            await Task.Delay(s_look, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(s_look, CancellationToken.None);
         }
 
         return _at[generator]!.Ended() is { } ended ? $" ({ended})" : "";
@@ -274,15 +270,14 @@ internal sealed class GeneratorGroup(
         while (!over.IsCancellationRequested)
         {
             await Task.Delay(s_watch, over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var answers = await AskAsync(ProbesInFlight, CancellationToken.None).ConfigureAwait(false);
+            var answers = await AskAsync(ProbesInFlight, CancellationToken.None);
             _during = Math.Max(_during, ErrorOf(answers));
         }
     }
 
     private async Task<IReadOnlyList<ClockAnswer>[]> AskAsync(int times, CancellationToken cancel)
     {
-        var answers = await Task.WhenAll(_links.Select(link => link!.AskClockAsync(times, cancel)))
-            .ConfigureAwait(false);
+        var answers = await Task.WhenAll(_links.Select(link => link!.AskClockAsync(times, cancel)));
         foreach (var (clock, said) in _clocks.Zip(answers))
         {
             clock.Learn(said);

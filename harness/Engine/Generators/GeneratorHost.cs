@@ -39,10 +39,9 @@ internal static class GeneratorHost
             while (true)
             {
                 // A connection may be just a port probe. Only the harness sends a job.
-                using var socket = await listener.AcceptSocketAsync(limit.Token).ConfigureAwait(false);
+                using var socket = await listener.AcceptSocketAsync(limit.Token);
                 socket.NoDelay = true;
-                if (await WorkForAsync(socket, secured, clock, connect, time ?? TimeProvider.System, cancel)
-                    .ConfigureAwait(false))
+                if (await WorkForAsync(socket, secured, clock, connect, time ?? TimeProvider.System, cancel))
                 {
                     return;
                 }
@@ -71,18 +70,18 @@ internal static class GeneratorHost
                 limit.CancelAfter(s_greetingTimeout);
                 var greeting = new SslStream(stream);
                 stream = greeting;
-                await greeting.AuthenticateAsServerAsync(secured, limit.Token).ConfigureAwait(false);
+                await greeting.AuthenticateAsServerAsync(secured, limit.Token);
             }
 
             await using var connection = new GeneratorStream(stream);
             var session = new GeneratorSession(connection, clock, connect);
             using var timeout = new CancellationTokenSource(s_greetingTimeout, time);
-            return await session.RunAsync(timeout.Token, cancel).ConfigureAwait(false);
+            return await session.RunAsync(timeout.Token, cancel);
         }
         catch (Exception stranger) when (stranger is IOException or AuthenticationException
             || (stranger is OperationCanceledException && !cancel.IsCancellationRequested))
         {
-            await stream.DisposeAsync().ConfigureAwait(false);
+            await stream.DisposeAsync();
             return false;
         }
     }

@@ -56,8 +56,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
     {
         for (var begun = Stopwatch.GetTimestamp(); ;)
         {
-            if (await TryConnectAsync(place.Address, certificates, cancel)
-                .ConfigureAwait(false) is { } connection)
+            if (await TryConnectAsync(place.Address, certificates, cancel) is { } connection)
             {
                 return new GeneratorLink(connection, now, take);
             }
@@ -73,7 +72,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
                     $"nothing is listening at {place.Address} after {s_startTimeout.TotalSeconds:0} s");
             }
 
-            await Task.Delay(s_poll, cancel).ConfigureAwait(false);
+            await Task.Delay(s_poll, cancel);
         }
     }
 
@@ -83,12 +82,10 @@ internal sealed class GeneratorLink : IAsyncDisposable
     /// <param name="timeout">The response timeout, or null for one minute.</param>
     public async Task PrepareAsync(GeneratorJob job, CancellationToken cancel, TimeSpan? timeout = null)
     {
-        await TellAsync(() => _stream.SendAsync(
-            MessageKind.Job, job, GeneratorJson.Default.GeneratorJob, cancel)).ConfigureAwait(false);
+        await TellAsync(() => _stream.SendAsync(MessageKind.Job, job, GeneratorJson.Default.GeneratorJob, cancel));
         try
         {
-            await Task.WhenAny(_ready.Task, _end.Task).WaitAsync(timeout ?? s_startTimeout, cancel)
-                .ConfigureAwait(false);
+            await Task.WhenAny(_ready.Task, _end.Task).WaitAsync(timeout ?? s_startTimeout, cancel);
         }
         catch (TimeoutException)
         {
@@ -97,7 +94,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
 
         if (_end.Task.IsCompleted)
         {
-            var end = await _end.Task.ConfigureAwait(false);
+            var end = await _end.Task;
             throw new ClusterStartException(end?.Problem ?? "the generator exited when it received its job");
         }
     }
@@ -114,12 +111,10 @@ internal sealed class GeneratorLink : IAsyncDisposable
             Volatile.Write(ref _clock, answer);
             BinaryPrimitives.WriteInt64LittleEndian(probe, Interlocked.Increment(ref _probe));
             var asked = _now();
-            await TellAsync(() => _stream.SendAsync(MessageKind.Clock, probe, cancel))
-                .ConfigureAwait(false);
+            await TellAsync(() => _stream.SendAsync(MessageKind.Clock, probe, cancel));
             try
             {
-                await Task.WhenAny(answer.Task, _reading).WaitAsync(s_clockTimeout, cancel)
-                    .ConfigureAwait(false);
+                await Task.WhenAny(answer.Task, _reading).WaitAsync(s_clockTimeout, cancel);
             }
             catch (TimeoutException)
             {
@@ -131,7 +126,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
                 break;
             }
 
-            var (answered, theirs) = await answer.Task.ConfigureAwait(false);
+            var (answered, theirs) = await answer.Task;
             answers.Add(new ClockAnswer(asked, answered, theirs));
         }
 
@@ -148,8 +143,8 @@ internal sealed class GeneratorLink : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stream.DisposeAsync().ConfigureAwait(false);
-        await _reading.ConfigureAwait(false);
+        await _stream.DisposeAsync();
+        await _reading;
     }
 
     /// <summary>Tries to connect once. Returns null if the generator is not listening yet.</summary>
@@ -162,13 +157,11 @@ internal sealed class GeneratorLink : IAsyncDisposable
         try
         {
             connection = new GeneratorStream(
-                await ClusterCertificate.ConnectAsync(address, certificates, timeout.Token)
-                    .ConfigureAwait(false));
+                await ClusterCertificate.ConnectAsync(address, certificates, timeout.Token));
 
             // A port forwarder may accept connections before the generator listens, so require a response.
-            await connection.SendAsync(MessageKind.Clock, new byte[sizeof(long)], timeout.Token)
-                .ConfigureAwait(false);
-            if (await connection.ReadAsync(timeout.Token).ConfigureAwait(false) is not null)
+            await connection.SendAsync(MessageKind.Clock, new byte[sizeof(long)], timeout.Token);
+            if (await connection.ReadAsync(timeout.Token) is not null)
             {
                 return connection;
             }
@@ -179,7 +172,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
             // The caller retries.
         }
 
-        await (connection?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+        await (connection?.DisposeAsync() ?? ValueTask.CompletedTask);
         cancel.ThrowIfCancellationRequested();
         return null;
     }
@@ -191,7 +184,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
     {
         try
         {
-            await tell().ConfigureAwait(false);
+            await tell();
         }
         catch (IOException)
         {
@@ -200,7 +193,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
 
     private async Task ReadAsync(Action<byte[]> take)
     {
-        while (await _stream.ReadAsync(CancellationToken.None).ConfigureAwait(false) is { } message)
+        while (await _stream.ReadAsync(CancellationToken.None) is { } message)
         {
             var content = message.Content;
             switch (message.Kind)

@@ -33,6 +33,5 @@ internal sealed class GeneratorProcesses(int count, string logDirectory, string?
     }
 
     public async ValueTask DisposeAsync() =>
-        await Task.WhenAll(_processes.Select(process => process.DisposeAsync().AsTask()))
-            .ConfigureAwait(false);
+        await Task.WhenAll(_processes.Select(process => process.DisposeAsync().AsTask()));
 }

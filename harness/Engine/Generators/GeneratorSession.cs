@@ -43,16 +43,16 @@ internal sealed class GeneratorSession(
         var running = Task.CompletedTask;
         try
         {
-            while (await stream.ReadAsync(_client is null ? idle.Token : cancel).ConfigureAwait(false)
+            while (await stream.ReadAsync(_client is null ? idle.Token : cancel)
                 is { } message)
             {
                 switch (message.Kind)
                 {
                     case MessageKind.Clock when message.Content.Length == sizeof(long):
-                        await TellClockAsync(message.Content).ConfigureAwait(false);
+                        await TellClockAsync(message.Content);
                         break;
                     case MessageKind.Job when _client is null:
-                        await PrepareAsync(message.Content).ConfigureAwait(false);
+                        await PrepareAsync(message.Content);
                         break;
                     case MessageKind.Run when running.IsCompleted && _generator is not null:
                         var order = JsonSerializer.Deserialize(
@@ -60,7 +60,7 @@ internal sealed class GeneratorSession(
                         running = Task.Run(() => CarryOutAsync(order, stop.Token), CancellationToken.None);
                         break;
                     case MessageKind.Stop:
-                        await stop.CancelAsync().ConfigureAwait(false);
+                        await stop.CancelAsync();
                         break;
                     default:
                         return _client is not null;
@@ -73,9 +73,9 @@ internal sealed class GeneratorSession(
         }
         finally
         {
-            await stop.CancelAsync().ConfigureAwait(false);
+            await stop.CancelAsync();
             await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await (_client?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+            await (_client?.DisposeAsync() ?? ValueTask.CompletedTask);
         }
 
         return _client is not null;
@@ -99,20 +99,20 @@ internal sealed class GeneratorSession(
             };
             _sink = new SendingSink(stream);
             _generator = new LoadGenerator(_client, workload, job.Load, _sink, clock);
-            await _client.AwaitPinnedAsync().ConfigureAwait(false);
-            await _client.OpenForMeasuringAsync(job.Load, CancellationToken.None).ConfigureAwait(false);
-            await PractiseAsync(_client).ConfigureAwait(false);
+            await _client.AwaitPinnedAsync();
+            await _client.OpenForMeasuringAsync(job.Load, CancellationToken.None);
+            await PractiseAsync(_client);
             _client.PrecompileFailurePaths();
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // Send any error to the harness, which reports it. A job from a different build may not even parse.
             var why = e is JsonException ? OtherBuild : e.Message.ReplaceLineEndings(" ");
-            await EndAsync(null, why).ConfigureAwait(false);
+            await EndAsync(null, why);
             return;
         }
 
-        await stream.SendAsync(MessageKind.Ready, default, CancellationToken.None).ConfigureAwait(false);
+        await stream.SendAsync(MessageKind.Ready, default, CancellationToken.None);
     }
 
     /// <summary>
@@ -127,9 +127,9 @@ internal sealed class GeneratorSession(
         {
             for (var i = 0; i < MaxPractice && Stopwatch.GetElapsedTime(begun) < s_practice; i++)
             {
-                await client.GetAsync(key).ConfigureAwait(false);
+                await client.GetAsync(key);
             }
-        })).ConfigureAwait(false);
+        }));
     }
 
     private async Task TellClockAsync(byte[] probe)
@@ -139,7 +139,7 @@ internal sealed class GeneratorSession(
         BinaryPrimitives.WriteInt32LittleEndian(answer.AsSpan(8), _generator?.InFlight ?? 0);
         BinaryPrimitives.WriteInt64LittleEndian(answer.AsSpan(12), _sentBytes);
         BinaryPrimitives.WriteInt64LittleEndian(answer, clock.Nanos);
-        await stream.SendAsync(MessageKind.Clock, answer, CancellationToken.None).ConfigureAwait(false);
+        await stream.SendAsync(MessageKind.Clock, answer, CancellationToken.None);
 
         // Refresh the byte count after responding, so that collecting the counters does not delay the clock response.
         _sentBytes = _client?.Counters().GetValueOrDefault(SentBytes) ?? 0;
@@ -156,19 +156,17 @@ internal sealed class GeneratorSession(
         try
         {
             var warmupNanos = order.CountFromNanos - order.StartNanos;
-            report = await _generator!.RunAsync(order.DurationNanos, warmupNanos, order.StartNanos, stop)
-                .ConfigureAwait(false);
+            report = await _generator!.RunAsync(order.DurationNanos, warmupNanos, order.StartNanos, stop);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             problem = e.Message.ReplaceLineEndings(" ");
         }
 
-        await end.CancelAsync().ConfigureAwait(false);
-        await sending.ConfigureAwait(false);
-        var before = await cpuBefore.ConfigureAwait(false);
-        await EndAsync(report, problem ?? _client!.Fault, Environment.CpuUsage.TotalTime - before)
-            .ConfigureAwait(false);
+        await end.CancelAsync();
+        await sending;
+        var before = await cpuBefore;
+        await EndAsync(report, problem ?? _client!.Fault, Environment.CpuUsage.TotalTime - before);
     }
 
     private async Task<TimeSpan> CpuAtAsync(long nanos, CancellationToken sooner)

@@ -42,11 +42,11 @@ internal sealed class GeneratorStream(Stream stream) : IAsyncDisposable
         message[0] = (byte)kind;
         BinaryPrimitives.WriteInt32LittleEndian(message.AsSpan(1), content.Length);
         content.CopyTo(message.AsMemory(HeaderBytes));
-        await _turn.WaitAsync(cancel).ConfigureAwait(false);
+        await _turn.WaitAsync(cancel);
         try
         {
             // Not cancellable, because a partial write would corrupt the framing.
-            await stream.WriteAsync(message, CancellationToken.None).ConfigureAwait(false);
+            await stream.WriteAsync(message, CancellationToken.None);
         }
         catch (ObjectDisposedException e)
         {
@@ -67,7 +67,7 @@ internal sealed class GeneratorStream(Stream stream) : IAsyncDisposable
         try
         {
             var header = new byte[HeaderBytes];
-            await stream.ReadExactlyAsync(header, cancel).ConfigureAwait(false);
+            await stream.ReadExactlyAsync(header, cancel);
             var length = BinaryPrimitives.ReadInt32LittleEndian(header.AsSpan(1));
             if (length is < 0 or > MaxBytes)
             {
@@ -75,7 +75,7 @@ internal sealed class GeneratorStream(Stream stream) : IAsyncDisposable
             }
 
             var content = new byte[length];
-            await stream.ReadExactlyAsync(content, cancel).ConfigureAwait(false);
+            await stream.ReadExactlyAsync(content, cancel);
             return ((MessageKind)header[0], content);
         }
         catch (Exception e) when (e is IOException or InvalidOperationException or OperationCanceledException)

@@ -52,8 +52,7 @@ internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
             {
                 try
                 {
-                    await stream.SendAsync(MessageKind.Events, _sending.Written, CancellationToken.None)
-                        .ConfigureAwait(false);
+                    await stream.SendAsync(MessageKind.Events, _sending.Written, CancellationToken.None);
                 }
                 catch (IOException)
                 {

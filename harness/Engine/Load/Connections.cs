@@ -115,8 +115,7 @@ internal sealed class Connections : IKvClient
 
     public IReadOnlyDictionary<string, long> Counters() => Sum(_working.SelectMany(one => one.Counters()));
 
-    public async ValueTask DisposeAsync() =>
-        await Task.WhenAll(Created.Select(one => one.DisposeAsync().AsTask())).ConfigureAwait(false);
+    public async ValueTask DisposeAsync() => await Task.WhenAll(Created.Select(one => one.DisposeAsync().AsTask()));
 
     // A store that is down or full must not stop the run here. The operations that follow report it.
     private static async Task OpenAsync(IKvClient[] clients, Opening opening, CancellationToken cancel)

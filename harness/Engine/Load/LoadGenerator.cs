@@ -98,7 +98,7 @@ internal sealed class LoadGenerator
     public async Task<LoadReport> PreconditionAsync(long count, long maxNanos, CancellationToken cancel)
     {
         var budget = new OperationBudget(count, 0);
-        var report = await RunPhaseAsync(() => CreateClosedPhase(maxNanos, budget), cancel).ConfigureAwait(false);
+        var report = await RunPhaseAsync(() => CreateClosedPhase(maxNanos, budget), cancel);
         return report with { CountReached = budget.IsSpent };
     }
 
@@ -118,7 +118,7 @@ internal sealed class LoadGenerator
 
         long fromNanos = 0;
         var budget = new OperationBudget(_options.OperationCount, (startNanos ?? 0) + warmupNanos);
-        var report = await RunPhaseAsync(CreatePhase, cancel).ConfigureAwait(false);
+        var report = await RunPhaseAsync(CreatePhase, cancel);
         if (IsOpenLoop && !budget.IsSpent)
         {
             // Wait for the full duration even after the last arrival, because goodput is computed over all of it.
@@ -153,7 +153,7 @@ internal sealed class LoadGenerator
     public async Task<LoadReport> ReadAllAsync(int? attempts, CancellationToken cancel)
     {
         var phase = CreateFinalReadPhase(attempts);
-        var report = await RunPhaseAsync(() => phase, cancel).ConfigureAwait(false);
+        var report = await RunPhaseAsync(() => phase, cancel);
         return report with { Unfinished = phase.Unanswered };
     }
 
@@ -191,14 +191,14 @@ internal sealed class LoadGenerator
         var phase = create();
         _engine.Start(phase);
         _phase = phase;
-        await using var registration = cancel.Register(phase.Stop).ConfigureAwait(false);
+        await using var registration = cancel.Register(phase.Stop);
 
         // The pacer works only with the system clock. With any other clock, the pump loop sends the due operations.
         var pacer = phase is OpenLoopPhase open && _engine.Clock.Time == TimeProvider.System
             ? OpenLoopPacer.RunAsync(_engine, open, _options.RatePerSecond!.Value / _options.Parts) : null;
-        await PumpAsync(phase, isPaced: pacer is not null).ConfigureAwait(false);
-        await (pacer ?? Task.CompletedTask).ConfigureAwait(false);
-        await WaitForTurnAsync().ConfigureAwait(false);
+        await PumpAsync(phase, isPaced: pacer is not null);
+        await (pacer ?? Task.CompletedTask);
+        await WaitForTurnAsync();
         _phase = null;
         _engine.ThrowIfFailed();
         return _engine.Counters with { Interrupted = phase.IsStopping };
@@ -229,11 +229,11 @@ internal sealed class LoadGenerator
 
             if (!isPaced)
             {
-                await WaitForTurnAsync().ConfigureAwait(false);
+                await WaitForTurnAsync();
             }
 
             _engine.Pump();
-            await Task.Delay(tick, _engine.Clock.Time, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(tick, _engine.Clock.Time, CancellationToken.None);
         }
     }
 }

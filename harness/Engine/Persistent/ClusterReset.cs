@@ -30,11 +30,10 @@ internal static class ClusterReset
         NodeProbe[] probes = [.. addresses.Select(a => new NodeProbe(a, certificates))];
         try
         {
-            var statuses = await AnswersAsync(probes, cancel).ConfigureAwait(false);
+            var statuses = await AnswersAsync(probes, cancel);
             var incarnations = Check(addresses, statuses);
             var begun = Stopwatch.GetTimestamp();
-            var failures = await Task.WhenAll(
-                probes.Select((p, i) => p.ResetAsync(incarnations[i], cancel))).ConfigureAwait(false);
+            var failures = await Task.WhenAll(probes.Select((p, i) => p.ResetAsync(incarnations[i], cancel)));
             var failed = Enumerable.Range(0, probes.Length).Where(i => failures[i] is not null)
                 .Select(i => $"{NameOf(statuses[i])}: {failures[i]}").ToList();
             if (failed.Count > 0)
@@ -44,7 +43,7 @@ internal static class ClusterReset
                     + string.Join("; ", failed));
             }
 
-            await FoundedAsync(probes, begun, cancel).ConfigureAwait(false);
+            await FoundedAsync(probes, begun, cancel);
             var took = Stopwatch.GetElapsedTime(begun).TotalSeconds;
             return Invariant($"{probes.Length} nodes discarded their data; ")
                 + Invariant($"the cluster is empty and serving again after {took:F2} s");
@@ -112,13 +111,13 @@ internal static class ClusterReset
         var begun = Stopwatch.GetTimestamp();
         while (true)
         {
-            var statuses = await StatusesAsync(probes, cancel).ConfigureAwait(false);
+            var statuses = await StatusesAsync(probes, cancel);
             if (statuses.All(s => s is not null) || Stopwatch.GetElapsedTime(begun) > AnswerTimeout)
             {
                 return statuses;
             }
 
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
     }
 
@@ -126,7 +125,7 @@ internal static class ClusterReset
     {
         while (true)
         {
-            var statuses = await StatusesAsync(probes, cancel).ConfigureAwait(false);
+            var statuses = await StatusesAsync(probes, cancel);
             if (statuses.All(s => s?.Rebuild is { IsReady: true }))
             {
                 return;
@@ -139,14 +138,14 @@ internal static class ClusterReset
                     + Invariant($"{WaitTimeout.TotalSeconds:F0} s: ") + Standings(statuses));
             }
 
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
     }
 
     private static Task<NodeStatus?[]> StatusesAsync(
         NodeProbe[] probes, CancellationToken cancel) =>
         Task.WhenAll(
-            probes.Select(async p => NodeStatus.Of(await p.StatusAsync(cancel).ConfigureAwait(false))));
+            probes.Select(async p => NodeStatus.Of(await p.StatusAsync(cancel))));
 
     private static string Standings(IReadOnlyList<NodeStatus?> statuses) =>
         string.Join(", ", statuses.Select(s =>

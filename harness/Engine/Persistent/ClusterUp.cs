@@ -67,8 +67,7 @@ internal static class ClusterUp
             return new PersistentCluster(await Cluster.StartAsync(
                 state.ForCluster() with { BasePort = run.BasePort },
                 _ => new PersistentHost(path, state) { Start = kept is null ? StartMode.New : StartMode.Resume },
-                cancel)
-                .ConfigureAwait(false));
+                cancel));
         }
         catch when (left is not null)
         {

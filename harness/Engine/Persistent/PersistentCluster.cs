@@ -37,7 +37,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     public Action<string> Progress { get; set; } = _ => { };
 
     public static async Task<PersistentCluster> OpenAsync(PersistentHost host, CancellationToken cancel) =>
-        new(await Cluster.OpenAsync(host.State.ForCluster(), host, cancel).ConfigureAwait(false));
+        new(await Cluster.OpenAsync(host.State.ForCluster(), host, cancel));
 
     /// <summary>
     /// Returns the node's state: up, paused, down (stopped on purpose) or gone (exited unexpectedly).
@@ -49,8 +49,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     public async Task<(ClusterHealth Picture, IReadOnlyList<NodeStatus?> Statuses)> LookAsync(
         CancellationToken cancel)
     {
-        var statuses = await Task.WhenAll(State.Members.Select((_, node) => cluster.StatusAsync(node, cancel)))
-            .ConfigureAwait(false);
+        var statuses = await Task.WhenAll(State.Members.Select((_, node) => cluster.StatusAsync(node, cancel)));
         return (ClusterHealth.Of(
             System, State.DataElements, State.IsVolatile, statuses, Runs,
             node => State.Members[node].Removed), statuses);
@@ -60,8 +59,8 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     {
         var done = orderly ? "stopped" : "killed";
         var where = cluster[node].Running?.Where;
-        var outage = Runs(node) ? await AskRuleAsync(Step.End, node, done, cancel).ConfigureAwait(false) : "";
-        await DownAsync(node, orderly, cancel).ConfigureAwait(false);
+        var outage = Runs(node) ? await AskRuleAsync(Step.End, node, done, cancel) : "";
+        await DownAsync(node, orderly, cancel);
         return $"{cluster[node].Name} {done} ({where})" + (outage.Length == 0 ? "" : "; " + outage);
     }
 
@@ -72,26 +71,26 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     {
         if (Member(node).Running is not null)
         {
-            _ = await AskRuleAsync(Step.Restart, node, "restarted", cancel).ConfigureAwait(false);
-            await DownAsync(node, orderly: false, cancel).ConfigureAwait(false);
+            _ = await AskRuleAsync(Step.Restart, node, "restarted", cancel);
+            await DownAsync(node, orderly: false, cancel);
         }
 
-        return await StartAsync(node, cancel).ConfigureAwait(false);
+        return await StartAsync(node, cancel);
     }
 
     /// <summary>Kills a node and starts it without its data, as a new member.</summary>
     public async Task<string> ReplaceAsync(int node, CancellationToken cancel)
     {
         var name = Member(node).Name;
-        _ = await AskRuleAsync(Step.Replace, node, "replaced", cancel).ConfigureAwait(false);
+        _ = await AskRuleAsync(Step.Replace, node, "replaced", cancel);
         if (System.ChangesMembers
-            && await cluster.Members.Changes.VoterAsync(node, cancel).ConfigureAwait(false) == 0)
+            && await cluster.Members.Changes.VoterAsync(node, cancel) == 0)
         {
             throw new NodeControlException($"{name} is not a voting member, so it cannot be replaced");
         }
 
-        _ = await cluster.Members.WipeAsync(node, cancel).ConfigureAwait(false);
-        return await CaughtUpAsync(node, cluster.Members.RejoinAsync(node, cancel), cancel).ConfigureAwait(false);
+        _ = await cluster.Members.WipeAsync(node, cancel);
+        return await CaughtUpAsync(node, cluster.Members.RejoinAsync(node, cancel), cancel);
     }
 
     /// <summary>
@@ -101,7 +100,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     public async Task<string> AddAsync(Action<string> note, CancellationToken cancel)
     {
         var described = Described("add", steps => steps.Add ?? steps.Join);
-        var node = described is null ? await Changes().FreeNumberAsync(cancel).ConfigureAwait(false)
+        var node = described is null ? await Changes().FreeNumberAsync(cancel)
             : State.Members.TakeWhile(member => !member.Removed).Count();
         var isNew = node == State.Members.Count;
         if (isNew)
@@ -115,15 +114,15 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
             });
         }
 
-        await using var grown = await Cluster.OpenAsync(State.ForCluster(), Host, cancel).ConfigureAwait(false);
+        await using var grown = await Cluster.OpenAsync(State.ForCluster(), Host, cancel);
         if (described is null)
         {
-            return $"{await grown.Members.AddAsync(node, State.Members[node].Address, note, cancel).ConfigureAwait(false)}";
+            return $"{await grown.Members.AddAsync(node, State.Members[node].Address, note, cancel)}";
         }
 
-        _ = await grown[node].WipeAsync(cancel).ConfigureAwait(false);
-        var joined = await grown.Members.Described!.JoinAsync(node, cancel).ConfigureAwait(false);
-        await (isNew ? Host.StartSidecarsAsync(cancel) : Task.CompletedTask).ConfigureAwait(false);
+        _ = await grown[node].WipeAsync(cancel);
+        var joined = await grown.Members.Described!.JoinAsync(node, cancel);
+        await (isNew ? Host.StartSidecarsAsync(cancel) : Task.CompletedTask);
         return $"n{node} is {joined}";
     }
 
@@ -132,13 +131,12 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     {
         var described = Described("remove", steps => steps.Remove);
         var changes = described is null ? Changes() : null;
-        _ = await AskRuleAsync(Step.Remove, node, "removed", cancel).ConfigureAwait(false);
-        var removed = await (changes?.RemoveAsync(node, cancel) ?? described!.RemoveAsync(node, cancel))
-            .ConfigureAwait(false);
+        _ = await AskRuleAsync(Step.Remove, node, "removed", cancel);
+        var removed = await (changes?.RemoveAsync(node, cancel) ?? described!.RemoveAsync(node, cancel));
         Host.Remember(node, member => member with { Removed = true });
         try
         {
-            return $"{removed}; {await EndAsync(node, orderly: true, cancel).ConfigureAwait(false)}";
+            return $"{removed}; {await EndAsync(node, orderly: true, cancel)}";
         }
         catch (NodeControlException) when (!Runs(node))
         {
@@ -152,15 +150,15 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     {
         UsageException.ThrowIf(!System.Facts.HasLeader, $"{System.Cluster} has no leader");
         return (await (Described("transfer", steps => steps.Transfer)?.TransferAsync(node, cancel)
-            ?? Changes().TransferAsync(node, cancel)).ConfigureAwait(false)).ToString();
+            ?? Changes().TransferAsync(node, cancel))).ToString();
     }
 
     /// <summary>Waits until all members have caught up. Returns false on timeout.</summary>
     public async Task<bool> AllCaughtUpAsync(CancellationToken cancel)
     {
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, cancel).ConfigureAwait(false))
+        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, cancel))
         {
-            var (picture, _) = await LookAsync(cancel).ConfigureAwait(false);
+            var (picture, _) = await LookAsync(cancel);
             var all = picture.Nodes.All(n => n is NodeShare.Whole or NodeShare.Removed);
             if (all || Stopwatch.GetElapsedTime(begun) > WaitTimeout)
             {
@@ -192,7 +190,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     private async Task DownAsync(int node, bool orderly, CancellationToken cancel)
     {
         var pid = State.PidOf(node);
-        _ = await (orderly ? cluster[node].StopAsync(cancel) : cluster[node].KillAsync(cancel)).ConfigureAwait(false);
+        _ = await (orderly ? cluster[node].StopAsync(cancel) : cluster[node].KillAsync(cancel));
         Host.Remember(node, member => member.Down);
 
         // Wait for init to reap the zombie. A store that checks a pid file would mistake it for a live process.
@@ -200,7 +198,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
         while (!System.UsesBundledNode && ProcessStat.Read(pid) is { IsAlive: false }
             && Stopwatch.GetElapsedTime(begun) < ReapTimeout)
         {
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
     }
 
@@ -210,9 +208,9 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     /// </summary>
     private async Task<string> AskRuleAsync(Step step, int node, string done, CancellationToken cancel)
     {
-        for (var begun = Stopwatch.GetTimestamp(); !Force; await Task.Delay(Poll, cancel).ConfigureAwait(false))
+        for (var begun = Stopwatch.GetTimestamp(); !Force; await Task.Delay(Poll, cancel))
         {
-            var (picture, _) = await LookAsync(cancel).ConfigureAwait(false);
+            var (picture, _) = await LookAsync(cancel);
             var (ruling, why) = StepRule.Judge(picture, step, node);
             if (ruling == Ruling.Allowed)
             {
@@ -238,11 +236,11 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     private async Task<string> CaughtUpAsync(int node, Task<FaultEvidence> starting, CancellationToken cancel)
     {
         var name = cluster[node].Name;
-        var started = $"{name} is {await starting.ConfigureAwait(false)}";
+        var started = $"{name} is {await starting}";
         var begun = Stopwatch.GetTimestamp();
-        for (var (moved, before) = (begun, ""); ; await Task.Delay(Poll, cancel).ConfigureAwait(false))
+        for (var (moved, before) = (begun, ""); ; await Task.Delay(Poll, cancel))
         {
-            var (picture, statuses) = await LookAsync(cancel).ConfigureAwait(false);
+            var (picture, statuses) = await LookAsync(cancel);
             if (picture.Nodes[node] == NodeShare.Whole)
             {
                 var took = Stopwatch.GetElapsedTime(begun);

@@ -39,7 +39,7 @@ internal sealed class PersistentHost(string path, ClusterState state) : INodeHos
     /// <summary>Opens the cluster for modification, waiting for any other command that holds the lock.</summary>
     public static async Task<PersistentHost> LockAsync(string path, CancellationToken cancel)
     {
-        var held = File.Exists(path) ? await StateLock.AcquireAsync(path, cancel).ConfigureAwait(false) : null;
+        var held = File.Exists(path) ? await StateLock.AcquireAsync(path, cancel) : null;
         try
         {
             return new PersistentHost(path, Read(path)) { _lock = held };
@@ -61,7 +61,7 @@ internal sealed class PersistentHost(string path, ClusterState state) : INodeHos
         }
 
         _processes = new ProcessHost(cluster.Options, kept: State);
-        var site = await _processes.OpenAsync(cluster, launch, cancel).ConfigureAwait(false);
+        var site = await _processes.OpenAsync(cluster, launch, cancel);
         var isFormed = Start != StartMode.New;
         return site with
         {
@@ -82,7 +82,7 @@ internal sealed class PersistentHost(string path, ClusterState state) : INodeHos
     public async Task<IRunningNode> LaunchAsync(NodeLaunch node, CancellationToken cancel)
     {
         DataDirectories.Make(State.LogDirectory);
-        var process = (NodeProcess)await _processes!.LaunchAsync(node, cancel).ConfigureAwait(false);
+        var process = (NodeProcess)await _processes!.LaunchAsync(node, cancel);
         try
         {
             Remember(node.Node, member => member with { Pid = process.Pid, Start = process.StartToken });
@@ -90,7 +90,7 @@ internal sealed class PersistentHost(string path, ClusterState state) : INodeHos
         catch
         {
             // A process that is missing from the state file would never be stopped.
-            await process.DisposeAsync().ConfigureAwait(false);
+            await process.DisposeAsync();
             throw;
         }
 
@@ -103,7 +103,7 @@ internal sealed class PersistentHost(string path, ClusterState state) : INodeHos
 
     public async Task WipeAsync(int node, CancellationToken cancel)
     {
-        await _processes!.WipeAsync(node, cancel).ConfigureAwait(false);
+        await _processes!.WipeAsync(node, cancel);
         Remember(node, member => member.Down with { Joins = true, Removed = false });
     }
 
@@ -128,16 +128,15 @@ internal sealed class PersistentHost(string path, ClusterState state) : INodeHos
         var running = State.Members.Select((_, node) => State.Find(node)).OfType<NodeProcess>().ToList();
         await Task.WhenAll(running.Select(async process =>
         {
-            await using var killed = process.ConfigureAwait(false);
+            await using var killed = process;
 
             // A paused process handles SIGTERM only after it is resumed.
             if (!OperatingSystem.IsWindows() && process.TrySend(UnixSignal.Terminate)
                 && process.TrySend(UnixSignal.Continue))
             {
-                _ = await TimeProvider.System.WithinAsync(StopTimeout, process.Exit.WaitAsync, cancel)
-                    .ConfigureAwait(false);
+                _ = await TimeProvider.System.WithinAsync(StopTimeout, process.Exit.WaitAsync, cancel);
             }
-        })).ConfigureAwait(false);
+        }));
         State.EndRest();
         if (keeps)
         {
@@ -155,7 +154,7 @@ internal sealed class PersistentHost(string path, ClusterState state) : INodeHos
     {
         if (Start is { } start)
         {
-            _ = await DownAsync(keeps: start == StartMode.Resume, CancellationToken.None).ConfigureAwait(false);
+            _ = await DownAsync(keeps: start == StartMode.Resume, CancellationToken.None);
         }
 
         _lock?.Dispose();

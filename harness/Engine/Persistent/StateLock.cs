@@ -25,7 +25,7 @@ internal static class StateLock
             }
             catch (IOException e) when (e.HResult == HeldByAnother)
             {
-                await Task.Delay(Poll, cancel).ConfigureAwait(false);
+                await Task.Delay(Poll, cancel);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {

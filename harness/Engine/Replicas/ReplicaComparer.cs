@@ -29,7 +29,7 @@ internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload,
         IReadOnlyList<ReplicaGapKind?> gaps, IEnumerable<long> keys, long settleNanos, CancellationToken cancel)
     {
         var tally = new ReplicaTally(gaps);
-        await AskAsync(tally, keys, isAgain: false, cancel).ConfigureAwait(false);
+        await AskAsync(tally, keys, isAgain: false, cancel);
         var differing = tally.Differing;
         var begun = clock.NowNanos;
         var askedAt = begun;
@@ -39,9 +39,9 @@ internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload,
         {
             // Spend at most half of the time reading, so that the nodes have time to catch up.
             var now = clock.NowNanos;
-            await clock.DelayUntilAsync(now + Math.Max(PauseNanos, now - askedAt), cancel).ConfigureAwait(false);
+            await clock.DelayUntilAsync(now + Math.Max(PauseNanos, now - askedAt), cancel);
             askedAt = clock.NowNanos;
-            await AskAsync(tally, differing, isAgain: true, cancel).ConfigureAwait(false);
+            await AskAsync(tally, differing, isAgain: true, cancel);
             var left = tally.Differing;
             if (left.Count < differing.Count)
             {
@@ -63,7 +63,7 @@ internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload,
         {
             byte[][] names = [.. batch.Select(key => Encoding.ASCII.GetBytes(_keys.Text(key)))];
             var asking = Enumerable.Range(0, tally.Count).Select(node => ReadAsync(node, names));
-            tally.Add(batch, await Task.WhenAll(asking).ConfigureAwait(false));
+            tally.Add(batch, await Task.WhenAll(asking));
         }
 
         // Retries only the keys that got no response.
@@ -77,10 +77,10 @@ internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload,
                 var from = clock.NowNanos;
                 if (attempt > 0)
                 {
-                    await clock.DelayUntilAsync(from + PauseNanos, cancel).ConfigureAwait(false);
+                    await clock.DelayUntilAsync(from + PauseNanos, cancel);
                 }
 
-                var answers = await read(node, [.. open.Select(i => names[i])], isAgain, cancel).ConfigureAwait(false);
+                var answers = await read(node, [.. open.Select(i => names[i])], isAgain, cancel);
                 foreach (var (index, holding) in open.Zip(answers.Holdings))
                 {
                     holdings[index] = holding;

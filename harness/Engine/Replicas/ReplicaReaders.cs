@@ -20,8 +20,7 @@ internal static class ReplicaReaders
     public static ReplicaReader Through(Func<int, IKvClient> pinned) => async (node, keys, _, cancel) =>
     {
         var client = pinned(node);
-        var reads = await Task.WhenAll(keys.Select(key => client.ReadReplicaAsync(key, ReadTimeout))).WaitAsync(cancel)
-            .ConfigureAwait(false);
+        var reads = await Task.WhenAll(keys.Select(key => client.ReadReplicaAsync(key, ReadTimeout))).WaitAsync(cancel);
         return new ReplicaAnswers(
             [.. reads.Zip(keys, (read, key) => Held(node, read, key))], reads.Any(read => read.MayBeForwarded));
     };
@@ -33,7 +32,7 @@ internal static class ReplicaReaders
     /// </summary>
     public static ReplicaReader Peeking(IReadOnlyList<NodeProbe> probes) => async (node, keys, isAgain, cancel) =>
     {
-        var states = await probes[node].PeekAsync(keys, repair: isAgain, cancel).ConfigureAwait(false);
+        var states = await probes[node].PeekAsync(keys, repair: isAgain, cancel);
         var holdings = states?.Select(state => Held(state.Mark, state.Head.Span));
         return new ReplicaAnswers([.. holdings ?? keys.Select(_ => Holding.Unanswered)]);
     };

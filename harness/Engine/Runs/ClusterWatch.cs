@@ -123,11 +123,11 @@ internal sealed class ClusterWatch : IDisposable
     /// <summary>Stops monitoring and adds the observations to the findings.</summary>
     public async Task<RunFindings> StopAsync(RunFindings found)
     {
-        await _catchUpEnd.CancelAsync().ConfigureAwait(false);
-        await CatchUp.WaitAsync().ConfigureAwait(false);
-        await _samplingEnd.CancelAsync().ConfigureAwait(false);
-        await _sampling.ConfigureAwait(false);
-        await _outages.AddProxyPausesAsync(_cluster).ConfigureAwait(false);
+        await _catchUpEnd.CancelAsync();
+        await CatchUp.WaitAsync();
+        await _samplingEnd.CancelAsync();
+        await _sampling;
+        await _outages.AddProxyPausesAsync(_cluster);
         return found.WithFaults(Tracker.Records, CatchUp) with
         {
             MeasuredFromNanos = MeasuredFromNanos,

@@ -118,7 +118,7 @@ internal class LoadSource : IAsyncDisposable
         // if their threads start late.
         long? fixedNanos = _clock is SliceClock ? agreedNanos : null;
         var running = Own.RunAsync(durationNanos, warmupNanos, fixedNanos, cancel);
-        return (fixedNanos ?? await Own.Started.ConfigureAwait(false), running);
+        return (fixedNanos ?? await Own.Started, running);
     }
 
     /// <summary>Adds client failures and counters to the findings after the load ends.</summary>
@@ -200,7 +200,7 @@ internal class LoadSource : IAsyncDisposable
             view.Detail(FormattableString.Invariant($"starting {group.Count} generators"));
             try
             {
-                await group.StartAsync(job, cancel).ConfigureAwait(false);
+                await group.StartAsync(job, cancel);
                 return null;
             }
             catch (ClusterStartException e)
@@ -231,8 +231,8 @@ internal class LoadSource : IAsyncDisposable
 
         public override async ValueTask DisposeAsync()
         {
-            await base.DisposeAsync().ConfigureAwait(false);
-            await group.DisposeAsync().ConfigureAwait(false);
+            await base.DisposeAsync();
+            await group.DisposeAsync();
         }
     }
 }

@@ -16,7 +16,7 @@ internal static class RunExecutor
     /// <summary>Executes one run and returns its exit code.</summary>
     public static async Task<int> ExecuteAsync(RunOptions options, IRunView view, CancellationToken cancel)
     {
-        var result = await MakeAsync(options, view, cancel).ConfigureAwait(false);
+        var result = await MakeAsync(options, view, cancel);
         var isText = options.Form == SummaryForm.Text;
         var text = isText && view.IsScreen ? SummaryForms.ForScreen(result.Run, view.Width) : result.Text;
         view.Done(text, isText ? result.DirectoryPath : null, isText ? result.Line : result.Text);
@@ -39,15 +39,14 @@ internal static class RunExecutor
         RunOptions options, IRunView view, TimeProvider time, Func<ClusterOptions, INodeHost>? host,
         CancellationToken cancel)
     {
-        var run = await PreparedRun.OfAsync(options, cancel).ConfigureAwait(false);
+        var run = await PreparedRun.OfAsync(options, cancel);
         (options, var workload, var plan) = (run.Options, run.Workload, run.Plan);
         foreach (var note in run.Notes)
         {
             view.Note(note);
         }
 
-        var dataSet = run.DataSet is { } set
-            ? await DataSetRun.BeginAsync(options, set, workload, cancel).ConfigureAwait(false) : null;
+        var dataSet = run.DataSet is { } set ? await DataSetRun.BeginAsync(options, set, workload, cancel) : null;
         var started = DateTimeOffset.UtcNow;
         var directory = RunDirectory.Create(
             options.ResultsRoot, started, options.Strategy, workload.Name, run.FaultWord);
@@ -79,7 +78,7 @@ internal static class RunExecutor
         List<string> warnings = [];
         try
         {
-            summary = await session.RunAsync(cancel).ConfigureAwait(false);
+            summary = await session.RunAsync(cancel);
             warnings.AddRange(CapacityWatch.WarningsOfLogs(directory.In("logs"), options.RoomOf(directory.FullPath)));
         }
         finally

@@ -63,24 +63,24 @@ internal sealed class RunPhases(
     {
         Found = Found with
         {
-            GarbageCollected = await cluster.CollectGarbageAsync(cancel).ConfigureAwait(false),
-            SampleBefore = await watch.Sampler.SampleAllAsync(cancel).ConfigureAwait(false),
+            GarbageCollected = await cluster.CollectGarbageAsync(cancel),
+            SampleBefore = await watch.Sampler.SampleAllAsync(cancel),
         };
         watch.Start(load);
         try
         {
-            await RunGuardedAsync(cancel).ConfigureAwait(false);
+            await RunGuardedAsync(cancel);
         }
         finally
         {
             Found = Found with { Causes = [.. Found.Causes, .. cluster.Flaws] };
-            Found = watch.Cpu.AddTo(load.Report(await watch.StopAsync(Found).ConfigureAwait(false)), options) with
+            Found = watch.Cpu.AddTo(load.Report(await watch.StopAsync(Found)), options) with
             {
                 Traffic = _traffic.Phases, ClusterNotes = cluster.Notes, Losses = cluster.Losses,
                 DurabilityDoubt = cluster.Syncs?.Doubt, Reordering = cluster.Syncs?.Reordering,
                 Footprint = _footprint.Found,
             };
-            await CleanUpAsync().ConfigureAwait(false);
+            await CleanUpAsync();
         }
     }
 
@@ -88,12 +88,12 @@ internal sealed class RunPhases(
     private async Task RunGuardedAsync(CancellationToken cancel)
     {
         var writes = RunSize.Planned(options, load.Own.Spec).Writes;
-        using var guard = await EvictionGuard.OpenAsync(options, writes, cancel).ConfigureAwait(false);
+        using var guard = await EvictionGuard.OpenAsync(options, writes, cancel);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var phases = RunPhasesAsync(stop.Token);
-        if (await guard.WatchAsync(phases, stop).ConfigureAwait(false) is not { } why)
+        if (await guard.WatchAsync(phases, stop) is not { } why)
         {
-            await phases.ConfigureAwait(false);
+            await phases;
             return;
         }
 
@@ -103,21 +103,21 @@ internal sealed class RunPhases(
 
     private async Task RunPhasesAsync(CancellationToken cancel)
     {
-        if (await ConnectAsync(cancel).ConfigureAwait(false)
-            && (SharesRecords || await TryFirstRecordsAsync(cancel).ConfigureAwait(false))
-            && (SharesRecords || await LoadRecordsAsync(cancel).ConfigureAwait(false))
-            && await PreconditionAsync(cancel).ConfigureAwait(false)
-            && await AwaitStartAsync(cancel).ConfigureAwait(false) is { } agreedNanos
-            && await MeasureAsync(agreedNanos, cancel).ConfigureAwait(false))
+        if (await ConnectAsync(cancel)
+            && (SharesRecords || await TryFirstRecordsAsync(cancel))
+            && (SharesRecords || await LoadRecordsAsync(cancel))
+            && await PreconditionAsync(cancel)
+            && await AwaitStartAsync(cancel) is { } agreedNanos
+            && await MeasureAsync(agreedNanos, cancel))
         {
-            await DrainAsync(cancel).ConfigureAwait(false);
+            await DrainAsync(cancel);
         }
     }
 
     /// <summary>Starts the load source and waits for the first response. Returns false if the run must stop.</summary>
     private async Task<bool> ConnectAsync(CancellationToken cancel)
     {
-        if (await load.StartAsync(view, cancel).ConfigureAwait(false) is { } problem)
+        if (await load.StartAsync(view, cancel) is { } problem)
         {
             return Void(CauseKind.GeneratorFailed, problem);
         }
@@ -127,10 +127,10 @@ internal sealed class RunPhases(
         while (load.Client.Fault is null && !crashes.TooMany.IsCancellationRequested)
         {
             cancel.ThrowIfCancellationRequested();
-            var result = await load.Client.ProbeAsync().ConfigureAwait(false);
+            var result = await load.Client.ProbeAsync();
             if (result.Outcome is Outcome.Ok or Outcome.NotFound)
             {
-                await load.Client.AwaitPinnedAsync().WaitAsync(cancel).ConfigureAwait(false);
+                await load.Client.AwaitPinnedAsync().WaitAsync(cancel);
                 return true;
             }
 
@@ -156,7 +156,7 @@ internal sealed class RunPhases(
         }
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, crashes.TooMany);
-        var report = await load.Own.LoadFirstRecordsAsync(FirstRecords.Count, end.Token).ConfigureAwait(false);
+        var report = await load.Own.LoadFirstRecordsAsync(FirstRecords.Count, end.Token);
         AddLoaded(report);
         cancel.ThrowIfCancellationRequested();
         if (end.IsCancellationRequested)
@@ -170,7 +170,7 @@ internal sealed class RunPhases(
         }
 
         var first = new FirstRecords(options, load.Client, _clock);
-        if (await first.ReadBackAsync(load.Own.FirstRecords, cancel).ConfigureAwait(false) is not { } cause)
+        if (await first.ReadBackAsync(load.Own.FirstRecords, cancel) is not { } cause)
         {
             return true;
         }
@@ -186,15 +186,14 @@ internal sealed class RunPhases(
         var records = load.Own.Spec.InsertCount;
         view.Detail(Invariant($"the cluster is responding; loading {records:N0} records"));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, crashes.TooMany, _violation);
-        await load.OpenForLoadingAsync(cancel).ConfigureAwait(false);
-        await _traffic.BeginAsync(cancel).ConfigureAwait(false);
-        var report = await watch.Faults.LoadAsync(() => load.Own.LoadRecordsAsync(end.Token), cancel)
-            .ConfigureAwait(false);
+        await load.OpenForLoadingAsync(cancel);
+        await _traffic.BeginAsync(cancel);
+        var report = await watch.Faults.LoadAsync(() => load.Own.LoadRecordsAsync(end.Token), cancel);
         AddLoaded(report);
         cancel.ThrowIfCancellationRequested();
         if (!watch.Faults.AreIn(FaultPhase.Load))
         {
-            await _traffic.EndAsync(PhaseNames.Load, "put", report, cancel).ConfigureAwait(false);
+            await _traffic.EndAsync(PhaseNames.Load, "put", report, cancel);
         }
 
         if (end.IsCancellationRequested)
@@ -202,7 +201,7 @@ internal sealed class RunPhases(
             return false;
         }
 
-        await _footprint.AddLoadedAsync(cancel).ConfigureAwait(false);
+        await _footprint.AddLoadedAsync(cancel);
         var loaded = load.Own.FirstRecords.Count + report.Ok;
         return loaded == records || VoidAfterLoading(loaded);
     }
@@ -237,8 +236,7 @@ internal sealed class RunPhases(
         }
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, crashes.TooMany, _violation);
-        var report = await load.Own.PreconditionAsync(options.Precondition, options.DurationNanos, end.Token)
-            .ConfigureAwait(false);
+        var report = await load.Own.PreconditionAsync(options.Precondition, options.DurationNanos, end.Token);
         cancel.ThrowIfCancellationRequested();
         _footprint.AddPrecondition(report);
         if (!report.CountReached && !end.IsCancellationRequested)
@@ -254,7 +252,7 @@ internal sealed class RunPhases(
     /// </summary>
     private async Task<long?> AwaitStartAsync(CancellationToken cancel)
     {
-        await load.OpenForMeasuringAsync(cancel).ConfigureAwait(false);
+        await load.OpenForMeasuringAsync(cancel);
         if (watch.Faults.AreIn(FaultPhase.Measured))
         {
             FaultWarmUp.Run(load, options.CompilePlan());
@@ -273,9 +271,9 @@ internal sealed class RunPhases(
             GC.Collect(1);
         }
 
-        await (watch.Slices?.JoinAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-        await (options.Context.SideBySide?.JoinAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-        return await load.AgreeAsync(cancel).ConfigureAwait(false);
+        await (watch.Slices?.JoinAsync() ?? Task.CompletedTask);
+        await (options.Context.SideBySide?.JoinAsync() ?? Task.CompletedTask);
+        return await load.AgreeAsync(cancel);
     }
 
     /// <summary>Runs the warm-up and the measurement with their faults. Returns false if the run must stop.</summary>
@@ -289,8 +287,7 @@ internal sealed class RunPhases(
         // The phases count from the actual start of the load. Otherwise its delay would be measured as idle time.
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation, EndOfLoad);
         var loadNanos = options.WarmupNanos + options.DurationNanos + watch.MaxHeldNanos;
-        var (warmupFrom, running) = await load.BeginAsync(agreedNanos, loadNanos, options.WarmupNanos, end.Token)
-            .ConfigureAwait(false);
+        var (warmupFrom, running) = await load.BeginAsync(agreedNanos, loadNanos, options.WarmupNanos, end.Token);
         recording.Recorder.SetPhase(PhaseNames.WarmUp, warmupFrom);
         view.Phase(PhaseNames.WarmUp);
         watch.MeasuredFromNanos = _measuredFrom = warmupFrom + options.WarmupNanos;
@@ -303,20 +300,20 @@ internal sealed class RunPhases(
         var room = new CapacityWatch(options, load.Own, recording).WatchAsync(running, end);
         var futility = new FutilityWatch(options, cluster, load, watch.Tracker, recording).WatchAsync(running, end);
         var held = EndHeldLoadAsync(faults, running, end);
-        await Task.WhenAll(held, EndMeasuringAsync(running), _footprint.WatchDataAsync(running)).ConfigureAwait(false);
+        await Task.WhenAll(held, EndMeasuringAsync(running), _footprint.WatchDataAsync(running));
 
         // After Ctrl-C, active faults need healing only in an attached cluster. Any other cluster is torn down.
         var healing = options.Kind == ClusterKind.Attach ? CancellationToken.None : cancel;
-        if (await AwaitLoadAndFaultsAsync(running, faults, restarts, healing).ConfigureAwait(false) is not { } report)
+        if (await AwaitLoadAndFaultsAsync(running, faults, restarts, healing) is not { } report)
         {
             return false;
         }
 
-        RecordEarlyEnd(executor, report, await room.ConfigureAwait(false), await futility.ConfigureAwait(false));
+        RecordEarlyEnd(executor, report, await room, await futility);
         Void(CauseKind.UpgradeUnfinished, watch.Upgrade?.Unfinished);
         view.Phase(PhaseNames.Drain);
-        await LeaveOtherRunsAsync(cancel).ConfigureAwait(false);
-        if (!await HealAsync(executor, healing).ConfigureAwait(false))
+        await LeaveOtherRunsAsync(cancel);
+        if (!await HealAsync(executor, healing))
         {
             return false;
         }
@@ -335,14 +332,14 @@ internal sealed class RunPhases(
         LoadReport? report = null;
         try
         {
-            report = await running.ConfigureAwait(false);
+            report = await running;
         }
         finally
         {
             // All faults were due before the end of the measurement phase, so this only waits for nodes that are still
             // restarting.
             restarts.CancelAfter(report is { CountReached: false } ? RestartTimeout : TimeSpan.Zero);
-            await _clock.Time.EndsWithinAsync(FaultDeadline, faults, healing).ConfigureAwait(false);
+            await _clock.Time.EndsWithinAsync(FaultDeadline, faults, healing);
         }
 
         if (!faults.IsCompleted)
@@ -353,7 +350,7 @@ internal sealed class RunPhases(
 
         if (!faults.IsCanceled)
         {
-            await faults.ConfigureAwait(false);
+            await faults;
         }
 
         return report;
@@ -390,11 +387,11 @@ internal sealed class RunPhases(
     {
         if (watch.Slices is { } slices)
         {
-            Found = Found with { Slices = await slices.LeaveAsync(cancel).ConfigureAwait(false) };
+            Found = Found with { Slices = await slices.LeaveAsync(cancel) };
             _footprint.AddHandles();
         }
 
-        await (options.Context.SideBySide?.LeaveAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+        await (options.Context.SideBySide?.LeaveAsync() ?? Task.CompletedTask);
     }
 
     /// <summary>Heals the faults that are still active. Returns false if the run must stop.</summary>
@@ -402,35 +399,34 @@ internal sealed class RunPhases(
     {
         healing.ThrowIfCancellationRequested();
         var healed = executor.HealAllAsync(healing);
-        if (!await _clock.Time.EndsWithinAsync(FaultDeadline, healed, healing).ConfigureAwait(false))
+        if (!await _clock.Time.EndsWithinAsync(FaultDeadline, healed, healing))
         {
             return Void(CauseKind.FaultNotAsPlanned, "timed out waiting for the faults to be healed");
         }
 
-        await healed.ConfigureAwait(false);
+        await healed;
         return true;
     }
 
     private async Task EndHeldLoadAsync(Task faults, Task running, CancellationTokenSource end)
     {
-        if (watch.Hold is not null && await Task.WhenAny(faults, running).ConfigureAwait(false) == faults)
+        if (watch.Hold is not null && await Task.WhenAny(faults, running) == faults)
         {
-            await end.CancelAsync().ConfigureAwait(false);
+            await end.CancelAsync();
         }
     }
 
     private async Task BeginMeasuringAsync(FaultExecutor executor, CancellationToken cancel)
     {
-        await ReachAsync(_measuredFrom - FirstSampleLeadNanos, cancel).ConfigureAwait(false);
-        await Task.WhenAll(BeginPhaseAsync(cancel), watch.Sampler.SampleAsync(cancel)).ConfigureAwait(false);
+        await ReachAsync(_measuredFrom - FirstSampleLeadNanos, cancel);
+        await Task.WhenAll(BeginPhaseAsync(cancel), watch.Sampler.SampleAsync(cancel));
         watch.Sampler.Measuring = true;
         if (options.WarmupNanos > 0)
         {
             BeginCounting();
         }
 
-        await (watch.Upgrade?.RunAsync(_measuredFrom, MeasuredUntil, cancel) ?? executor.RunAsync(cancel))
-            .ConfigureAwait(false);
+        await (watch.Upgrade?.RunAsync(_measuredFrom, MeasuredUntil, cancel) ?? executor.RunAsync(cancel));
     }
 
     private void BeginCounting()
@@ -442,7 +438,7 @@ internal sealed class RunPhases(
 
     private async Task BeginPhaseAsync(CancellationToken cancel)
     {
-        await ReachAsync(_measuredFrom, cancel).ConfigureAwait(false);
+        await ReachAsync(_measuredFrom, cancel);
         watch.Tracker.Begin(_measuredFrom, MeasuredUntil);
     }
 
@@ -456,15 +452,14 @@ internal sealed class RunPhases(
     private async Task EndMeasuringAsync(Task<LoadReport> running)
     {
         // Operations still in flight at the end are recorded, but do not extend the measurement period.
-        await Task.WhenAny(running, _clock.DelayUntilAsync(MeasuredUntil, EndOfLoad))
-            .ConfigureAwait(false);
+        await Task.WhenAny(running, _clock.DelayUntilAsync(MeasuredUntil, EndOfLoad));
 
         // Exclude the time that generators spend comparing clocks after the last operation.
-        var report = running.IsCompletedSuccessfully ? await running.ConfigureAwait(false) : null;
+        var report = running.IsCompletedSuccessfully ? await running : null;
         var endNanos = report is { CountReached: true } ? report.EndNanos : _clock.NowNanos;
         var isEarly = running.IsCompleted || EndOfLoad.IsCancellationRequested;
         watch.Tracker.End(isEarly ? Math.Clamp(endNanos, _measuredFrom, MeasuredUntil) : MeasuredUntil);
-        await watch.Sampler.SampleAsync(CancellationToken.None).ConfigureAwait(false);
+        await watch.Sampler.SampleAsync(CancellationToken.None);
         watch.Sampler.Measuring = false;
         watch.Cpu.End();
         Found = Found with { ClientSentBytes = load.SentBytes - _sentBefore, Syncs = cluster.Syncs?.Take() };
@@ -477,22 +472,21 @@ internal sealed class RunPhases(
     /// </summary>
     private async Task DrainAsync(CancellationToken cancel)
     {
-        var final = await watch.Faults.DrainAsync(_measuredFrom, () => ReadBackAsync(cancel), cancel)
-            .ConfigureAwait(false);
+        var final = await watch.Faults.DrainAsync(_measuredFrom, () => ReadBackAsync(cancel), cancel);
         Found = Found with { FinalRead = final };
         if (ComparesLast)
         {
-            await CompareReplicasAsync(cancel).ConfigureAwait(false);
+            await CompareReplicasAsync(cancel);
         }
 
         var caughtUp = await Task.WhenAll(Enumerable.Range(0, cluster.Count)
-            .Select(node => watch.CatchUp.IsCaughtUpSoonAsync(node, cancel))).ConfigureAwait(false);
+            .Select(node => watch.CatchUp.IsCaughtUpSoonAsync(node, cancel)));
         Found = Found with
         {
             CaughtUp = caughtUp,
-            GarbageCollected = await cluster.CollectGarbageAsync(cancel).ConfigureAwait(false)
+            GarbageCollected = await cluster.CollectGarbageAsync(cancel)
                 && Found.GarbageCollected,
-            FinalSample = await watch.Sampler.SampleAllAsync(cancel).ConfigureAwait(false),
+            FinalSample = await watch.Sampler.SampleAllAsync(cancel),
         };
     }
 
@@ -500,27 +494,27 @@ internal sealed class RunPhases(
     {
         view.Detail(Invariant(
             $"waiting up to {CatchUpTimeout.TotalSeconds} s for recovering nodes to catch up"));
-        await _clock.DelayUntilAsync(_clock.NowNanos + options.QuietNanos, cancel).ConfigureAwait(false);
-        await watch.WaitForCatchUpAsync(CatchUpTimeout, cancel).ConfigureAwait(false);
+        await _clock.DelayUntilAsync(_clock.NowNanos + options.QuietNanos, cancel);
+        await watch.WaitForCatchUpAsync(CatchUpTimeout, cancel);
         if (!ComparesLast)
         {
             // Let the replicas converge first, so that the final read does not mistake lag for data loss.
-            await CompareReplicasAsync(cancel).ConfigureAwait(false);
+            await CompareReplicasAsync(cancel);
         }
 
         view.Detail("reading every key to detect lost writes");
         if (load.Client.IsDistant)
         {
-            await load.OpenForLoadingAsync(cancel).ConfigureAwait(false);
+            await load.OpenForLoadingAsync(cancel);
         }
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation);
-        await _traffic.BeginAsync(cancel).ConfigureAwait(false);
-        var final = await load.Own.ReadAllAsync(IsBroken ? 1 : null, end.Token).ConfigureAwait(false);
+        await _traffic.BeginAsync(cancel);
+        var final = await load.Own.ReadAllAsync(IsBroken ? 1 : null, end.Token);
         cancel.ThrowIfCancellationRequested();
         if (!watch.Faults.AreIn(FaultPhase.Drain))
         {
-            await _traffic.EndAsync("final-read", "get", final, cancel).ConfigureAwait(false);
+            await _traffic.EndAsync("final-read", "get", final, cancel);
         }
 
         return final;
@@ -531,11 +525,11 @@ internal sealed class RunPhases(
         view.Detail("comparing the replicas until they agree");
         var replicas = IsBroken ? ReplicaComparison.NotCompared("the cluster no longer serves requests")
             : load.Own.Spec.HasTransactions ? ReplicaComparison.NotCompared("the workload has transactions")
-            : await ReplicaCheck.RunAsync(options, cluster, load, _clock, cancel).ConfigureAwait(false);
+            : await ReplicaCheck.RunAsync(options, cluster, load, _clock, cancel);
         Found = Found with { Replicas = replicas };
         if (replicas.State == ReplicaState.NotCompared && options.Promises.MaxStalenessNanos is { } lag)
         {
-            await _clock.DelayUntilAsync(_clock.NowNanos + lag - options.QuietNanos, cancel).ConfigureAwait(false);
+            await _clock.DelayUntilAsync(_clock.NowNanos + lag - options.QuietNanos, cancel);
         }
     }
 
@@ -549,7 +543,7 @@ internal sealed class RunPhases(
 
         var cleanUp = new CleanUp(load, _clock, options.TimeoutNanos);
         var cleansUp = options.CleansUp || Found.Causes.Any(cause => cause.Kind == CauseKind.StoreFull);
-        Note(cleansUp ? await cleanUp.DeleteAsync().ConfigureAwait(false) : cleanUp.Left);
+        Note(cleansUp ? await cleanUp.DeleteAsync() : cleanUp.Left);
     }
 
     private void Note(string text) => Found = Found with { Notes = [.. Found.Notes, text] };

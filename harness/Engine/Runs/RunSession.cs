@@ -29,14 +29,14 @@ internal sealed class RunSession(
         using var interruption = new Interruption(
             () => options.UntilInterrupted && PhaseNames.IsMeasured(recording.Recorder.Phase), ctrlC);
         var outages = new OutageWatch(options, recording, view);
-        var found = await DriveAsync(recording, outages, interruption).ConfigureAwait(false);
+        var found = await DriveAsync(recording, outages, interruption);
         var metrics = recording.Finish();
         view.Phase("check");
         using var history = _disk.Try(() => HistoryReader.Read(directory.HistoryPath));
         found = found with { History = history };
         if (dataSet is not null)
         {
-            found = await dataSet.EndAsync(found, view).ConfigureAwait(false);
+            found = await dataSet.EndAsync(found, view);
         }
         else if (DataSetRules.OwnKeysNote(options, workload.Spec) is { } note)
         {
@@ -65,15 +65,15 @@ internal sealed class RunSession(
         try
         {
             view.Phase("start");
-            await using var cluster = await StartClusterAsync(certificates, cancel).ConfigureAwait(false);
-            await DescribeAsync(cluster, cancel).ConfigureAwait(false);
+            await using var cluster = await StartClusterAsync(certificates, cancel);
+            await DescribeAsync(cluster, cancel);
             await using var load = LoadSource.Of(options, workload, cluster, certificates, recording);
             using var watch = new ClusterWatch(options, plan, cluster, recording, outages, view);
             phases = new RunPhases(options, cluster, load, watch, recording, _crashes, view)
             {
                 EndOfLoad = interruption.OfLoad,
             };
-            await phases.RunAsync(cancel).ConfigureAwait(false);
+            await phases.RunAsync(cancel);
         }
         catch (ClusterStartException e)
         {
@@ -137,7 +137,7 @@ internal sealed class RunSession(
     {
         var facts = cluster.Facts.ToDictionary();
         if (await options.System.IdentifyAsync(cluster.Addresses, facts.GetValueOrDefault("version"), cancel)
-            .ConfigureAwait(false) is var (system, version))
+             is var (system, version))
         {
             var identified = options.Cluster with { System = system };
             options = options.With(options.Context with { RunningCluster = identified });
@@ -149,9 +149,9 @@ internal sealed class RunSession(
             SystemFacts = options.System.Facts,
             ClusterFacts = facts,
             NodeBuild = cluster.NodeBuild ?? manifest.NodeBuild,
-            NodeSource = await NodeBuild.SourceAsync(cluster, cancel).ConfigureAwait(false),
+            NodeSource = await NodeBuild.SourceAsync(cluster, cancel),
             CodecKernel = manifest.CodecKernel is { } ours
-                ? await CodecKernel.DescribeAsync(ours, cluster, cancel).ConfigureAwait(false)
+                ? await CodecKernel.DescribeAsync(ours, cluster, cancel)
                 : null,
         });
     }
@@ -170,7 +170,7 @@ internal sealed class RunSession(
             Warn = view.Note,
             Time = clock.Time,
             Host = host,
-        }, cancel).ConfigureAwait(false);
+        }, cancel);
         cluster.UnexpectedExit += failure => _crashes.Add(failure with { AtNanos = clock.NowNanos });
         return cluster;
     }

@@ -69,7 +69,7 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
         {
             if (run.System.PullsImage && run.Platform is { } platform)
             {
-                await platform.PullAsync(run.NodeImage ?? run.System.Image!, View.Note, Cancel).ConfigureAwait(false);
+                await platform.PullAsync(run.NodeImage ?? run.System.Image!, View.Note, Cancel);
             }
         }
     }
@@ -100,7 +100,7 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
             var label = _budget is { } budget ? $"{Clock(Elapsed)} of {Clock(budget)}  {step.Label}" : step.Label;
             host.View.StepBegins(label);
             var makeRuns = step.MakeRuns ?? MakeInOrderAsync;
-            var runs = await makeRuns(step.Runs(attempts - 1), View, host).ConfigureAwait(false);
+            var runs = await makeRuns(step.Runs(attempts - 1), View, host);
 
             var summaries = runs.Select(run => run.Summary).ToList();
             var mustEnd = step.EndsWithBudget ? IsOver : Cancel.IsCancellationRequested;
@@ -143,7 +143,7 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
         List<FinishedRun> finished = [];
         foreach (var run in runs)
         {
-            finished.Add(await host.MakeRun(run, view, host.Cancel).ConfigureAwait(false));
+            finished.Add(await host.MakeRun(run, view, host.Cancel));
         }
 
         return finished;

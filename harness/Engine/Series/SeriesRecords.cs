@@ -42,7 +42,7 @@ internal sealed class SeriesRecords(IReadOnlyList<RunOptions> runs, RunSeries se
                 string.Join(',', run.AttachTo), string.Join(',', run.ClientSettings)));
         foreach (var run in loads)
         {
-            var set = await DataSetLoader.LoadAsync(run, series.View, series.Cancel).ConfigureAwait(false);
+            var set = await DataSetLoader.LoadAsync(run, series.View, series.Cancel);
             if (_loaded.TryAdd(set.Prefix, run))
             {
                 series.View.Note($"{run.Strategy}: {set.LoadText}");
@@ -92,7 +92,7 @@ internal sealed class SeriesRecords(IReadOnlyList<RunOptions> runs, RunSeries se
             try
             {
                 series.View.Note(await DataSetRemover
-                    .RemoveAsync(run, series.View, force: false, CancellationToken.None).ConfigureAwait(false));
+                    .RemoveAsync(run, series.View, force: false, CancellationToken.None));
             }
             catch (Exception e) when (e is UsageException or AttachException)
             {

@@ -28,7 +28,7 @@ internal sealed class SimulationSweep(SimulateOptions options, SystemDescription
     {
         foreach (var sweep in options.Systems.Select(system => new SimulationSweep(options, system, output)))
         {
-            await sweep.SweepAsync(cancel).ConfigureAwait(false);
+            await sweep.SweepAsync(cancel);
             if (sweep._failing is { } failing)
             {
                 sweep.WriteViolation(failing);
@@ -47,7 +47,7 @@ internal sealed class SimulationSweep(SimulateOptions options, SystemDescription
             : $"{system.Name}: seeds {first} to {last}, {options.Jobs} at a time");
         var (started, used) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
         await Task.WhenAll(Enumerable.Range(0, options.Jobs).Select(_ => Task.Factory.StartNew(
-            () => Work(cancel), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default))).ConfigureAwait(false);
+            () => Work(cancel), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
 
         // Also report rates per CPU second, since wall-clock rates are misleading on a busy machine.
         var seconds = Math.Max(1e-6, Stopwatch.GetElapsedTime(started).TotalSeconds);

@@ -46,10 +46,10 @@ internal sealed class SliceClock(SliceTurns turns, TimeProvider time) : RunClock
     {
         do
         {
-            await base.DelayUntilAsync(nanos, cancel).ConfigureAwait(false);
+            await base.DelayUntilAsync(nanos, cancel);
             if (_state.Pause is { } pause)
             {
-                await pause.Resumed.Task.WaitAsync(cancel).ConfigureAwait(false);
+                await pause.Resumed.Task.WaitAsync(cancel);
             }
         }
         while (NowNanos < nanos);
@@ -88,7 +88,7 @@ internal sealed class SliceClock(SliceTurns turns, TimeProvider time) : RunClock
     {
         if (_state.Pause is { } pause)
         {
-            await pause.Granted.Task.ConfigureAwait(false);
+            await pause.Granted.Task;
             Resume(pause);
         }
     }

@@ -33,7 +33,7 @@ internal sealed class GrpcNodeProbe(string? certificates = null) : INodeProbe, I
     {
         try
         {
-            return await ask(_probes.GetOrAdd(address, at => new NodeProbe(at, certificates))).ConfigureAwait(false);
+            return await ask(_probes.GetOrAdd(address, at => new NodeProbe(at, certificates)));
         }
         catch (RpcException)
         {

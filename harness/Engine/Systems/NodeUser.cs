@@ -43,11 +43,11 @@ internal sealed record NodeUser(string Name, uint Id, uint Group, string Home)
 
     /// <summary>Makes this user the owner of a directory. Returns false if the user still cannot write to it.</summary>
     public async Task<bool> TakeOverAsync(string directory, CancellationToken cancel) =>
-        await SucceedsAsync(["chown", "-hR", $"{Id}:{Group}", directory], cancel).ConfigureAwait(false)
-        && await SucceedsAsync(Command(["test", "-w", directory]), cancel).ConfigureAwait(false);
+        await SucceedsAsync(["chown", "-hR", $"{Id}:{Group}", directory], cancel)
+        && await SucceedsAsync(Command(["test", "-w", directory]), cancel);
 
     private static async Task<bool> SucceedsAsync(IReadOnlyList<string> command, CancellationToken cancel) =>
-        await Probe.RunAsync(command, cancel).ConfigureAwait(false) is not null;
+        await Probe.RunAsync(command, cancel) is not null;
 
     private static bool IsNeeded(string? name) =>
         name is not null && !OperatingSystem.IsWindows() && Environment.IsPrivilegedProcess;

@@ -36,9 +36,9 @@ internal class RunClock
         {
             while (true)
             {
-                await work().ConfigureAwait(false);
+                await work();
                 dueNanos = Math.Max(dueNanos + (long)interval.TotalNanoseconds, NowNanos);
-                await DelayUntilAsync(dueNanos, cancel).ConfigureAwait(false);
+                await DelayUntilAsync(dueNanos, cancel);
             }
         }
         catch (OperationCanceledException)

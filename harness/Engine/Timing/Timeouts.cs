@@ -31,7 +31,7 @@ internal static class Timeouts
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, timer.Token);
         try
         {
-            return await call(either.Token).ConfigureAwait(false);
+            return await call(either.Token);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {

@@ -59,7 +59,7 @@ internal sealed class NodeFaults(bool isSynced, ulong seed)
             if (request.HasPowerOffMillis)
             {
                 disk.BeginPowerFailure();
-                await Task.Delay(TimeSpan.FromMilliseconds(request.PowerOffMillis)).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(request.PowerOffMillis));
                 (reply.LostBytes, reply.TornBytes) = disk.LosePower();
             }
         }

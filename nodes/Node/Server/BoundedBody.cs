@@ -29,12 +29,12 @@ internal sealed class BoundedBody(HttpContext context, PipeReader body, Incoming
         using var incoming = new IncomingFrame(context.Abort) { Room = isStream ? null : clients };
         context.Features.Set<IRequestBodyPipeFeature>(
             new BoundedBody(context, context.Request.BodyReader, incoming, isStream));
-        await next(context).ConfigureAwait(false);
+        await next(context);
     }
 
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        var read = await body.ReadAsync(cancellationToken).ConfigureAwait(false);
+        var read = await body.ReadAsync(cancellationToken);
         var (length, came) = (LengthOf(read.Buffer), read.Buffer.Length - HeaderBytes);
 
         // A unary request stays buffered until its body ends, so it remains charged to the budget until then.
@@ -47,7 +47,7 @@ internal sealed class BoundedBody(HttpContext context, PipeReader body, Incoming
         try
         {
             var cancel = cancellationToken.CanBeCanceled ? cancellationToken : context.RequestAborted;
-            await incoming.GoOnAsync(length, came, cancel).ConfigureAwait(false);
+            await incoming.GoOnAsync(length, came, cancel);
             return read;
         }
         catch (StreamEndedException refused)

@@ -50,7 +50,7 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network, IRea
             {
                 try
                 {
-                    var accepted = await socket.AcceptAsync(cancellationToken).ConfigureAwait(false);
+                    var accepted = await socket.AcceptAsync(cancellationToken);
                     return new Connection(accepted, StreamOf);
                 }
                 catch (Exception unbound) when (unbound is ObjectDisposedException
@@ -60,7 +60,7 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network, IRea
                 }
                 catch (Exception lost) when (lost is SocketException or IOException)
                 {
-                    await Task.Delay(RetryAfter, cancellationToken).ConfigureAwait(false);
+                    await Task.Delay(RetryAfter, cancellationToken);
                 }
             }
         }

@@ -103,10 +103,9 @@ internal static class GrpcServer
 
     private static async Task WriteMetricsAsync(NodeRuntime node, HttpContext context)
     {
-        var metrics = await StatusMetrics.CollectAsync(node, context.RequestAborted).ConfigureAwait(false);
+        var metrics = await StatusMetrics.CollectAsync(node, context.RequestAborted);
         context.Response.StatusCode = (int)HttpStatusCode.OK;
         context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-        await context.Response.WriteAsync(metrics.ToPrometheus(), context.RequestAborted)
-            .ConfigureAwait(false);
+        await context.Response.WriteAsync(metrics.ToPrometheus(), context.RequestAborted);
     }
 }

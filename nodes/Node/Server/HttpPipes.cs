@@ -30,16 +30,16 @@ internal sealed class HttpPipes : IDuplexPipe
     {
         var pipes = new HttpPipes();
         var (read, written) = (pipes._read.Writer, pipes._written.Reader);
-        await read.WriteAsync(said).ConfigureAwait(false);
+        await read.WriteAsync(said);
         connection.Transport = pipes;
         var reading = PumpAsync(bytes.CopyToAsync(read), read.Complete);
         var sending = PumpAsync(written.CopyToAsync(bytes), written.Complete);
-        await http(connection).ConfigureAwait(false);
-        await pipes.Output.CompleteAsync().ConfigureAwait(false);
+        await http(connection);
+        await pipes.Output.CompleteAsync();
         await sending.WaitAsync(EndTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         connection.Abort();
-        await pipes.Input.CompleteAsync().ConfigureAwait(false);
-        await Task.WhenAll(reading, sending).ConfigureAwait(false);
+        await pipes.Input.CompleteAsync();
+        await Task.WhenAll(reading, sending);
 
         // Closes the connection when either direction ends, for any reason.
         async Task PumpAsync(Task copying, Action<Exception?> complete)

@@ -18,8 +18,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
 
     public override async Task<GetReply> Get(GetRequest request, ServerCallContext context)
     {
-        var reply = await Unary.CallAsync(new KvRequest { Kind = KvKind.Get, Key = request.Key.Memory }, context)
-            .ConfigureAwait(false);
+        var reply = await Unary.CallAsync(new KvRequest { Kind = KvKind.Get, Key = request.Key.Memory }, context);
         return new GetReply
         {
             Found = reply.Status == KvStatus.Ok,
@@ -30,15 +29,13 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
     public override async Task<PutReply> Put(PutRequest request, ServerCallContext context)
     {
         await Unary.CallAsync(
-            new KvRequest { Kind = KvKind.Put, Key = request.Key.Memory, Value = request.Value.Memory }, context)
-            .ConfigureAwait(false);
+            new KvRequest { Kind = KvKind.Put, Key = request.Key.Memory, Value = request.Value.Memory }, context);
         return new PutReply();
     }
 
     public override async Task<DeleteReply> Delete(DeleteRequest request, ServerCallContext context)
     {
-        await Unary.CallAsync(new KvRequest { Kind = KvKind.Delete, Key = request.Key.Memory }, context)
-            .ConfigureAwait(false);
+        await Unary.CallAsync(new KvRequest { Kind = KvKind.Delete, Key = request.Key.Memory }, context);
         return new DeleteReply();
     }
 
@@ -54,7 +51,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
                 ExpectsValue = request.HasExpected,
                 Expected = request.Expected.Memory,
             },
-            context).ConfigureAwait(false);
+            context);
         return new CompareAndSetReply { Applied = reply.Status == KvStatus.Ok };
     }
 
@@ -62,8 +59,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
     {
         var limit = request.Limit == 0 ? DefaultScanLimit : (int)Math.Min(request.Limit, int.MaxValue);
         var answer = await Unary.CallAsync(
-            new KvRequest { Kind = KvKind.Scan, Key = request.Start.Memory, ScanLimit = limit }, context)
-            .ConfigureAwait(false);
+            new KvRequest { Kind = KvKind.Scan, Key = request.Start.Memory, ScanLimit = limit }, context);
         var reply = new ScanReply { More = answer.Status == KvStatus.More };
         foreach (var entry in KvEntryCodec.TryRead(answer.Entries) ?? [])
         {
@@ -86,7 +82,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
             context.CancellationToken, ((BoundedBody)context.GetHttpContext().Request.BodyReader).Incoming);
         try
         {
-            await CarryAsync(new GrpcStream(requestStream, responseStream), caller).ConfigureAwait(false);
+            await CarryAsync(new GrpcStream(requestStream, responseStream), caller);
         }
         catch (StreamEndedException ended)
         {
@@ -102,7 +98,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
     /// </summary>
     public async Task CarryAsync(IFrameStream frames, StreamCaller caller)
     {
-        var endpoint = await HandshakeAsync(frames, caller).ConfigureAwait(false);
+        var endpoint = await HandshakeAsync(frames, caller);
 
         // Check before replying to the handshake, because the client treats the reply as a sign that the node is ready.
         var loop = node.Loop ?? throw NotReady();
@@ -115,10 +111,9 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
         node.Replace(stream);
         try
         {
-            await frames.WriteAsync(StreamFrame.Of(node.Hello.ToFrame())).ConfigureAwait(false);
+            await frames.WriteAsync(StreamFrame.Of(node.Hello.ToFrame()));
             loop.Opened(stream);
-            await frames.ReadWhileAsync(frame => HandleAsync(frame, stream, loop, traffic), stream.Ended)
-                .ConfigureAwait(false);
+            await frames.ReadWhileAsync(frame => HandleAsync(frame, stream, loop, traffic), stream.Ended);
         }
         catch (Exception broken) when (
             broken is OperationCanceledException or IOException or InvalidOperationException)
@@ -131,7 +126,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
             loop.Closed(stream);
             if (stream.Outbox is { } outbox)
             {
-                await CloseAsync(outbox, caller).ConfigureAwait(false);
+                await CloseAsync(outbox, caller);
             }
         }
 
@@ -161,10 +156,10 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
     // Applies backpressure while the loop is behind or the client is not reading its responses.
     private static async ValueTask<bool> HoldBackAsync(ServerStream stream)
     {
-        await stream.Unhandled.WaitAsync().ConfigureAwait(false);
+        await stream.Unhandled.WaitAsync();
         if (stream.Outbox is { } outbox)
         {
-            await outbox.Waiting.WaitAsync().AsTask().WaitAsync(stream.Ended).ConfigureAwait(false);
+            await outbox.Waiting.WaitAsync().AsTask().WaitAsync(stream.Ended);
         }
 
         return true;
@@ -176,12 +171,12 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
         var closing = outbox.CloseAsync();
         try
         {
-            await closing.WaitAsync(ResponseBudget.StallTimeout, node.Time).ConfigureAwait(false);
+            await closing.WaitAsync(ResponseBudget.StallTimeout, node.Time);
         }
         catch (TimeoutException)
         {
             caller.Incoming.Abort();
-            await closing.ConfigureAwait(false);
+            await closing;
         }
     }
 
@@ -192,7 +187,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
         ReadOnlyMemory<byte> first;
         try
         {
-            first = await frames.ReadAsync(timeout.Token).ConfigureAwait(false);
+            first = await frames.ReadAsync(timeout.Token);
         }
         catch (Exception late) when (late is OperationCanceledException or IOException)
         {

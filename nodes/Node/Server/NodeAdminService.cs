@@ -16,7 +16,7 @@ internal sealed class NodeAdminService(NodeRuntime node) : NodeAdmin.NodeAdminBa
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         }
 
-        var metrics = await StatusMetrics.CollectAsync(node, context.CancellationToken).ConfigureAwait(false);
+        var metrics = await StatusMetrics.CollectAsync(node, context.CancellationToken);
         return new StatusReply { Values = { metrics.ByName().ToDictionary() } };
     }
 
@@ -26,8 +26,7 @@ internal sealed class NodeAdminService(NodeRuntime node) : NodeAdmin.NodeAdminBa
         Refuse(node.Options.Core.KeepsMembers);
 
         var text = await Unary.ChangeMembersAsync(
-            (byte)request.Change, request.Node, Encoding.ASCII.GetBytes(request.Address), context)
-            .ConfigureAwait(false);
+            (byte)request.Change, request.Node, Encoding.ASCII.GetBytes(request.Address), context);
         return new ChangeMembersReply { Text = text };
     }
 
@@ -40,7 +39,7 @@ internal sealed class NodeAdminService(NodeRuntime node) : NodeAdmin.NodeAdminBa
                 StatusCode.InvalidArgument, "a reset must specify the node's incarnation, as shown in its status"));
         }
 
-        await Unary.ResetAsync(request.Incarnation, context).ConfigureAwait(false);
+        await Unary.ResetAsync(request.Incarnation, context);
         return new ResetReply();
     }
 
@@ -72,7 +71,7 @@ internal sealed class NodeAdminService(NodeRuntime node) : NodeAdmin.NodeAdminBa
             {
                 core.Repair();
             }
-        }).WaitAsync(context.CancellationToken).ConfigureAwait(false);
+        }).WaitAsync(context.CancellationToken);
         return reply;
     }
 

@@ -44,14 +44,13 @@ internal sealed class RawStreams(NodeRuntime node)
     {
         try
         {
-            var bytes = await SecuredAsync(connection.Features.GetRequiredFeature<Stream>())
-                .ConfigureAwait(false);
-            await using var owned = bytes.ConfigureAwait(false);
-            var (cluster, said) = await OpeningAsync(bytes, timeout).ConfigureAwait(false);
+            var bytes = await SecuredAsync(connection.Features.GetRequiredFeature<Stream>());
+            await using var owned = bytes;
+            var (cluster, said) = await OpeningAsync(bytes, timeout);
             connection.Features.Set<IMemoryPoolFeature>(node.Sockets);
             await (cluster is null || node.Options.UsesGrpc
                 ? HttpPipes.HandToAsync(next, connection, bytes, said)
-                : CarryAsync(connection, bytes, cluster)).ConfigureAwait(false);
+                : CarryAsync(connection, bytes, cluster));
         }
         catch (Exception broken) when (broken is OperationCanceledException or IOException or SocketException
                                            or InvalidOperationException or AuthenticationException)
@@ -64,14 +63,13 @@ internal sealed class RawStreams(NodeRuntime node)
     private async Task<Stream> SecuredAsync(Stream plain)
     {
         using var silence = Within(TlsTimeout);
-        return node.Certificate is null
-            ? plain : await node.Certificate.AcceptAsync(plain, silence.Token).ConfigureAwait(false);
+        return node.Certificate is null ? plain : await node.Certificate.AcceptAsync(plain, silence.Token);
     }
 
     private async Task<(string? Cluster, byte[] Said)> OpeningAsync(Stream bytes, TimeSpan timeout)
     {
         using var silence = Within(timeout);
-        return await RawOpening.ReadAsync(bytes, silence.Token).ConfigureAwait(false);
+        return await RawOpening.ReadAsync(bytes, silence.Token);
     }
 
     private CancellationTokenSource Within(TimeSpan timeout)
@@ -84,21 +82,20 @@ internal sealed class RawStreams(NodeRuntime node)
     private async Task CarryAsync(ConnectionContext connection, Stream bytes, string cluster)
     {
         var gone = connection.ConnectionClosed;
-        await bytes.WriteAsync(RawOpening.Line(""), gone).ConfigureAwait(false);
+        await bytes.WriteAsync(RawOpening.Line(""), gone);
         using var incoming = new IncomingFrame(connection.Abort);
         var stream = new RawStream(bytes, bytes, SilenceSeconds, connection.Abort) { Incoming = incoming };
-        await using var owned = stream.ConfigureAwait(false);
+        await using var owned = stream;
         try
         {
-            await _service.CarryAsync(stream, new StreamCaller(cluster, gone, incoming))
-                .ConfigureAwait(false);
+            await _service.CarryAsync(stream, new StreamCaller(cluster, gone, incoming));
         }
         catch (StreamEndedException ended)
         {
             using var hearing = CancellationTokenSource.CreateLinkedTokenSource(gone);
             hearing.CancelAfter(EndTimeout);
-            await stream.EndAsync(ended, hearing.Token).ConfigureAwait(false);
-            await bytes.CopyToAsync(Stream.Null, hearing.Token).ConfigureAwait(false);
+            await stream.EndAsync(ended, hearing.Token);
+            await bytes.CopyToAsync(Stream.Null, hearing.Token);
         }
     }
 }

@@ -69,7 +69,7 @@ internal sealed class StatusMetrics : IStatusSink
         if (node.Loop is { } loop)
         {
             metrics.Times("loop_batch_micros", loop.BatchTimes);
-            await loop.ReportAsync(metrics).WaitAsync(cancel).ConfigureAwait(false);
+            await loop.ReportAsync(metrics).WaitAsync(cancel);
         }
 
         return metrics;

@@ -22,7 +22,7 @@ internal static class StatusText
     /// <summary>Rewrites the status of an oversized or unreadable request to explain the problem.</summary>
     public static async Task ExplainAsync(HttpContext context, RequestDelegate next)
     {
-        await next(context).ConfigureAwait(false);
+        await next(context);
         var response = context.Response;
         var end = response.HasStarted
             ? context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers : response.Headers;

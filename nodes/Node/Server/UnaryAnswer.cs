@@ -50,7 +50,7 @@ internal sealed class UnaryAnswer : IAnswerReader
     /// </summary>
     public static async Task AroundAsync(HttpContext context, RequestDelegate next)
     {
-        await next(context).ConfigureAwait(false);
+        await next(context);
         if (context.Features.Get<UnaryAnswer>() is null)
         {
             return;
@@ -58,7 +58,7 @@ internal sealed class UnaryAnswer : IAnswerReader
 
         try
         {
-            await context.Response.BodyWriter.FlushAsync().ConfigureAwait(false);
+            await context.Response.BodyWriter.FlushAsync();
         }
         catch (InvalidOperationException)
         {

@@ -23,8 +23,7 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         var (timeout, effect) = (TimeoutOf(context), call.IsWrite ? ": the write may or may not have been applied" : "");
         var id = outstanding.NextId();
         var request = call with { CorrelationId = id, TimeoutMicros = (uint)timeout.TotalMicroseconds };
-        var reply = await AskAsync(id, timeout, FrameWriter.Of(request.MaxBytes, request.Write), effect)
-            .ConfigureAwait(false);
+        var reply = await AskAsync(id, timeout, FrameWriter.Of(request.MaxBytes, request.Write), effect);
         UnaryAnswer.Watch(node.Answers, context, OutstandingCalls.CountedBytes(reply), node.Time);
         return Checked(call.Kind, reply, effect);
     }
@@ -43,7 +42,7 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         var id = outstanding.NextId();
         var reply = await AskAsync(
             id, TimeoutOf(context), node.Options.Core.AskMembers(id, change, member, address),
-            ": the change may or may not have been applied").ConfigureAwait(false);
+            ": the change may or may not have been applied");
         return reply.Status switch
         {
             KvStatus.Busy => throw Refused(StatusCode.ResourceExhausted, TextOf(reply)),
@@ -58,7 +57,7 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         var id = outstanding.NextId();
         var reply = await AskAsync(
             id, TimeoutOf(context), node.Options.Core.AskReset(id, incarnation),
-            ": the node may or may not have been reset").ConfigureAwait(false);
+            ": the node may or may not have been reset");
         if (reply.Status != KvStatus.Ok)
         {
             throw Refused(StatusCode.FailedPrecondition, TextOf(reply));
@@ -73,7 +72,7 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         {
             return await (outstanding.TryAsk(id, timeout, frame)
                 ?? throw Refused(StatusCode.ResourceExhausted, "too many concurrent unary calls; the request was not executed"))
-                .ConfigureAwait(false);
+                ;
         }
         catch (TimeoutException)
         {

@@ -33,7 +33,7 @@ internal static class AdaptersCommand
                     {
                         var result = await ClosedLoop.RunAsync(
                             client, count, warmup, measured, isPut ? keys.PreparePut : keys.PrepareGet)
-                            .WaitAsync(cancel).ConfigureAwait(false);
+                            .WaitAsync(cancel);
                         table.Add(kind, isPut ? "put" : "get", MetricTable.Number(count),
                             MetricTable.Number(result.PerSecond), MetricTable.Number(result.P50Micros),
                             MetricTable.Number(result.P99Micros),
@@ -42,7 +42,7 @@ internal static class AdaptersCommand
                             MetricTable.Number(result.Failed));
                     }
                 }
-            }, cancel).ConfigureAwait(false);
+            }, cancel);
         }
 
         var redis = RedisServer.IsInstalled ? "Redis" : "left out, redis-server is not installed";
@@ -74,10 +74,9 @@ internal static class AdaptersCommand
                 Nodes = [address], Seed = 1,
                 Program = command[0], Arguments = [.. command.Skip(1)],
             });
-            await using var owned = client.ConfigureAwait(false);
-            await client.GetAsync(BenchmarkData.Key(0), TimeSpan.FromSeconds(20)).WaitAsync(cancel)
-                .ConfigureAwait(false);
-            await run(client).ConfigureAwait(false);
+            await using var owned = client;
+            await client.GetAsync(BenchmarkData.Key(0), TimeSpan.FromSeconds(20)).WaitAsync(cancel);
+            await run(client);
         }
         finally
         {

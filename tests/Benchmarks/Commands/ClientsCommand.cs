@@ -30,8 +30,8 @@ internal static class ClientsCommand
         }
 
         var (many, one) = await RedisServer.WithRecordsAsync(Records, ValueBytes, async address =>
-            (await RedisAsync(address, InFlight, 600_000, cancel).ConfigureAwait(false),
-                await RedisAsync(address, 1, 50_000, cancel).ConfigureAwait(false)), cancel).ConfigureAwait(false);
+            (await RedisAsync(address, InFlight, 600_000, cancel),
+                await RedisAsync(address, 1, 50_000, cancel)), cancel);
         Add($"{InFlight} in flight, gets/s", many.Select(it => (it.Ours.PerSecond, it.Rate)));
         Add("one client, gets/s", one.Select(it => (it.Ours.PerSecond, it.Rate)));
         Add("one client, p50 us", one.Select(it => (it.Ours.P50Micros, it.P50Micros)));
@@ -47,10 +47,9 @@ internal static class ClientsCommand
         while (turns.Count < Turns)
         {
             var ours = await MeasureAsync($"--system redis --cluster attach --nodes {address} --workload c "
-                + $"-p requestdistribution=uniform --records {Records} --clients {inFlight}", cancel)
-                .ConfigureAwait(false);
+                + $"-p requestdistribution=uniform --records {Records} --clients {inFlight}", cancel);
             var (rate, median) = await RedisServer.BenchmarkAsync(
-                address, $"-t get -n {requests} -r {Records} -P {inFlight}", cancel).ConfigureAwait(false);
+                address, $"-t get -n {requests} -r {Records} -P {inFlight}", cancel);
             turns.Add((ours, rate, median));
         }
 
@@ -69,17 +68,17 @@ internal static class ClientsCommand
         try
         {
             var said = process.StandardOutput.ReadToEndAsync(cancel);
-            await process.WaitForExitAsync(cancel).ConfigureAwait(false);
+            await process.WaitForExitAsync(cancel);
             var run = process.ExitCode == 0
                 ? RunDirectory.Open(results.GetDirectories().Single(each => each.LinkTarget is null).FullName)
-                : throw new InvalidOperationException($"harness {options}: {await said.ConfigureAwait(false)}");
+                : throw new InvalidOperationException($"harness {options}: {await said}");
             var reads = run.ReadSummary()!.Operations.First(each => each.Phase == PhaseNames.Measured);
             return new Measured(reads.GoodputPerSecond, reads.LatencyP50Us!.Value);
         }
         finally
         {
             process.Kill(entireProcessTree: true);
-            await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+            await process.WaitForExitAsync(CancellationToken.None);
             results.Delete(recursive: true);
         }
     }

@@ -27,7 +27,7 @@ internal static class ClusterCommand
         {
             foreach (var strategy in Strategies)
             {
-                await RunStrategyAsync(strategy, table, cancel).ConfigureAwait(false);
+                await RunStrategyAsync(strategy, table, cancel);
             }
         }
         finally
@@ -35,7 +35,7 @@ internal static class ClusterCommand
             Print(output, table);
         }
 
-        var both = await FloorAndEccAsync(cancel).ConfigureAwait(false);
+        var both = await FloorAndEccAsync(cancel);
         output.WriteLine(
             $"Floor (a third of one node's rate for {ElementBytes} B) and ECC, {FloorClients} clients: {both}.");
     }
@@ -44,18 +44,15 @@ internal static class ClusterCommand
     private static async Task<InTurns> FloorAndEccAsync(CancellationToken cancel)
     {
         var keys = ClosedLoopKeys.Make(Records);
-        var one = await BenchmarkCluster.StartAsync(
-            "raft", 1, Records, BenchmarkData.Bytes(ElementBytes), cancel).ConfigureAwait(false);
-        await using var ownedOne = one.ConfigureAwait(false);
-        var ecc = await BenchmarkCluster.StartAsync(
-            "ecc", Nodes, Records, BenchmarkData.Bytes(ValueBytes), cancel).ConfigureAwait(false);
-        await using var ownedEcc = ecc.ConfigureAwait(false);
-        return await InTurns.MeasureAsync(() => GetsAsync(one, DataElements), () => GetsAsync(ecc, 1))
-            .ConfigureAwait(false);
+        var one = await BenchmarkCluster.StartAsync("raft", 1, Records, BenchmarkData.Bytes(ElementBytes), cancel);
+        await using var ownedOne = one;
+        var ecc = await BenchmarkCluster.StartAsync("ecc", Nodes, Records, BenchmarkData.Bytes(ValueBytes), cancel);
+        await using var ownedEcc = ecc;
+        return await InTurns.MeasureAsync(() => GetsAsync(one, DataElements), () => GetsAsync(ecc, 1));
 
         async Task<double> GetsAsync(BenchmarkCluster cluster, int countAsOne) =>
             (await ClosedLoop.RunAsync(cluster.Client, FloorClients, Warmup, Measured, keys.PrepareGet)
-                .WaitAsync(cancel).ConfigureAwait(false)).PerSecond / countAsOne;
+                .WaitAsync(cancel)).PerSecond / countAsOne;
     }
 
     // Also what was measured before something went wrong.
@@ -71,19 +68,18 @@ internal static class ClusterCommand
     {
         var value = BenchmarkData.Bytes(ValueBytes);
         var keys = ClosedLoopKeys.Make(Records, value);
-        var cluster = await BenchmarkCluster.StartAsync(strategy, Nodes, Records, value, cancel)
-            .ConfigureAwait(false);
-        await using var owned = cluster.ConfigureAwait(false);
+        var cluster = await BenchmarkCluster.StartAsync(strategy, Nodes, Records, value, cancel);
+        await using var owned = cluster;
         foreach (var kind in new[] { RequestKind.Get, RequestKind.Put })
         {
             foreach (var clients in Clients)
             {
-                var cpu = await cluster.NodeCpuSecondsAsync(cancel).ConfigureAwait(false);
+                var cpu = await cluster.NodeCpuSecondsAsync(cancel);
                 var frames = Frames(cluster);
                 var result = await ClosedLoop.RunAsync(cluster.Client, clients, Warmup, Measured,
                     kind == RequestKind.Get ? keys.PrepareGet : keys.PreparePut)
-                    .WaitAsync(cancel).ConfigureAwait(false);
-                cpu = await cluster.NodeCpuSecondsAsync(cancel).ConfigureAwait(false) - cpu;
+                    .WaitAsync(cancel);
+                cpu = await cluster.NodeCpuSecondsAsync(cancel) - cpu;
                 frames = Frames(cluster) - frames;
                 var operations = Math.Max(1, result.Operations);
                 var nodeCpu = cpu * 1e6 / operations;

@@ -26,8 +26,8 @@ internal static class ContainersCommand
 
     public static async Task RunAsync(TextWriter output, CancellationToken cancel)
     {
-        await StartTimesAsync(output, cancel).ConfigureAwait(false);
-        await RatesAsync(output, cancel).ConfigureAwait(false);
+        await StartTimesAsync(output, cancel);
+        await RatesAsync(output, cancel);
     }
 
     private static async Task StartTimesAsync(TextWriter output, CancellationToken cancel)
@@ -41,14 +41,13 @@ internal static class ContainersCommand
             {
                 var begun = Stopwatch.GetTimestamp();
                 var cluster = await BenchmarkCluster.StartAsync(
-                    "raft", StartNodes, 0, [], cancel, ways[way].Cluster, ways[way].Access)
-                    .ConfigureAwait(false);
+                    "raft", StartNodes, 0, [], cancel, ways[way].Cluster, ways[way].Access);
                 if (round > 0)
                 {
                     millis[way].Add(Stopwatch.GetElapsedTime(begun).TotalMilliseconds);
                 }
 
-                await cluster.DisposeAsync().ConfigureAwait(false);
+                await cluster.DisposeAsync();
             }
         }
 
@@ -75,7 +74,7 @@ internal static class ContainersCommand
             foreach (var way in Ways)
             {
                 clusters.Add(await BenchmarkCluster.StartAsync(
-                    "raft", 1, Records, value, cancel, way.Cluster, way.Access).ConfigureAwait(false));
+                    "raft", 1, Records, value, cancel, way.Cluster, way.Access));
             }
 
             var table = new MetricTable(
@@ -89,7 +88,7 @@ internal static class ContainersCommand
                     {
                         results[way].Add(await ClosedLoop.RunAsync(
                             clusters[way].Client, inFlight, Warmup, Measured,
-                            keys.PrepareGet).WaitAsync(cancel).ConfigureAwait(false));
+                            keys.PrepareGet).WaitAsync(cancel));
                     }
                 }
 
@@ -104,7 +103,7 @@ internal static class ContainersCommand
         {
             foreach (var cluster in clusters)
             {
-                await cluster.DisposeAsync().ConfigureAwait(false);
+                await cluster.DisposeAsync();
             }
         }
     }

@@ -23,7 +23,7 @@ internal static class GatewayCommand
         {
             foreach (var strategy in Strategies)
             {
-                await RunStrategyAsync(strategy, options, cells, cancel).ConfigureAwait(false);
+                await RunStrategyAsync(strategy, options, cells, cancel);
             }
         }
         finally
@@ -60,10 +60,9 @@ internal static class GatewayCommand
         string strategy, GatewayOptions options, List<GatewayCell> cells, CancellationToken cancel)
     {
         var value = BenchmarkData.Bytes(ValueBytes);
-        var cluster = await BenchmarkCluster.StartAsync(strategy, Nodes, options.Records, value, cancel)
-            .ConfigureAwait(false);
-        await using var owned = cluster.ConfigureAwait(false);
-        var doors = await DoorsAsync(strategy, cluster, options, cancel).ConfigureAwait(false);
+        var cluster = await BenchmarkCluster.StartAsync(strategy, Nodes, options.Records, value, cancel);
+        await using var owned = cluster;
+        var doors = await DoorsAsync(strategy, cluster, options, cancel);
         try
         {
             var measuring = new Measuring(cluster, doors, value, options, cancel);
@@ -75,8 +74,8 @@ internal static class GatewayCommand
                     for (var round = 0; round < options.Rounds; round++)
                     {
                         rounds.Add([
-                            await measuring.StreamsAsync(isPut, clients).ConfigureAwait(false),
-                            await measuring.GatewayAsync(isPut, clients).ConfigureAwait(false)]);
+                            await measuring.StreamsAsync(isPut, clients),
+                            await measuring.GatewayAsync(isPut, clients)]);
                     }
 
                     cells.AddRange(Ways.Select((way, i) => GatewayCell.Of(
@@ -105,7 +104,7 @@ internal static class GatewayCommand
                 .Select(i => new TestbedCalls(cluster.Addresses[i % Nodes]))];
         }
 
-        var leader = await cluster.LeaderAsync(cancel).ConfigureAwait(false);
+        var leader = await cluster.LeaderAsync(cancel);
         return [.. Enumerable.Range(0, connections).Select(_ => new TestbedCalls(cluster.Addresses[leader]))];
     }
 
@@ -120,20 +119,19 @@ internal static class GatewayCommand
             MeasureAsync(ClientBytesOfStreams, async () =>
         {
             var loop = await ClosedLoop.RunAsync(cluster.Client, clients, options.Warmup, options.Measured,
-                isPut ? _keys.PreparePut : _keys.PrepareGet).WaitAsync(cancel).ConfigureAwait(false);
+                isPut ? _keys.PreparePut : _keys.PrepareGet).WaitAsync(cancel);
             return (loop.PerSecond, loop.P50Micros, loop.P99Micros, loop.Operations, loop.Failed);
         });
 
         public async Task<GatewayRound> GatewayAsync(bool isPut, int clients)
         {
-            await _calls.RunAsync(doors, clients, isPut, options.Warmup).ConfigureAwait(false);
+            await _calls.RunAsync(doors, clients, isPut, options.Warmup);
             return await MeasureAsync(() => doors.Sum(door => door.SentBytes), async () =>
             {
-                var loop = await _calls.RunAsync(doors, clients, isPut, options.Measured)
-                    .ConfigureAwait(false);
+                var loop = await _calls.RunAsync(doors, clients, isPut, options.Measured);
                 return (loop.PerSecond, loop.P50Micros, loop.P99Micros, loop.Operations
                     + loop.Failed, loop.Failed);
-            }).ConfigureAwait(false);
+            });
         }
 
         private long ClientBytesOfStreams() =>
@@ -142,13 +140,13 @@ internal static class GatewayCommand
         private async Task<GatewayRound> MeasureAsync(Func<long> clientBytes,
             Func<Task<(double PerSecond, double P50, double P99, long Operations, long Failed)>> run)
         {
-            var cpu = await cluster.NodeCpuSecondsAsync(cancel).ConfigureAwait(false);
-            var nodes = await cluster.NodeSentBytesAsync(cancel).ConfigureAwait(false);
+            var cpu = await cluster.NodeCpuSecondsAsync(cancel);
+            var nodes = await cluster.NodeSentBytesAsync(cancel);
             var client = clientBytes();
-            var (perSecond, p50, p99, operations, failed) = await run().ConfigureAwait(false);
+            var (perSecond, p50, p99, operations, failed) = await run();
             client = clientBytes() - client;
-            nodes = await cluster.NodeSentBytesAsync(cancel).ConfigureAwait(false) - nodes;
-            cpu = await cluster.NodeCpuSecondsAsync(cancel).ConfigureAwait(false) - cpu;
+            nodes = await cluster.NodeSentBytesAsync(cancel) - nodes;
+            cpu = await cluster.NodeCpuSecondsAsync(cancel) - cpu;
             var all = (double)Math.Max(1, operations);
             return new GatewayRound(
                 perSecond, p50, p99, client / all, nodes / all, (cpu ?? 0) * 1e6 / all, failed);

@@ -21,7 +21,7 @@ internal static class IdleCommand
         var table = new MetricTable(1, "strategy", "busiest node", "mean");
         foreach (var strategy in Strategies)
         {
-            var percents = await MeasureAsync(strategy, cancel).ConfigureAwait(false);
+            var percents = await MeasureAsync(strategy, cancel);
             table.Add(
                 strategy, MetricTable.Number(percents.Max(), 2), MetricTable.Number(percents.Average(), 2));
         }
@@ -33,13 +33,13 @@ internal static class IdleCommand
     private static async Task<double[]> MeasureAsync(string strategy, CancellationToken cancel)
     {
         var cluster = await BenchmarkCluster.StartAsync(
-            strategy, Nodes, Records, BenchmarkData.Bytes(ValueBytes), cancel).ConfigureAwait(false);
-        await using var owned = cluster.ConfigureAwait(false);
-        await Task.Delay(Settling, cancel).ConfigureAwait(false);
-        var before = await cluster.Nodes.SampleAsync(cancel).ConfigureAwait(false);
+            strategy, Nodes, Records, BenchmarkData.Bytes(ValueBytes), cancel);
+        await using var owned = cluster;
+        await Task.Delay(Settling, cancel);
+        var before = await cluster.Nodes.SampleAsync(cancel);
         var begun = Stopwatch.GetTimestamp();
-        await Task.Delay(Measured, cancel).ConfigureAwait(false);
-        var after = await cluster.Nodes.SampleAsync(cancel).ConfigureAwait(false);
+        await Task.Delay(Measured, cancel);
+        var after = await cluster.Nodes.SampleAsync(cancel);
         var seconds = Stopwatch.GetElapsedTime(begun).TotalSeconds;
         return [.. after.Zip(before, (last, first) => 100 * (last.CpuSeconds - first.CpuSeconds) / seconds
             ?? throw new InvalidOperationException("a node does not tell its CPU time"))];

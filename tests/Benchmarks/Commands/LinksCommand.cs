@@ -19,18 +19,18 @@ internal static class LinksCommand
 
     public static async Task RunAsync(TextWriter output, CancellationToken cancel)
     {
-        await EchoAsync(output, EchoRoundTrips, cancel).ConfigureAwait(false);
+        await EchoAsync(output, EchoRoundTrips, cancel);
         output.WriteLine();
-        await DelaysAsync(output, cancel).ConfigureAwait(false);
+        await DelaysAsync(output, cancel);
         output.WriteLine();
-        await GetsAsync(output, cancel).ConfigureAwait(false);
+        await GetsAsync(output, cancel);
     }
 
     /// <summary>The bare cost: bytes to an echo server and back.</summary>
     public static async Task EchoAsync(TextWriter output, int roundTrips, CancellationToken cancel)
     {
-        var pair = await EchoPair.StartAsync(ValueBytes, cancel).ConfigureAwait(false);
-        await using var owned = pair.ConfigureAwait(false);
+        var pair = await EchoPair.StartAsync(ValueBytes, cancel);
+        await using var owned = pair;
         var direct = new List<double>();
         var proxied = new List<double>();
         var proxyCpu = new List<double>();
@@ -57,8 +57,8 @@ internal static class LinksCommand
     /// <summary>What a delay adds to a round trip through the proxy, as a client sees it.</summary>
     private static async Task DelaysAsync(TextWriter output, CancellationToken cancel)
     {
-        var pair = await EchoPair.StartAsync(ValueBytes, cancel).ConfigureAwait(false);
-        await using var owned = pair.ConfigureAwait(false);
+        var pair = await EchoPair.StartAsync(ValueBytes, cancel);
+        await using var owned = pair;
         var table = new MetricTable(0, "asked us", "added p50 us", "proxy CPU us/round trip");
         foreach (var delay in DelayMicros)
         {
@@ -67,9 +67,9 @@ internal static class LinksCommand
             var proxyCpu = TimeSpan.Zero;
             for (var round = 0; round < Rounds; round++)
             {
-                await pair.DelayAsync(0, cancel).ConfigureAwait(false);
+                await pair.DelayAsync(0, cancel);
                 var without = pair.RoundTrips(pair.Proxied, roundTrips);
-                await pair.DelayAsync(delay, cancel).ConfigureAwait(false);
+                await pair.DelayAsync(delay, cancel);
                 var cpu = pair.ProxyCpu();
                 added.Add(pair.RoundTrips(pair.Proxied, roundTrips) - without);
                 proxyCpu += pair.ProxyCpu() - cpu;
@@ -88,8 +88,8 @@ internal static class LinksCommand
         var keys = ClosedLoopKeys.Make(Records);
         var cluster = await BenchmarkCluster.StartAsync(
             "raft", 1, Records, BenchmarkData.Bytes(ValueBytes), cancel,
-            linkProxy: true).ConfigureAwait(false);
-        await using var owned = cluster.ConfigureAwait(false);
+            linkProxy: true);
+        await using var owned = cluster;
         var table = new MetricTable(0, "in flight", "direct p50 us", "proxied p50 us", "added p50 us",
             "direct gets/s", "proxied gets/s", "proxy CPU us/op", "failed");
         foreach (var inFlight in InFlight)
@@ -101,11 +101,11 @@ internal static class LinksCommand
             {
                 direct.Add(
                     await ClosedLoop.RunAsync(cluster.Direct, inFlight, Warmup, Measured, keys.PrepareGet)
-                    .WaitAsync(cancel).ConfigureAwait(false));
+                    .WaitAsync(cancel));
                 var cpu = cluster.LinkProxyCpu();
                 var result = await ClosedLoop.RunAsync(
                     cluster.Client, inFlight, Warmup, Measured, keys.PrepareGet)
-                    .WaitAsync(cancel).ConfigureAwait(false);
+                    .WaitAsync(cancel);
                 proxied.Add(result);
                 proxyCpu.Add(
                     (cluster.LinkProxyCpu() - cpu).TotalMicroseconds / Math.Max(1, result.Operations));

@@ -38,9 +38,8 @@ internal static class LoadCommand
         foreach (var (workload, rate, isRecorded) in Cases)
         {
             // A generator of its own to warm up: what it recorded must not be written in the measured time.
-            await MeasureAsync(workload, rate, isRecorded, warmup, cancel).ConfigureAwait(false);
-            Add(table, workload, rate, isRecorded,
-                await MeasureAsync(workload, rate, isRecorded, measured, cancel).ConfigureAwait(false));
+            await MeasureAsync(workload, rate, isRecorded, warmup, cancel);
+            Add(table, workload, rate, isRecorded, await MeasureAsync(workload, rate, isRecorded, measured, cancel));
         }
 
         output.WriteLine("Load generator against a client that ends every operation at once. The record");
@@ -69,19 +68,19 @@ internal static class LoadCommand
     {
         var spec = SpecOf(workload);
         var client = new NoOpClient(spec.MaxValueBytes);
-        await using var owned = client.ConfigureAwait(false);
+        await using var owned = client;
         using var record = isRecorded ? new RecordedLoad() : null;
         var counts = new CountingSink();
         var generator = new LoadGenerator(
             client, new YcsbWorkload(spec), new LoadOptions { Seed = 1, RatePerSecond = rate },
             record?.Sink ?? counts, record?.Clock ?? new RunClock());
-        await generator.LoadRecordsAsync(cancel).ConfigureAwait(false);
+        await generator.LoadRecordsAsync(cancel);
 
         counts.Lag = rate is null ? null : new LongHistogram(1, 3_600_000_000_000, 3);
         var cpu = Environment.CpuUsage.TotalTime;
         var allocated = GC.GetTotalAllocatedBytes();
         var begun = Stopwatch.GetTimestamp();
-        var report = await generator.RunAsync(duration.Ticks * 100, 0, null, cancel).ConfigureAwait(false);
+        var report = await generator.RunAsync(duration.Ticks * 100, 0, null, cancel);
         var seconds = Stopwatch.GetElapsedTime(begun).TotalSeconds;
         record?.Finish();
         if (record is null && counts.Completed == 0)

@@ -32,8 +32,8 @@ internal static class RecoveryCommand
         output.WriteLine(
             $"Raft, {MetricTable.Number(records)} values "
                 + $"of {ValueBytes} B, {rounds} rounds; median (least to most).");
-        var empty = await RestartAsync(1, rounds, cancel).ConfigureAwait(false);
-        var logs = await RestartAsync(records, rounds, cancel).ConfigureAwait(false);
+        var empty = await RestartAsync(1, rounds, cancel);
+        var logs = await RestartAsync(records, rounds, cancel);
         var start = Quantiles.Median([.. empty.Select(r => r.Seconds)]);
         output.WriteLine(
             $"One node at level os, killed and started: a log "
@@ -46,14 +46,12 @@ internal static class RecoveryCommand
 
         var snapshots = new List<Recovery>();
         var waits = new List<(double Before, double Meanwhile)>();
-        var cluster = await BenchmarkCluster.StartAsync(
-            "raft", 3, records, BenchmarkData.Bytes(ValueBytes), cancel).ConfigureAwait(false);
-        await using (cluster.ConfigureAwait(false))
+        var cluster = await BenchmarkCluster.StartAsync("raft", 3, records, BenchmarkData.Bytes(ValueBytes), cancel);
+        await using (cluster)
         {
             for (var round = 0; round < rounds; round++)
             {
-                var (snapshot, wait) = await RejoinAsync(cluster, records, quiet, cancel)
-                    .ConfigureAwait(false);
+                var (snapshot, wait) = await RejoinAsync(cluster, records, quiet, cancel);
                 snapshots.Add(snapshot);
                 waits.Add(wait);
             }
@@ -74,18 +72,16 @@ internal static class RecoveryCommand
         int records, int rounds, CancellationToken cancel)
     {
         var cluster = await BenchmarkCluster.StartAsync(
-            "raft", 1, records, BenchmarkData.Bytes(ValueBytes), cancel, durability: "os")
-            .ConfigureAwait(false);
-        await using var owned = cluster.ConfigureAwait(false);
+            "raft", 1, records, BenchmarkData.Bytes(ValueBytes), cancel, durability: "os");
+        await using var owned = cluster;
         var recoveries = new List<Recovery>();
         for (var round = 0; round < rounds; round++)
         {
-            var bytes = await MetricAsync(cluster.Nodes, 0, "log_bytes", cancel).ConfigureAwait(false);
-            await cluster.Nodes.KillAsync(0, cancel).ConfigureAwait(false);
+            var bytes = await MetricAsync(cluster.Nodes, 0, "log_bytes", cancel);
+            await cluster.Nodes.KillAsync(0, cancel);
             var begun = Stopwatch.GetTimestamp();
-            await cluster.Nodes.StartAsync(0, cancel).ConfigureAwait(false);
-            var last = await cluster.Client.GetAsync(BenchmarkData.Key(records - 1), CallTimeout)
-                .ConfigureAwait(false);
+            await cluster.Nodes.StartAsync(0, cancel);
+            var last = await cluster.Client.GetAsync(BenchmarkData.Key(records - 1), CallTimeout);
             recoveries.Add(last.Outcome == Outcome.Ok
                 ? new Recovery(bytes, Stopwatch.GetElapsedTime(begun).TotalSeconds)
                 : throw new InvalidOperationException(
@@ -102,24 +98,21 @@ internal static class RecoveryCommand
         BenchmarkCluster cluster, int records, TimeSpan quiet, CancellationToken cancel)
     {
         var nodes = cluster.Nodes;
-        var leader = await cluster.LeaderAsync(cancel).ConfigureAwait(false);
+        var leader = await cluster.LeaderAsync(cancel);
         var follower = (leader + 1) % nodes.Count;
-        var sentBefore = await MetricAsync(nodes, leader, "snapshot_bytes_sent", cancel)
-            .ConfigureAwait(false);
+        var sentBefore = await MetricAsync(nodes, leader, "snapshot_bytes_sent", cancel);
         var puts = new PacedPuts(cluster.Client, records, BenchmarkData.Bytes(ValueBytes));
-        await Task.Delay(quiet, cancel).ConfigureAwait(false);
+        await Task.Delay(quiet, cancel);
         var killed = Stopwatch.GetTimestamp();
-        await nodes.KillAsync(follower, cancel).ConfigureAwait(false);
+        await nodes.KillAsync(follower, cancel);
         var start = nodes.StartAsync(follower, cancel);
-        var begun = await ReachedAsync(nodes, leader, "snapshot_bytes_sent", sentBefore + 1, cancel)
-            .ConfigureAwait(false);
-        var ended = await ReachedAsync(nodes, follower, "snapshots_installed", 1, cancel)
-            .ConfigureAwait(false);
-        await start.ConfigureAwait(false);
-        var latencies = await puts.StopAsync().ConfigureAwait(false);
-        var bytes = await MetricAsync(nodes, leader, "snapshot_bytes_sent", cancel).ConfigureAwait(false)
+        var begun = await ReachedAsync(nodes, leader, "snapshot_bytes_sent", sentBefore + 1, cancel);
+        var ended = await ReachedAsync(nodes, follower, "snapshots_installed", 1, cancel);
+        await start;
+        var latencies = await puts.StopAsync();
+        var bytes = await MetricAsync(nodes, leader, "snapshot_bytes_sent", cancel)
             - sentBefore;
-        await ReachedAsync(nodes, follower, "caught_up", 1, cancel).ConfigureAwait(false);
+        await ReachedAsync(nodes, follower, "caught_up", 1, cancel);
         return (new Recovery(bytes, Stopwatch.GetElapsedTime(begun, ended).TotalSeconds),
             (P99(latencies.Where(l => l.Begun < killed)),
                 P99(latencies.Where(l => l.Begun >= begun && l.Begun < ended))));
@@ -129,10 +122,10 @@ internal static class RecoveryCommand
     private static async Task<long> ReachedAsync(
         ICluster nodes, int node, string name, long min, CancellationToken cancel)
     {
-        while ((await nodes.StatusAsync(node, cancel).ConfigureAwait(false))?.Number(name) is not { } value
+        while ((await nodes.StatusAsync(node, cancel))?.Number(name) is not { } value
             || value < min)
         {
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
 
         return Stopwatch.GetTimestamp();
@@ -140,7 +133,7 @@ internal static class RecoveryCommand
 
     private static Task<long> MetricAsync(ICluster nodes, int node, string name, CancellationToken cancel) =>
         Polling.AskAsync(
-        async () => (await nodes.StatusAsync(node, cancel).ConfigureAwait(false))?.Number(name),
+        async () => (await nodes.StatusAsync(node, cancel))?.Number(name),
         $"n{node} does not tell its {name}", cancel);
 
     private static double P99(IEnumerable<(long Begun, double Millis)> latencies)
@@ -178,7 +171,7 @@ internal static class RecoveryCommand
         public async Task<IReadOnlyList<(long Begun, double Millis)>> StopAsync()
         {
             _stopped = true;
-            return [.. (await Task.WhenAll(_callers).ConfigureAwait(false)).SelectMany(l => l)];
+            return [.. (await Task.WhenAll(_callers)).SelectMany(l => l)];
         }
 
         private async Task<List<(long Begun, double Millis)>> CallAsync(int caller)
@@ -187,10 +180,9 @@ internal static class RecoveryCommand
             for (var i = caller; !_stopped; i += Callers)
             {
                 var begun = Stopwatch.GetTimestamp();
-                await _client.PutAsync(BenchmarkData.Key(i % _records), _value, CallTimeout)
-                    .ConfigureAwait(false);
+                await _client.PutAsync(BenchmarkData.Key(i % _records), _value, CallTimeout);
                 latencies.Add((begun, Stopwatch.GetElapsedTime(begun).TotalMilliseconds));
-                await Task.Delay(Pause).ConfigureAwait(false);
+                await Task.Delay(Pause);
             }
 
             return latencies;

@@ -18,8 +18,8 @@ internal static class SyncsCommand
 
     public static async Task RunAsync(TextWriter output, CancellationToken cancel)
     {
-        await using var plain = await StartAsync(null, cancel).ConfigureAwait(false);
-        await using var armed = await StartAsync(FaultKinds.PowerOff, cancel).ConfigureAwait(false);
+        await using var plain = await StartAsync(null, cancel);
+        await using var armed = await StartAsync(FaultKinds.PowerOff, cancel);
         var table = new MetricTable(0, "clients", "puts/s", "with the filter", "ratio");
         foreach (var clients in (int[])[1, 16, 64])
         {
@@ -28,7 +28,7 @@ internal static class SyncsCommand
             {
                 // Who comes first alternates.
                 var isArmed = turn % 4 is 1 or 2;
-                var puts = await PutAsync(isArmed ? armed : plain, clients, Measured, cancel).ConfigureAwait(false);
+                var puts = await PutAsync(isArmed ? armed : plain, clients, Measured, cancel);
                 (isArmed ? with : without).Add(puts.PerSecond);
             }
 

@@ -28,12 +28,12 @@ internal static class TailCommand
     public static Task RunAsync(TextWriter output, CancellationToken cancel) =>
         RedisServer.WithRecordsAsync(1, ValueBytes, async address =>
         {
-            var plain = await CompareAsync(address, Turns, cancel).ConfigureAwait(false);
+            var plain = await CompareAsync(address, Turns, cancel);
             output.WriteLine($"One Redis, {Rate} gets/s of 1 KiB; medians of {Turns} turns of {Seconds} s.");
             plain.Print(output);
 
             using var relay = new DelayingRelay(IPEndPoint.Parse(address));
-            var delayed = await CompareAsync(relay.Address, KnownTailTurns, cancel).ConfigureAwait(false);
+            var delayed = await CompareAsync(relay.Address, KnownTailTurns, cancel);
             output.WriteLine($"2 % of its answers are delayed by 2 ms, and 0.2 % by 20 ms; {KnownTailTurns} turns.");
             delayed.Print(output);
             return 0;
@@ -44,7 +44,7 @@ internal static class TailCommand
         List<(double[] Harness, double[] Bare)> turns = [];
         while (turns.Count < count)
         {
-            var harness = await HarnessAsync(address, cancel).ConfigureAwait(false);
+            var harness = await HarnessAsync(address, cancel);
             turns.Add((harness, Bare(address, seed: turns.Count)));
         }
 
@@ -71,7 +71,7 @@ internal static class TailCommand
                 + $"--warmup 2s --duration {Seconds}s --value-size {ValueBytes} --no-report --quiet --results";
             var ended = await ProgramRun.RunAsync(
                 [.. NodeProgram.In(AppContext.BaseDirectory, "harness"), .. options.Split(' '), results.FullName], ".",
-                new Dictionary<string, string>(), cancel).ConfigureAwait(false);
+                new Dictionary<string, string>(), cancel);
             if (ended.ExitCode != 0)
             {
                 throw new InvalidOperationException($"harness {options}: {ended.Output}");

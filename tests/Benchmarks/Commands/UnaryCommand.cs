@@ -67,8 +67,7 @@ internal static class UnaryCommand
         {
             foreach (var turn in turns)
             {
-                await MeasureAsync(turn.System, turn.Nodes, turn.Round, options, cells, cancel)
-                    .ConfigureAwait(false);
+                await MeasureAsync(turn.System, turn.Nodes, turn.Round, options, cells, cancel);
             }
         }
         finally
@@ -86,23 +85,22 @@ internal static class UnaryCommand
     {
         var value = BenchmarkData.Bytes(ValueBytes);
         var cluster = await BenchmarkCluster.StartAsync(
-            system, nodes, options.Records, value, cancel, durability: "fsync").ConfigureAwait(false);
-        await using var owned = cluster.ConfigureAwait(false);
+            system, nodes, options.Records, value, cancel, durability: "fsync");
+        await using var owned = cluster;
         var load = new UnaryLoad(options.Records, value, cancel);
         foreach (var isPut in new[] { true, false })
         {
             var warmup = options.Heat;
             foreach (var clients in options.Clients)
             {
-                var leader = await cluster.LeaderAsync(cancel).ConfigureAwait(false);
+                var leader = await cluster.LeaderAsync(cancel);
                 var connections = Connect(system, cluster.Addresses[leader], clients);
                 try
                 {
-                    await load.RunAsync(connections, clients, isPut, warmup).ConfigureAwait(false);
-                    var cpu = await cluster.NodeCpuSecondsAsync(cancel).ConfigureAwait(false);
-                    var loop = await load.RunAsync(connections, clients, isPut, options.Measured)
-                        .ConfigureAwait(false);
-                    cpu = await cluster.NodeCpuSecondsAsync(cancel).ConfigureAwait(false) - cpu;
+                    await load.RunAsync(connections, clients, isPut, warmup);
+                    var cpu = await cluster.NodeCpuSecondsAsync(cancel);
+                    var loop = await load.RunAsync(connections, clients, isPut, options.Measured);
+                    cpu = await cluster.NodeCpuSecondsAsync(cancel) - cpu;
                     cells.Add(new UnaryCell(
                         system, nodes, round, isPut ? "put" : "get", clients, loop.PerSecond, loop.P99Micros,
                         (cpu ?? 0) * 1e6 / Math.Max(1, loop.Operations + loop.Failed), loop.Failed));

@@ -73,8 +73,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
         ICluster cluster;
         try
         {
-            cluster = await ClusterFactory.StartAsync(ClusterKinds.Parse(kind), options, cancel)
-                .ConfigureAwait(false);
+            cluster = await ClusterFactory.StartAsync(ClusterKinds.Parse(kind), options, cancel);
         }
         catch
         {
@@ -88,12 +87,12 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
             linkProxy ? Connect([.. ((Cluster)cluster).Site.Nodes.Select(node => node.Address)]) : client);
         try
         {
-            await started.LoadAsync(records, value).ConfigureAwait(false);
+            await started.LoadAsync(records, value);
             return started;
         }
         catch
         {
-            await started.DisposeAsync().ConfigureAwait(false);
+            await started.DisposeAsync();
             throw;
         }
 
@@ -118,8 +117,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
     public Task<int> LeaderAsync(CancellationToken cancel) => Polling.AskAsync(
         async () => NodeStatus.Leader(
             await Task.WhenAll(
-                Enumerable.Range(0, Addresses.Count).Select(node => _cluster.StatusAsync(node, cancel)))
-                .ConfigureAwait(false)),
+                Enumerable.Range(0, Addresses.Count).Select(node => _cluster.StatusAsync(node, cancel)))),
         "no node leads", cancel);
 
     /// <summary>
@@ -129,7 +127,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
     {
         for (var attempt = 0; attempt < SampleAttempts; attempt++)
         {
-            var samples = await _cluster.SampleAsync(cancel).ConfigureAwait(false);
+            var samples = await _cluster.SampleAsync(cancel);
             if (samples.All(sample => sample.NetworkTxBytes is not null))
             {
                 return samples.Sum(sample => sample.NetworkTxBytes ?? 0);
@@ -142,16 +140,16 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
     /// <summary>CPU seconds of all nodes so far; null where they cannot be had.</summary>
     public async Task<double?> NodeCpuSecondsAsync(CancellationToken cancel)
     {
-        var samples = await _cluster.SampleAsync(cancel).ConfigureAwait(false);
+        var samples = await _cluster.SampleAsync(cancel);
         return samples.All(sample => sample.CpuSeconds is not null)
             ? samples.Sum(sample => sample.CpuSeconds) : null;
     }
 
     public async ValueTask DisposeAsync()
     {
-        await Client.DisposeAsync().ConfigureAwait(false);
-        await Direct.DisposeAsync().ConfigureAwait(false);
-        await _cluster.DisposeAsync().ConfigureAwait(false);
+        await Client.DisposeAsync();
+        await Direct.DisposeAsync();
+        await _cluster.DisposeAsync();
         Directory.Delete(_directory, recursive: true);
     }
 
@@ -161,8 +159,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
         {
             for (var i = first; i < records; i += LoadInFlight)
             {
-                var result = await Client.PutAsync(BenchmarkData.Key(i), value, LoadTimeout)
-                    .ConfigureAwait(false);
+                var result = await Client.PutAsync(BenchmarkData.Key(i), value, LoadTimeout);
                 if (result.Outcome != Outcome.Ok)
                 {
                     throw new InvalidOperationException(
@@ -170,6 +167,6 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
                 }
             }
         });
-        await Task.WhenAll(loads).ConfigureAwait(false);
+        await Task.WhenAll(loads);
     }
 }

@@ -34,8 +34,7 @@ internal static class CallerLoop
         var until = begun + (long)(duration.TotalSeconds * Stopwatch.Frequency);
         var work = Enumerable.Range(0, callers)
             .Select(i => new Caller(connections[i % connections.Count], i, call)).ToArray();
-        await Task.WhenAll(work.Select(caller => Task.Run(() => caller.RunAsync(until, cancel), cancel)))
-            .ConfigureAwait(false);
+        await Task.WhenAll(work.Select(caller => Task.Run(() => caller.RunAsync(until, cancel), cancel)));
         var seconds = Stopwatch.GetElapsedTime(begun).TotalSeconds;
         process.Refresh();
         cpu = process.TotalProcessorTime - cpu;
@@ -71,7 +70,7 @@ internal static class CallerLoop
                 var begun = Stopwatch.GetTimestamp();
                 try
                 {
-                    await call(connection, number, count).ConfigureAwait(false);
+                    await call(connection, number, count);
                     Ticks.Add(Stopwatch.GetTimestamp() - begun);
                     inRow = 0;
                 }
@@ -81,7 +80,7 @@ internal static class CallerLoop
                     Failed++;
                     inRow++;
                     FirstFailure = FirstFailure.Length == 0 ? e.Message : FirstFailure;
-                    await Task.Delay(AfterFailure, cancel).ConfigureAwait(false);
+                    await Task.Delay(AfterFailure, cancel);
                 }
             }
         }

@@ -62,7 +62,7 @@ internal sealed class ClosedLoop
             new Worker(loop, i, prepare).SubmitNext();
         }
 
-        await loop._ended.Task.WaitAsync(warmup + measured + DrainTimeout).ConfigureAwait(false);
+        await loop._ended.Task.WaitAsync(warmup + measured + DrainTimeout);
         var all = Math.Max(1, loop._all);
         cpu = Process.GetCurrentProcess().TotalProcessorTime - cpu;
         allocated = GC.GetTotalAllocatedBytes() - allocated;

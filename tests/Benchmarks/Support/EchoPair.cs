@@ -37,12 +37,11 @@ internal sealed class EchoPair : IAsyncDisposable
         var pair = new EchoPair(messageBytes);
         using var control =
             await LinkControl.ConnectAsync(pair._addresses[1], TimeSpan.FromSeconds(30), cancel)
-            .ConfigureAwait(false) ?? throw new InvalidOperationException("the link proxy did not start");
-        await pair.Direct.ConnectAsync(pair._listener.LocalEndpoint, cancel).ConfigureAwait(false);
-        pair.Serve(await pair._listener.AcceptSocketAsync(cancel).ConfigureAwait(false));
-        await pair.Proxied.ConnectAsync(IPEndPoint.Parse(pair._addresses[0]), cancel)
-            .ConfigureAwait(false);
-        pair.Serve(await pair._listener.AcceptSocketAsync(cancel).ConfigureAwait(false));
+             ?? throw new InvalidOperationException("the link proxy did not start");
+        await pair.Direct.ConnectAsync(pair._listener.LocalEndpoint, cancel);
+        pair.Serve(await pair._listener.AcceptSocketAsync(cancel));
+        await pair.Proxied.ConnectAsync(IPEndPoint.Parse(pair._addresses[0]), cancel);
+        pair.Serve(await pair._listener.AcceptSocketAsync(cancel));
         return pair;
     }
 
@@ -50,9 +49,8 @@ internal sealed class EchoPair : IAsyncDisposable
     public async Task DelayAsync(int micros, CancellationToken cancel)
     {
         using var control = await LinkControl.ConnectAsync(_addresses[1], TimeSpan.FromSeconds(30), cancel)
-            .ConfigureAwait(false) ?? throw new InvalidOperationException("the link proxy has ended");
-        await control.AskAsync(FormattableString.Invariant($"rules client>n0:delay={micros / 1e3}"), cancel)
-            .ConfigureAwait(false);
+             ?? throw new InvalidOperationException("the link proxy has ended");
+        await control.AskAsync(FormattableString.Invariant($"rules client>n0:delay={micros / 1e3}"), cancel);
     }
 
     /// <summary>CPU time of the proxy so far.</summary>
@@ -87,7 +85,7 @@ internal sealed class EchoPair : IAsyncDisposable
         Direct.Dispose();
         Proxied.Dispose();
         _listener.Dispose();
-        await _proxy.DisposeAsync().ConfigureAwait(false);
+        await _proxy.DisposeAsync();
         Directory.Delete(_directory, recursive: true);
     }
 

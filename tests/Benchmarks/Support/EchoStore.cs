@@ -46,9 +46,9 @@ internal static class EchoStore
             kestrel.Listen(IPEndPoint.Parse(address), listen => listen.Protocols = HttpProtocols.Http2);
         });
         var server = builder.Build();
-        await using var owned = server.ConfigureAwait(false);
+        await using var owned = server;
         server.Run(AnswerCallAsync);
-        await server.RunAsync().ConfigureAwait(false);
+        await server.RunAsync();
         return 0;
     }
 
@@ -57,7 +57,7 @@ internal static class EchoStore
         var body = context.Request.BodyReader;
         while (true)
         {
-            var read = await body.ReadAsync().ConfigureAwait(false);
+            var read = await body.ReadAsync();
             body.AdvanceTo(read.Buffer.End);
             if (read.IsCompleted)
             {
@@ -67,7 +67,7 @@ internal static class EchoStore
 
         context.Response.ContentType = "application/grpc";
         var isRead = context.Request.Path.Value!.EndsWith("/Range", StringComparison.Ordinal);
-        await context.Response.Body.WriteAsync(isRead ? Found : Done).ConfigureAwait(false);
+        await context.Response.Body.WriteAsync(isRead ? Found : Done);
         context.Response.AppendTrailer("grpc-status", "0");
     }
 

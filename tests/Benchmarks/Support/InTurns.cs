@@ -17,7 +17,7 @@ internal sealed record InTurns(double First, double Second, double Ratio)
         var pairs = new List<(double First, double Second)>();
         while (pairs.Count < Pairs)
         {
-            pairs.Add((await first().ConfigureAwait(false), await second().ConfigureAwait(false)));
+            pairs.Add((await first(), await second()));
         }
 
         return new InTurns(

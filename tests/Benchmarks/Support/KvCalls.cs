@@ -66,13 +66,11 @@ internal sealed class TestbedCalls : KvCalls
 
     public override async Task PutAsync(
         ByteString key, ByteString value, TimeSpan timeout, CancellationToken cancel) =>
-        await _client.PutAsync(new PutRequest { Key = key, Value = value }, Options(timeout, cancel))
-            .ConfigureAwait(false);
+        await _client.PutAsync(new PutRequest { Key = key, Value = value }, Options(timeout, cancel));
 
     public override async Task<int> GetAsync(ByteString key, TimeSpan timeout, CancellationToken cancel)
     {
-        var reply = await _client.GetAsync(new GetRequest { Key = key }, Options(timeout, cancel))
-            .ConfigureAwait(false);
+        var reply = await _client.GetAsync(new GetRequest { Key = key }, Options(timeout, cancel));
         return reply.Found ? reply.Value.Length : -1;
     }
 }
@@ -87,13 +85,11 @@ internal sealed class EtcdCalls : KvCalls
 
     public override async Task PutAsync(
         ByteString key, ByteString value, TimeSpan timeout, CancellationToken cancel) =>
-        await _client.PutAsync(new Etcd.PutRequest { Key = key, Value = value }, Options(timeout, cancel))
-            .ConfigureAwait(false);
+        await _client.PutAsync(new Etcd.PutRequest { Key = key, Value = value }, Options(timeout, cancel));
 
     public override async Task<int> GetAsync(ByteString key, TimeSpan timeout, CancellationToken cancel)
     {
-        var reply = await _client.RangeAsync(new Etcd.RangeRequest { Key = key }, Options(timeout, cancel))
-            .ConfigureAwait(false);
+        var reply = await _client.RangeAsync(new Etcd.RangeRequest { Key = key }, Options(timeout, cancel));
         return reply.Kvs.Count == 1 ? reply.Kvs[0].Value.Length : -1;
     }
 }

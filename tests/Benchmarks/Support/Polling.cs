@@ -19,7 +19,7 @@ internal static class Polling
         var begun = Stopwatch.GetTimestamp();
         while (true)
         {
-            if (await ask().ConfigureAwait(false) is { } answer)
+            if (await ask() is { } answer)
             {
                 return answer;
             }
@@ -30,7 +30,7 @@ internal static class Polling
                     string.Create(CultureInfo.InvariantCulture, $"{missing} for {WaitTimeout.TotalSeconds} s"));
             }
 
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
     }
 }

@@ -35,16 +35,14 @@ internal static class RedisServer
             // Our client waits until it listens.
             var client = ClientKind.Resp.Connect(
                 new ExternalClientOptions { Nodes = [address], Seed = 1 });
-            await using var owned = client.ConfigureAwait(false);
-            await client.GetAsync(BenchmarkData.Key(0), TimeSpan.FromSeconds(20)).WaitAsync(cancel)
-                .ConfigureAwait(false);
+            await using var owned = client;
+            await client.GetAsync(BenchmarkData.Key(0), TimeSpan.FromSeconds(20)).WaitAsync(cancel);
 
             // Keys are drawn at random: after twenty times as many puts hardly one is missing. Of puts that take
             // less than a millisecond together, the benchmark gives no rate.
             var puts = Math.Max(20 * records, 10_000);
-            await BenchmarkAsync(address, $"-t set -n {puts} -r {records} -d {valueBytes} -P 64", cancel)
-                .ConfigureAwait(false);
-            return await use(address).ConfigureAwait(false);
+            await BenchmarkAsync(address, $"-t set -n {puts} -r {records} -d {valueBytes} -P 64", cancel);
+            return await use(address);
         }
         finally
         {
@@ -58,7 +56,7 @@ internal static class RedisServer
     {
         var result = await ProgramRun.RunAsync(
             [Benchmark, "-p", PortOf(address), "--csv", "-c", "1", .. load.Split(' ')], ".",
-            new Dictionary<string, string>(), cancel).ConfigureAwait(false);
+            new Dictionary<string, string>(), cancel);
 
         // "GET","385000.00", and in milliseconds the mean, the minimum, the median and more.
         var row = result.Output.Trim().Split('\n')[^1].Split(',');

@@ -76,7 +76,7 @@ internal sealed class Relay : IDisposable
     {
         while (true)
         {
-            var client = await _listener.AcceptSocketAsync().ConfigureAwait(false);
+            var client = await _listener.AcceptSocketAsync();
             _ = ForwardAsync(new Link(client), Interlocked.Increment(ref _accepted));
         }
     }
@@ -95,16 +95,16 @@ internal sealed class Relay : IDisposable
             else
             {
                 // The round trip stands for the handshake of TCP, which loopback has already completed.
-                await Task.Delay(LoginDelay + RoundTrip).ConfigureAwait(false);
-                await link.Server.ConnectAsync(IPEndPoint.Parse(targets[number % targets.Count])).ConfigureAwait(false);
+                await Task.Delay(LoginDelay + RoundTrip);
+                await link.Server.ConnectAsync(IPEndPoint.Parse(targets[number % targets.Count]));
             }
 
             var requests = PassAsync(link, link.Client, link.Server, () => LastUsed = number);
             var responses = link.Server.Connected ? PassAsync(link, link.Server, link.Client, null) : requests;
-            await Task.WhenAny(requests, responses).ConfigureAwait(false);
+            await Task.WhenAny(requests, responses);
             if (link.IsMute)
             {
-                await requests.ConfigureAwait(false);
+                await requests;
             }
         }
         finally
@@ -120,17 +120,17 @@ internal sealed class Relay : IDisposable
         var delay = RoundTrip / 2;
         var pieces = Channel.CreateUnbounded<(long At, byte[] Bytes)>();
         _ = ReceiveAsync();
-        await foreach (var (at, bytes) in pieces.Reader.ReadAllAsync().ConfigureAwait(false))
+        await foreach (var (at, bytes) in pieces.Reader.ReadAllAsync())
         {
             // Timers follow a coarser clock, so they can fire a few milliseconds early.
             while (delay - TimeProvider.System.GetElapsedTime(at) is { Ticks: > 0 } left)
             {
-                await Task.Delay((int)Math.Ceiling(left.TotalMilliseconds)).ConfigureAwait(false);
+                await Task.Delay((int)Math.Ceiling(left.TotalMilliseconds));
             }
 
             if (!link.IsMute)
             {
-                await to.SendAsync(bytes).ConfigureAwait(false);
+                await to.SendAsync(bytes);
             }
         }
 
@@ -139,7 +139,7 @@ internal sealed class Relay : IDisposable
             var buffer = new byte[1 << 16];
             try
             {
-                while (await from.ReceiveAsync(buffer).ConfigureAwait(false) is > 0 and var count)
+                while (await from.ReceiveAsync(buffer) is > 0 and var count)
                 {
                     received?.Invoke();
                     pieces.Writer.TryWrite((TimeProvider.System.GetTimestamp(), buffer[..count]));

@@ -22,7 +22,7 @@ internal sealed class UnaryLoad(int records, byte[] value, CancellationToken can
 
     private async Task GetAsync(KvCalls calls, int caller, long count)
     {
-        var bytes = await calls.GetAsync(Key(caller, count), CallTimeout, cancel).ConfigureAwait(false);
+        var bytes = await calls.GetAsync(Key(caller, count), CallTimeout, cancel);
         if (bytes != _value.Length)
         {
             throw new InvalidDataException($"a get returned {bytes} bytes where {_value.Length} were put");

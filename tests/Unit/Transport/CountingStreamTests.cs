@@ -61,7 +61,7 @@ public sealed class CountingStreamTests
 
     private static async Task<bool> IsReadByWorkerAsync(Stream stream, CancellationToken cancel)
     {
-        await stream.ReadExactlyAsync(new byte[1], cancel).ConfigureAwait(false);
+        await stream.ReadExactlyAsync(new byte[1], cancel);
         var isWorker = Thread.CurrentThread.IsThreadPoolThread;
 
         // Other tests' sockets need this thread.

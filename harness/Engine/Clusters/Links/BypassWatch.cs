@@ -98,8 +98,8 @@ internal sealed class BypassWatch(
     {
         if (_watches.TryRemove(fault.Id, out var watch))
         {
-            await watch.End.CancelAsync().ConfigureAwait(false);
-            await watch.Watching.ConfigureAwait(false);
+            await watch.End.CancelAsync();
+            await watch.Watching;
         }
     }
 
@@ -130,7 +130,7 @@ internal sealed class BypassWatch(
                 return;
             }
 
-            foreach (var bypass in Find(places, await look().ConfigureAwait(false), links))
+            foreach (var bypass in Find(places, await look(), links))
             {
                 Report(bypass.Name ?? "", bypass.ToString());
             }

@@ -26,9 +26,9 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
     public static async Task<LinkControl?> ConnectAsync(
         string address, TimeSpan timeout, CancellationToken cancel, string? certificates = null)
     {
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(ConnectPoll, cancel).ConfigureAwait(false))
+        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(ConnectPoll, cancel))
         {
-            var control = await TryConnectAsync(address, certificates, cancel).ConfigureAwait(false);
+            var control = await TryConnectAsync(address, certificates, cancel);
             if (control is not null || Stopwatch.GetElapsedTime(begun) > timeout)
             {
                 return control;
@@ -38,14 +38,13 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
 
     public async Task<IReadOnlyList<string>> AskAsync(string command, CancellationToken cancel)
     {
-        await _turn.WaitAsync(cancel).ConfigureAwait(false);
+        await _turn.WaitAsync(cancel);
         try
         {
             // Do not use the caller's token: an unread response would be mistaken for the next command's response.
             using var timeout = new CancellationTokenSource(AnswerTimeout);
-            await stream.WriteAsync(Encoding.UTF8.GetBytes(command + "\n"), timeout.Token)
-                .ConfigureAwait(false);
-            return await AnswerAsync(timeout.Token).ConfigureAwait(false);
+            await stream.WriteAsync(Encoding.UTF8.GetBytes(command + "\n"), timeout.Token);
+            return await AnswerAsync(timeout.Token);
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
         {
@@ -72,13 +71,11 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
         LinkControl? control = null;
         try
         {
-            control = new LinkControl(
-                await ClusterCertificate.ConnectAsync(address, certificates, timeout.Token)
-                    .ConfigureAwait(false));
+            control = new LinkControl(await ClusterCertificate.ConnectAsync(address, certificates, timeout.Token));
 
             // Send a command to verify the connection, because a container engine accepts connections on a published
             // port before the proxy is listening.
-            await control.AskAsync("links", cancel).ConfigureAwait(false);
+            await control.AskAsync("links", cancel);
             return control;
         }
         catch (Exception e) when (e is SocketException or IOException or AuthenticationException
@@ -93,7 +90,7 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
     private async Task<IReadOnlyList<string>> AnswerAsync(CancellationToken cancel)
     {
         var lines = new List<string>();
-        while (await _reader.ReadLineAsync(cancel).ConfigureAwait(false) is { } line)
+        while (await _reader.ReadLineAsync(cancel) is { } line)
         {
             if (line == "ok")
             {

@@ -62,7 +62,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         List<Period> pauses = [];
         try
         {
-            foreach (var line in await control.AskAsync("pauses", CancellationToken.None).ConfigureAwait(false))
+            foreach (var line in await control.AskAsync("pauses", CancellationToken.None))
             {
                 if (line.Split(' ') is ["pause", "began_us_ago", var began, "ended_us_ago", var ended])
                 {
@@ -84,19 +84,19 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         Bypasses?.Begin(fault, links);
         try
         {
-            await SetAsync(fault, new LinkRules(links, effect)).ConfigureAwait(false);
+            await SetAsync(fault, new LinkRules(links, effect));
             if (fault.Kind == FaultKinds.Reset)
             {
-                return await ResetAsync(links, cancel).ConfigureAwait(false);
+                return await ResetAsync(links, cancel);
             }
 
             var evidence = effect.Stalls ? CutAsync(links, fault, cancel) : SlowAsync(links, effect, fault, cancel);
-            return await evidence.ConfigureAwait(false);
+            return await evidence;
         }
         catch
         {
             // Clean up here, because the executor does not heal a fault whose injection failed.
-            await LiftAsync(fault).ConfigureAwait(false);
+            await LiftAsync(fault);
             throw;
         }
     }
@@ -108,17 +108,16 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var links = LinkSet.Of(fault, node, nodes);
-        var before = await AskAsync("counters", cancel).ConfigureAwait(false);
-        PairDelays? delays = LinkEffect.Of(fault).Stalls ? null
-            : (await AskAsync("delays", cancel).ConfigureAwait(false)).Delays(links.All);
+        var before = await AskAsync("counters", cancel);
+        PairDelays? delays = LinkEffect.Of(fault).Stalls ? null : (await AskAsync("delays", cancel)).Delays(links.All);
         PairCounters? waited = delays is null && fault.Kind != FaultKinds.Reset ? before.Sum(links.All) : null;
-        var sinceLifted = await LiftAsync(fault).ConfigureAwait(false);
+        var sinceLifted = await LiftAsync(fault);
         links = links.Without([.. _inForce.Values.Where(rules => rules.Effect.Stalls).SelectMany(r => r.Links.All)]);
         return await UntilAsync(
             HealTimeout,
             async (took, _) =>
             {
-                var now = await AskAsync("counters", cancel).ConfigureAwait(false);
+                var now = await AskAsync("counters", cancel);
                 var silent = links.Directions.Where(pairs => now.Sum(pairs).Bytes == before.Sum(pairs).Bytes)
                     .SelectMany(pairs => pairs).ToList();
                 var isOneWay = took > OneWayAfter && silent.Count < links.All.Count && now.Sum(silent).Held == 0;
@@ -126,7 +125,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                     ? new LinksHealed(links.Without(silent), sinceLifted.Elapsed, waited, delays) : null;
             },
             within => $"traffic on the links of {links.Name} did not resume within {within} after the fault was healed",
-            cancel).ConfigureAwait(false);
+            cancel);
     }
 
     public void Dispose()
@@ -151,7 +150,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
             {
                 // Bytes read before the rule was set may still be in flight, so the quiet period starts at the last
                 // forwarded byte.
-                var now = await AskAsync("counters", cancel).ConfigureAwait(false);
+                var now = await AskAsync("counters", cancel);
                 quietFrom = now.Sum(links.All).Bytes == last.Bytes ? quietFrom : took;
                 last = now.Sum(links.All);
                 var isQuiet = took - quietFrom >= enoughQuiet || (isLate && timeout < Quiet);
@@ -177,7 +176,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         // Start timing before the first counter reading, so that a slow proxy response cannot inflate the measured
         // rate.
         var counted = Stopwatch.StartNew();
-        var before = await AskAsync("counters", cancel).ConfigureAwait(false);
+        var before = await AskAsync("counters", cancel);
 
         // Wait at least three times the delay: a new connection is delayed twice during the handshake and once more for
         // its first data.
@@ -185,8 +184,8 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
             fault.EvidenceTimeout(Timeout + delay, minimum: (delay * 3.25) + Poll),
             async (took, isLate) =>
             {
-                var slow = await AskAsync("delays", cancel).ConfigureAwait(false);
-                var now = await AskAsync("counters", cancel).ConfigureAwait(false);
+                var slow = await AskAsync("delays", cancel);
+                var now = await AskAsync("counters", cancel);
                 var isLimited = effect.BytesPerSecond > 0 || effect.Egress > 0;
                 var hasWaited = took >= Quiet || isLate;
                 var hasSeenEnough = isLimited
@@ -207,7 +206,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                     (now.Sum(pairs).Bytes - before.Sum(pairs).Bytes) / counted.Elapsed.TotalSeconds;
             },
             within => $"no traffic on the links of {links.Name} was delayed or throttled within {within}; requested: {asked}",
-            cancel).ConfigureAwait(false);
+            cancel);
 
         // Require the delay plus half the jitter. About one chunk in four is delayed that long, so a few chunks are
         // enough.
@@ -219,7 +218,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         Timeout,
         async (_, _) =>
         {
-            var answer = await control.AskAsync("reset " + string.Join(' ', links.All), cancel).ConfigureAwait(false);
+            var answer = await control.AskAsync("reset " + string.Join(' ', links.All), cancel);
             var count = answer.Sum(line => ProxyCounters.Number(line.Split(' ')[^1]));
             return count > 0 ? new LinksReset(links.Name, count) : null;
         },
@@ -232,10 +231,10 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         TimeSpan timeout, Func<TimeSpan, bool, Task<FaultEvidence?>> look, Func<string, string> failure,
         CancellationToken cancel)
     {
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, cancel).ConfigureAwait(false))
+        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, cancel))
         {
             var took = Stopwatch.GetElapsedTime(begun);
-            var seen = await look(took, took > timeout).ConfigureAwait(false);
+            var seen = await look(took, took > timeout);
             if (seen is not null || took > timeout)
             {
                 return seen ?? throw new NodeControlException(failure(Invariant($"{timeout.TotalSeconds} s")));
@@ -244,7 +243,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     }
 
     private async Task<ProxyCounters> AskAsync(string command, CancellationToken cancel) =>
-        new(await control.AskAsync(command, cancel).ConfigureAwait(false));
+        new(await control.AskAsync(command, cancel));
 
     /// <summary>
     /// Removes the fault's rules from the proxy. Returns a stopwatch that measures the time since their removal.
@@ -252,9 +251,9 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     private async Task<Stopwatch> LiftAsync(PlannedFault fault)
     {
         var lastScan = Bypasses?.EndAsync(fault) ?? Task.CompletedTask;
-        await SetAsync(fault, null).ConfigureAwait(false);
+        await SetAsync(fault, null);
         var sinceLifted = Stopwatch.StartNew();
-        await lastScan.ConfigureAwait(false);
+        await lastScan;
         return sinceLifted;
     }
 
@@ -266,11 +265,11 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
             return;
         }
 
-        await _turn.WaitAsync().ConfigureAwait(false);
+        await _turn.WaitAsync();
         try
         {
             _ = rules is null ? _inForce.TryRemove(fault.Id, out _) : _inForce.TryAdd(fault.Id, rules);
-            await control.AskAsync(LinkFaults.Command(_inForce.Values), CancellationToken.None).ConfigureAwait(false);
+            await control.AskAsync(LinkFaults.Command(_inForce.Values), CancellationToken.None);
         }
         finally
         {

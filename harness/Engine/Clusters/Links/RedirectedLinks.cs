@@ -32,7 +32,7 @@ internal static class RedirectedLinks
         try
         {
             // The response has one "link NAME LISTEN TARGET" line per link, in the same order as plan.Links.
-            var lines = await proxy.AskAsync("links", cancel).ConfigureAwait(false);
+            var lines = await proxy.AskAsync("links", cancel);
             var sharedListeners = plan.Links.Where(link => link.Listen != AnyPort)
                 .ToLookup(link => (link.From, link.Target), link => link.Listen);
             var routes =

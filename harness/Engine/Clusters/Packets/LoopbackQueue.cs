@@ -30,26 +30,25 @@ internal sealed class LoopbackQueue(Func<int, IEnumerable<int>> portsOf) : IPack
 
             if (_bands.IsEmpty)
             {
-                await RunAsync($"qdisc replace dev lo root handle 1: prio bands {LastBand}").ConfigureAwait(false);
+                await RunAsync($"qdisc replace dev lo root handle 1: prio bands {LastBand}");
             }
 
             _bands[node] = band;
-            await RunAsync($"qdisc replace dev lo parent {Class(band)} handle {Handle(band)} netem {netem}")
-                .ConfigureAwait(false);
+            await RunAsync($"qdisc replace dev lo parent {Class(band)} handle {Handle(band)} netem {netem}");
             foreach (var port in portsOf(node))
             {
                 foreach (var end in (string[])["dport", "sport"])
                 {
                     await RunAsync(
                         $"filter add dev lo parent 1: protocol ip prio {band} u32 match ip {end} {port} 0xffff "
-                        + $"flowid {Class(band)}").ConfigureAwait(false);
+                        + $"flowid {Class(band)}");
                 }
             }
         },
         cancel);
 
     public async Task<PacketCounts> CountAsync(int node, CancellationToken cancel) => PacketCounts.Of(
-        await RunAsync("-s qdisc show dev lo").ConfigureAwait(false), Handle(_bands.GetValueOrDefault(node)));
+        await RunAsync("-s qdisc show dev lo"), Handle(_bands.GetValueOrDefault(node)));
 
     public Task EndAsync(int node, CancellationToken cancel) => InTurnAsync(
         async () =>
@@ -61,12 +60,12 @@ internal sealed class LoopbackQueue(Func<int, IEnumerable<int>> portsOf) : IPack
 
             if (_bands.IsEmpty)
             {
-                await RunAsync("qdisc del dev lo root").ConfigureAwait(false);
+                await RunAsync("qdisc del dev lo root");
                 return;
             }
 
-            await RunAsync($"filter del dev lo parent 1: protocol ip prio {band}").ConfigureAwait(false);
-            await RunAsync($"qdisc del dev lo parent {Class(band)}").ConfigureAwait(false);
+            await RunAsync($"filter del dev lo parent 1: protocol ip prio {band}");
+            await RunAsync($"qdisc del dev lo parent {Class(band)}");
         },
         cancel);
 
@@ -77,10 +76,10 @@ internal sealed class LoopbackQueue(Func<int, IEnumerable<int>> portsOf) : IPack
 
     private async Task InTurnAsync(Func<Task> act, CancellationToken cancel)
     {
-        await _turn.WaitAsync(cancel).ConfigureAwait(false);
+        await _turn.WaitAsync(cancel);
         try
         {
-            await act().ConfigureAwait(false);
+            await act();
         }
         finally
         {

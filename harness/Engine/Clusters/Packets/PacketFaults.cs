@@ -49,10 +49,10 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
         var timeout = fault.EvidenceTimeout(WaitTimeout);
         try
         {
-            await Queue.BeginAsync(node, netem, cancel).ConfigureAwait(false);
+            await Queue.BeginAsync(node, netem, cancel);
             for (var begun = Stopwatch.GetTimestamp(); ;)
             {
-                var counts = await Queue.CountAsync(node, cancel).ConfigureAwait(false);
+                var counts = await Queue.CountAsync(node, cancel);
                 if (Shows(fault, counts))
                 {
                     return new PacketsHit(counts, netem, IsOver: false);
@@ -64,7 +64,7 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
                         $"netem {netem} did not take effect within {timeout.TotalSeconds} s: {counts}"));
                 }
 
-                await Task.Delay(Poll, cancel).ConfigureAwait(false);
+                await Task.Delay(Poll, cancel);
             }
         }
         catch
@@ -79,8 +79,8 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
 
     private async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
-        var counts = await Queue.CountAsync(node, cancel).ConfigureAwait(false);
-        await Queue.EndAsync(node, cancel).ConfigureAwait(false);
+        var counts = await Queue.CountAsync(node, cancel);
+        await Queue.EndAsync(node, cancel);
         return new PacketsHit(counts, NetemOf(fault), IsOver: true);
     }
 

@@ -32,7 +32,7 @@ internal static class TrafficControl
     /// </summary>
     public static async Task<string> RunAsync(string command)
     {
-        var result = await RunAsync(Program ?? throw new NodeControlException(NotThere), command).ConfigureAwait(false);
+        var result = await RunAsync(Program ?? throw new NodeControlException(NotThere), command);
         return result.ExitCode == 0 ? result.Output : throw Refusal(result.Errors);
     }
 

@@ -162,11 +162,11 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
             Send(UnixSignal.Stop);
             if (_tree is null)
             {
-                _pausedDescendants = await ProcessTree.DescendantsByPsAsync(Pid, cancel).ConfigureAwait(false);
+                _pausedDescendants = await ProcessTree.DescendantsByPsAsync(Pid, cancel);
                 SignalPausedDescendants(UnixSignal.Stop);
             }
 
-            var states = await StatesOnceAsync(state => state == 'T', cancel).ConfigureAwait(false);
+            var states = await StatesOnceAsync(state => state == 'T', cancel);
 
             // A process in state D, such as one waiting for a vforked child, stops as soon as it leaves the kernel.
             return states.All(state => state is 'T' or 't' or 'D') ? new Signalled("SIGSTOP", states, Where)
@@ -185,8 +185,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         SignalPausedDescendants(UnixSignal.Continue);
         _pausedDescendants = [];
         Send(UnixSignal.Continue);
-        return new Signalled(
-            "SIGCONT", await StatesOnceAsync(state => state != 'T', cancel).ConfigureAwait(false), Where);
+        return new Signalled("SIGCONT", await StatesOnceAsync(state => state != 'T', cancel), Where);
     }
 
     /// <summary>Sends a signal. Returns false if the program has exited or the signal could not be sent.</summary>
@@ -217,9 +216,8 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     {
         try
         {
-            await (Ended is null ? SignalAsync(orderly: false, CancellationToken.None) : Task.CompletedTask)
-                .ConfigureAwait(false);
-            await Exit.WaitAsync(ExitTimeout).ConfigureAwait(false);
+            await (Ended is null ? SignalAsync(orderly: false, CancellationToken.None) : Task.CompletedTask);
+            await Exit.WaitAsync(ExitTimeout);
             _process.Dispose();
         }
         catch (Exception e) when (e is NodeControlException or InvalidOperationException or TimeoutException)
@@ -230,7 +228,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
     private async Task<NodeEnd> WatchAsync(Task log)
     {
-        await _process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+        await _process.WaitForExitAsync(CancellationToken.None);
         await log.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         int? code = _process.ExitCode;
         if (!_isEnding && _tree is { IsAlive: true })
@@ -249,14 +247,14 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
             Looked();
         }
 
-        return await GoneAsync(code).ConfigureAwait(false);
+        return await GoneAsync(code);
     }
 
     private async Task<NodeEnd> GoneAsync(int? code)
     {
         while (_tree?.IsAlive ?? !_process.HasExited)
         {
-            await Task.Delay(ExitPoll).ConfigureAwait(false);
+            await Task.Delay(ExitPoll);
         }
 
         // The kernel reports only the number of OOM kills, not the victims.
@@ -270,7 +268,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
     private async Task<string> StatesOnceAsync(Func<char, bool> isReached, CancellationToken cancel)
     {
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(1, cancel).ConfigureAwait(false))
+        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(1, cancel))
         {
             if (States is var states
                 && (states.All(isReached) || Stopwatch.GetElapsedTime(begun) > PauseTimeout))
@@ -312,7 +310,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         var log = Stream.Synchronized(file);
         await Task.WhenAll(
             BlockingPipe.CopyAsync(_process.StandardOutput.BaseStream, log),
-            BlockingPipe.CopyAsync(_process.StandardError.BaseStream, log)).ConfigureAwait(false);
+            BlockingPipe.CopyAsync(_process.StandardError.BaseStream, log));
     }
 }
 

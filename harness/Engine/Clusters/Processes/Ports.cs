@@ -43,13 +43,12 @@ internal static class Ports
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await socket.ConnectAsync(address[..address.LastIndexOf(':')].Trim('[', ']'), Of(address), cancel)
-                .ConfigureAwait(false);
+            await socket.ConnectAsync(address[..address.LastIndexOf(':')].Trim('[', ']'), Of(address), cancel);
 
             // A connection to an unused ephemeral port can end up connected to itself.
             var isItself = socket.RemoteEndPoint!.Equals(socket.LocalEndPoint);
             socket.Shutdown(SocketShutdown.Send);
-            _ = await socket.ReceiveAsync(new byte[1], cancel).ConfigureAwait(false);
+            _ = await socket.ReceiveAsync(new byte[1], cancel);
             return !isItself;
         }
         catch (SocketException e)

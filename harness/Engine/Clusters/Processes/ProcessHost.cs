@@ -131,7 +131,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         var ports = _ports = kept?.Ports ?? ChoosePorts(launch, _reservation);
         if (kept is null)
         {
-            await MakeDirectoriesAsync(cancel).ConfigureAwait(false);
+            await MakeDirectoriesAsync(cancel);
             options.Tell($"ports {string.Join(", ", ports)} are free");
             _reaper = Reaper.Start(DataDirectory, _marks);
         }
@@ -150,7 +150,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
             plan = IsBuiltIn ? new LinkPlan(direct, i => listeners[i])
                 : LinkPlan.Shared(places, options.System.ReachedPorts, i => listeners[i], redirects: WatchesSyncs);
             places = [.. plan.Places];
-            await StartProxyAsync(plan, listeners[^1], cancel).ConfigureAwait(false);
+            await StartProxyAsync(plan, listeners[^1], cancel);
         }
 
         return new ClusterSite([.. direct.Select((address, node) => new NodeSite(
@@ -174,8 +174,8 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     public async Task<IRunningNode> LaunchAsync(NodeLaunch node, CancellationToken cancel)
     {
         _launches[node.Node] = node;
-        await (_processes.GetValueOrDefault(node.Name)?.DisposeAsync() ?? default).ConfigureAwait(false);
-        await (_relay?.DisposeAsync() ?? default).ConfigureAwait(false);
+        await (_processes.GetValueOrDefault(node.Name)?.DisposeAsync() ?? default);
+        await (_relay?.DisposeAsync() ?? default);
         var isNew = !Directory.Exists(node.Start.DataDirectory);
         Directory.CreateDirectory(node.Start.DataDirectory);
         foreach (var (name, text) in node.Recipe.Files)
@@ -185,12 +185,11 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
             if (!file.Exists)
             {
                 file.Directory?.Create();
-                await File.WriteAllTextAsync(file.FullName, text, CancellationToken.None)
-                    .ConfigureAwait(false);
+                await File.WriteAllTextAsync(file.FullName, text, CancellationToken.None);
             }
         }
 
-        await (isNew ? PrepareAsync(node, cancel) : Task.CompletedTask).ConfigureAwait(false);
+        await (isNew ? PrepareAsync(node, cancel) : Task.CompletedTask);
         string[] words =
             [.. NodeProgram.Command(options.System, node.Program ?? options.NodeProgram), .. node.Arguments];
         return Start(node.Name, node.Name, node.Recipe.Shell is { } line ? ["sh", "-c", line, "sh", .. words] : words, node);
@@ -198,7 +197,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     public async Task StartSidecarsAsync(CancellationToken cancel)
     {
-        _version = await options.System.VersionAsync(cancel).ConfigureAwait(false);
+        _version = await options.System.VersionAsync(cancel);
         foreach (var node in _launches.Values.OrderBy(node => node.Node))
         {
             foreach (var (index, (name, words)) in node.Recipe.Sidecars.Index())
@@ -220,20 +219,18 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     /// </summary>
     public async Task<bool> StillAnswersAsync(int node, CancellationToken cancel) =>
         _relay is null && await TimeProvider.System.WithinAsync(
-            SilenceTimeout, token => Ports.AnswersAsync(_cluster!.Site.Nodes[node].Address, token), cancel)
-            .ConfigureAwait(false);
+            SilenceTimeout, token => Ports.AnswersAsync(_cluster!.Site.Nodes[node].Address, token), cancel);
 
     public async ValueTask DisposeAsync()
     {
         _links?.Dispose();
         if (_cluster is not null && kept is null)
         {
-            await Task.WhenAll(_processes.Values.Select(process => process.DisposeAsync().AsTask()))
-                .ConfigureAwait(false);
+            await Task.WhenAll(_processes.Values.Select(process => process.DisposeAsync().AsTask()));
             DataDirectories.RemoveNodes(DataDirectory);
         }
 
-        await (_relay?.DisposeAsync() ?? default).ConfigureAwait(false);
+        await (_relay?.DisposeAsync() ?? default);
         _reaper?.Dispose();
         _reservation.Dispose();
     }
@@ -271,7 +268,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         var (data, timeout) = (node.Start.DataDirectory, options.System.StartTimeout);
         try
         {
-            if (_user is not null && !await _user.TakeOverAsync(data, cancel).ConfigureAwait(false))
+            if (_user is not null && !await _user.TakeOverAsync(data, cancel))
             {
                 throw new ClusterStartException($"the user {_user.Name} cannot write to {data}; choose another directory");
             }
@@ -279,13 +276,13 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
             foreach (var command in node.Recipe.Prepare)
             {
                 await using var step = Start(node.Name, node.Name, command, node, Preparation);
-                if (await options.Time.WithinAsync(timeout, step.Exit.WaitAsync, cancel).ConfigureAwait(false)
+                if (await options.Time.WithinAsync(timeout, step.Exit.WaitAsync, cancel)
                     is not { Code: 0 })
                 {
                     throw new ClusterStartException(options.System.Redact(
                         $"{node.Name} could not be prepared: {Path.GetFileName(command[0])} "
                         + (step.Ended is { } end ? $"failed with {end}" : $"did not finish within {(int)timeout.TotalSeconds} s")
-                        + $"; its log ends with: {await step.LastLogLineAsync().ConfigureAwait(false)}"))
+                        + $"; its log ends with: {await step.LastLogLineAsync()}"))
                     {
                         Node = node.Node,
                     };
@@ -306,13 +303,13 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         {
             Directory.CreateDirectory(options.LogDirectory);
             DataDirectories.Make(DataDirectory);
-            _whyMoved = await WhyUnreachableAsync(cancel).ConfigureAwait(false);
+            _whyMoved = await WhyUnreachableAsync(cancel);
             if (_whyMoved is not null)
             {
                 DataDirectories.RemoveNodes(DataDirectory);
                 _movedData = Path.Combine(SharedTemporary, $"testbed-{Guid.NewGuid():N}"[..20]);
                 DataDirectories.Make(DataDirectory);
-                await ProgramRun.RunAsync(["chmod", "711", DataDirectory], null, null, cancel).ConfigureAwait(false);
+                await ProgramRun.RunAsync(["chmod", "711", DataDirectory], null, null, cancel);
             }
 
             if (options.Certificates is { } certificates)
@@ -329,7 +326,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     /// <summary>Explains why the nodes cannot use the data directory. Returns null if they can.</summary>
     private async Task<string?> WhyUnreachableAsync(CancellationToken cancel)
     {
-        if (_user is not null && !await _user.ReachesAsync(DataDirectory, cancel).ConfigureAwait(false))
+        if (_user is not null && !await _user.ReachesAsync(DataDirectory, cancel))
         {
             return $"the user {_user.Name} cannot access the run directory";
         }
@@ -349,8 +346,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
                 .. plan.Arguments(control, exitWithParent: true, options.Certificates)]);
         for (var waited = TimeSpan.Zero; waited <= ProxyTimeout && proxy.Ended is null; waited += ConnectStep)
         {
-            if (await LinkControl.ConnectAsync(control, ConnectStep, cancel, options.Certificates)
-                .ConfigureAwait(false) is { } connection)
+            if (await LinkControl.ConnectAsync(control, ConnectStep, cancel, options.Certificates) is { } connection)
             {
                 _links = new LinkController(connection, plan.Nodes)
                 {
@@ -361,14 +357,14 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
                             !options.System.PeersUseProxy && _redirects.GetValueOrDefault(node) is { WasDenied: true },
                     },
                 };
-                _redirects = await RedirectedLinks.AskAsync(connection, _links, plan, cancel).ConfigureAwait(false);
+                _redirects = await RedirectedLinks.AskAsync(connection, _links, plan, cancel);
                 _ = ReportExitAsync(proxy, isProxy: true);
                 return;
             }
         }
 
         throw new ClusterStartException($"{proxy.Name} did not start: " + (proxy.LastWords
-            ?? "not ready in time; its log ends with: " + await proxy.LastLogLineAsync().ConfigureAwait(false)));
+            ?? "not ready in time; its log ends with: " + await proxy.LastLogLineAsync()));
     }
 
     /// <summary>
@@ -433,7 +429,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     private async Task ReportExitAsync(NodeProcess process, bool isProxy = false)
     {
-        _ = await process.Exit.ConfigureAwait(false);
+        _ = await process.Exit;
         var what = $"{process.Name} exited unexpectedly with {process.LastWords}";
         _cluster!.Report(new NodeFailure(-1, what) { IsOfInjection = isProxy });
     }

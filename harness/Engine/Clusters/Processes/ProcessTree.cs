@@ -92,8 +92,7 @@ internal sealed class ProcessTree
     /// <summary>Lists a process's descendants, parents first, using <c>ps</c> on systems without /proc.</summary>
     public static async Task<IReadOnlyList<int>> DescendantsByPsAsync(int root, CancellationToken cancel)
     {
-        var listed = await ProgramRun.RunAsync(["ps", "-A", "-o", "ppid=", "-o", "pid="], null, null, cancel)
-            .ConfigureAwait(false);
+        var listed = await ProgramRun.RunAsync(["ps", "-A", "-o", "ppid=", "-o", "pid="], null, null, cancel);
         var children = listed.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .ToLookup(words => (int)Number(words[0]), words => (int)Number(words[1]));

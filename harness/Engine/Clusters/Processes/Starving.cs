@@ -36,12 +36,12 @@ internal sealed class Starving(Cluster cluster)
         _starved[node] = (end, Task.Factory.StartNew(
             () => TakeTurns(process, share, sampledTurns, end, seen), CancellationToken.None,
             TaskCreationOptions.LongRunning, TaskScheduler.Default));
-        if (await seen.Task.WaitAsync(cancel).ConfigureAwait(false) is { } ran)
+        if (await seen.Task.WaitAsync(cancel) is { } ran)
         {
             return ran + FormattableString.Invariant($" (requested: {100 * share:0.#} %)");
         }
 
-        await EndAsync(node).ConfigureAwait(false);
+        await EndAsync(node);
         throw new NodeControlException($"{process.Name} did not stop running after SIGSTOP");
     }
 
@@ -53,7 +53,7 @@ internal sealed class Starving(Cluster cluster)
         }
 
         turns.End.Set();
-        return await turns.Over.ConfigureAwait(false);
+        return await turns.Over;
     }
 
     /// <summary>

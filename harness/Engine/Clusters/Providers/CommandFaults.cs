@@ -93,8 +93,7 @@ internal sealed class CommandFaults : IAsyncDisposable
     public async Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var (section, name) = (_system.FaultCommands[fault.Kind.Name], LinkPlan.NodeName(node));
-        if (await SeenAsync(section, node, isInForce: false, Task.CompletedTask, EffectTimeout, cancel)
-            .ConfigureAwait(false) is null)
+        if (await SeenAsync(section, node, isInForce: false, Task.CompletedTask, EffectTimeout, cancel) is null)
         {
             throw new NodeControlException(section.Evidence is null ? $"{name} was not ready before the fault"
                 : $"the evidence probe of {fault.Kind} already succeeded on {name} before the fault");
@@ -106,9 +105,8 @@ internal sealed class CommandFaults : IAsyncDisposable
         {
             // Probe while the command runs, because a restart command may only return once the node is back.
             var running = RunAsync(section.Inject, node);
-            var took = await SeenAsync(section, node, isInForce: true, running, EffectTimeout, cancel)
-                .ConfigureAwait(false);
-            await running.ConfigureAwait(false);
+            var took = await SeenAsync(section, node, isInForce: true, running, EffectTimeout, cancel);
+            await running;
             return took is { } time ? new CommandSeen(Text(section.Inject, node), time, true, section.Evidence is null)
                 : throw new NodeControlException(Invariant($"{EffectTimeout.TotalSeconds} s after {Text(section.Inject, node)}, ")
                     + (section.Evidence is null ? $"{name} was still ready; if that is expected, add an 'evidence' probe to the fault"
@@ -116,7 +114,7 @@ internal sealed class CommandFaults : IAsyncDisposable
         }
         catch (NodeControlException)
         {
-            await UndoOrWarnAsync(fault, node).ConfigureAwait(false);
+            await UndoOrWarnAsync(fault, node);
             throw;
         }
     }
@@ -125,7 +123,7 @@ internal sealed class CommandFaults : IAsyncDisposable
     {
         var (section, name) = (_system.FaultCommands[fault.Kind.Name], LinkPlan.NodeName(node));
         if (fault.Kind is { Fate: NodeFate.Ends or NodeFate.Silent, EndsAtOnce: false } && _toUndo.ContainsKey(fault.Id)
-            && await ShowsAsync(section, node, GlanceTimeout, cancel).ConfigureAwait(false) is false)
+            && await ShowsAsync(section, node, GlanceTimeout, cancel) is false)
         {
             _flaws[-fault.Id] = Invariant($"fault {fault.Id} ({fault.Kind}) ended early: {name} recovered before the undo command ran; ")
                 + "disable automatic restarts, or name the fault 'restart'";
@@ -135,8 +133,8 @@ internal sealed class CommandFaults : IAsyncDisposable
         {
             var running = UndoAsync(fault, node);
             var seen = SeenAsync(section, node, isInForce: false, running, _system.StartTimeout, cancel);
-            await Task.WhenAll(running, seen).ConfigureAwait(false);
-            var took = await seen.ConfigureAwait(false) ?? throw new NodeControlException(
+            await Task.WhenAll(running, seen);
+            var took = await seen ?? throw new NodeControlException(
                 Invariant($"{name} did not recover within {_system.StartTimeout.TotalSeconds} s"));
             _flaws.TryRemove(fault.Id, out _);
             return new CommandSeen(Text(section.Undo, node), took, false, section.Evidence is null);
@@ -150,7 +148,7 @@ internal sealed class CommandFaults : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_toUndo.Values.Select(each => UndoOrWarnAsync(each.Fault, each.Node))).ConfigureAwait(false);
+        await Task.WhenAll(_toUndo.Values.Select(each => UndoOrWarnAsync(each.Fault, each.Node)));
         _transport.Dispose();
     }
 
@@ -162,7 +160,7 @@ internal sealed class CommandFaults : IAsyncDisposable
     {
         if (_toUndo.ContainsKey(fault.Id))
         {
-            await RunAsync(_system.FaultCommands[fault.Kind.Name].Undo, node).ConfigureAwait(false);
+            await RunAsync(_system.FaultCommands[fault.Kind.Name].Undo, node);
             _toUndo.TryRemove(fault.Id, out _);
         }
     }
@@ -171,7 +169,7 @@ internal sealed class CommandFaults : IAsyncDisposable
     {
         try
         {
-            await UndoAsync(fault, node).ConfigureAwait(false);
+            await UndoAsync(fault, node);
         }
         catch (NodeControlException e)
         {
@@ -194,14 +192,14 @@ internal sealed class CommandFaults : IAsyncDisposable
         {
             // A busy node may miss one probe, so it takes two timeouts in a row to confirm a fault. Timeouts do not
             // count if the fault has its own probe.
-            var shows = await ShowsAsync(section, node, limit, cancel).ConfigureAwait(false);
+            var shows = await ShowsAsync(section, node, limit, cancel);
             if (shows == isInForce || (isInForce && shows is null && wasSilent && section.Evidence is null))
             {
                 return Stopwatch.GetElapsedTime(begun);
             }
 
             (ended, wasSilent) = (command.IsCompleted ? ended : Stopwatch.GetTimestamp(), shows is null);
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
 
         return null;
@@ -211,8 +209,8 @@ internal sealed class CommandFaults : IAsyncDisposable
     private Task<bool?> ShowsAsync(FaultSection section, int node, TimeSpan timeout, CancellationToken cancel) =>
         TimeProvider.System.WithinAsync<bool?>(
             timeout,
-            async token => section.Evidence is { } own ? await SucceedsAsync(own, node, token).ConfigureAwait(false)
-                : !await IsReadyAsync(node, token).ConfigureAwait(false),
+            async token => section.Evidence is { } own ? await SucceedsAsync(own, node, token)
+                : !await IsReadyAsync(node, token),
             cancel);
 
     /// <summary>
@@ -224,7 +222,7 @@ internal sealed class CommandFaults : IAsyncDisposable
             ? SucceedsAsync(ready, node, cancel) : Ports.AnswersAsync(_options.AttachTo[node], cancel);
 
     private async Task<bool> SucceedsAsync(Probe probe, int node, CancellationToken cancel) =>
-        (await probe.AskAsync(_transport, _nodes[node], cancel).ConfigureAwait(false)).IsYes;
+        (await probe.AskAsync(_transport, _nodes[node], cancel)).IsYes;
 
     /// <summary>
     /// Runs a command through the shell wrapper used for nodes, so that Ctrl-C does not interrupt it and any server
@@ -239,7 +237,7 @@ internal sealed class CommandFaults : IAsyncDisposable
 
         var log = Path.Combine(
             Directory.CreateDirectory(_options.LogDirectory).FullName, $"{LinkPlan.NodeName(node)}-faults.log");
-        await File.AppendAllTextAsync(log, $"$ {Text(words, node)}\n").ConfigureAwait(false);
+        await File.AppendAllTextAsync(log, $"$ {Text(words, node)}\n");
         var info = NodeProgram.StartInfo(_nodes[node].Command(words), log, tied: false);
         info.WorkingDirectory = _system.File.Here;
         try

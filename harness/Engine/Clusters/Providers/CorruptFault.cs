@@ -26,24 +26,23 @@ internal sealed class CorruptFault(Cluster cluster)
         {
             if (how.Form == CorruptionForm.Older)
             {
-                await KeepAsync(node, files, how, cancel).ConfigureAwait(false);
+                await KeepAsync(node, files, how, cancel);
             }
 
-            var killed = await node.KillAsync(cancel).ConfigureAwait(false);
+            var killed = await node.KillAsync(cancel);
             isKilled = true;
 
             // The corruption counts as durable, so a later power failure must not undo it.
             cluster.Launch.Watches.ElementAtOrDefault(index)?.Disk?.Forget();
             var random = new FaultRandom(cluster.Options.Seed + ((ulong)fault.Id << 48));
             var damages = await Task.Run(
-                () => how.Form == CorruptionForm.Older ? files.PutBack(how.Files) : files.Damage(how, random), cancel)
-                .ConfigureAwait(false);
+                () => how.Form == CorruptionForm.Older ? files.PutBack(how.Files) : files.Damage(how, random), cancel);
             return damages.Count > 0 ? new FilesDamaged(how, damages).Then(killed)
                 : throw new IOException(WhyNone(how, files));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _ = isKilled ? await node.EnsureRunningAsync(cancel).ConfigureAwait(false) : null;
+            _ = isKilled ? await node.EnsureRunningAsync(cancel) : null;
             throw new NodeControlException($"cannot corrupt the files of {node.Name}: {e.Message}");
         }
     }
@@ -53,18 +52,17 @@ internal sealed class CorruptFault(Cluster cluster)
     /// </summary>
     private async Task KeepAsync(ClusterNode node, NodeFiles files, Corruption how, CancellationToken cancel)
     {
-        _ = await node.PauseAsync(cancel).ConfigureAwait(false);
+        _ = await node.PauseAsync(cancel);
         try
         {
-            await Task.Run(() => files.Keep(how.Files), cancel).ConfigureAwait(false);
+            await Task.Run(() => files.Keep(how.Files), cancel);
         }
         finally
         {
-            _ = await node.ResumeAsync(cancel).ConfigureAwait(false);
+            _ = await node.ResumeAsync(cancel);
         }
 
-        await Task.Delay(TimeSpan.FromMicroseconds(how.Amount / 1e3), cluster.Options.Time, cancel)
-            .ConfigureAwait(false);
+        await Task.Delay(TimeSpan.FromMicroseconds(how.Amount / 1e3), cluster.Options.Time, cancel);
     }
 
     private static string WhyNone(Corruption how, NodeFiles files) =>

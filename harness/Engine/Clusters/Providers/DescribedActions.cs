@@ -25,8 +25,7 @@ internal sealed class DescribedActions(Cluster cluster)
         foreach (var step in system.Actions[fault.Kind.Name])
         {
             var answer = await cluster.Options.Time
-                .WithinAsync(ProbeTimeout, token => step.AskAsync(transport, values, token), cancel)
-                .ConfigureAwait(false);
+                .WithinAsync(ProbeTimeout, token => step.AskAsync(transport, values, token), cancel);
             if (answer is not null && step.IsAlreadyDone(answer, values))
             {
                 return "the node reported that the action is already done or in progress";

@@ -26,10 +26,10 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
         "remove", node,
         async asked =>
         {
-            if (await FindAsync(asked, node, cancel).ConfigureAwait(false) is { } id)
+            if (await FindAsync(asked, node, cancel) is { } id)
             {
                 _former[node] = id;
-                _ = await AskAsync(Steps.Remove!, asked, node, id, cancel).ConfigureAwait(false);
+                _ = await AskAsync(Steps.Remove!, asked, node, id, cancel);
             }
 
             return _former[node] is null ? "the node was not a member" : new MemberChanged(_former[node]!, "removed");
@@ -41,8 +41,8 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
     {
         // The node may already be running if this is a retry of an interrupted heal.
         var removed = cluster[node].Running is null && Steps.Remove is not null
-            ? await RemoveAsync(node, cancel).ConfigureAwait(false) : null;
-        return await JoinAsync(node, cancel, removed).ConfigureAwait(false);
+            ? await RemoveAsync(node, cancel) : null;
+        return await JoinAsync(node, cancel, removed);
     }
 
     /// <summary>Starts a node without data as a new member.</summary>
@@ -51,17 +51,17 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
         List<FaultEvidence?> seen = [before];
         if (cluster[node].Running is null && Steps.Add is not null)
         {
-            seen.Add(await AddAsync(node, cancel).ConfigureAwait(false));
+            seen.Add(await AddAsync(node, cancel));
         }
 
-        var started = await cluster[node].EnsureRunningAsync(cancel).ConfigureAwait(false);
+        var started = await cluster[node].EnsureRunningAsync(cancel);
         if (Steps.Join is { } join)
         {
             seen.Add(await RepeatAsync("join", node, async _ =>
             {
-                await AskAsync(join, node, node, _former[node] ?? "", cancel).ConfigureAwait(false);
+                await AskAsync(join, node, node, _former[node] ?? "", cancel);
                 return "joined the cluster";
-            }, cancel).ConfigureAwait(false));
+            }, cancel));
         }
 
         return seen.OfType<FaultEvidence>().Aggregate(started, (all, each) => all.Then(each));
@@ -71,13 +71,13 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
         "transfer", node,
         async _ =>
         {
-            var leader = await cluster.LeaderAsync(cancel).ConfigureAwait(false)
+            var leader = await cluster.LeaderAsync(cancel)
                 ?? throw new NodeControlException("there is no leader");
             if (leader != node)
             {
-                var id = await FindAsync(leader, node, cancel).ConfigureAwait(false)
+                var id = await FindAsync(leader, node, cancel)
                     ?? throw new NodeControlException("the node is not a member");
-                await AskAsync(Steps.Transfer!, leader, node, id, cancel).ConfigureAwait(false);
+                await AskAsync(Steps.Transfer!, leader, node, id, cancel);
             }
 
             return leader == node ? $"n{node} is the leader" : throw new NodeControlException($"n{leader} is still the leader");
@@ -88,11 +88,11 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
         "add", node,
         async asked =>
         {
-            var id = await FindAsync(asked, node, cancel).ConfigureAwait(false);
+            var id = await FindAsync(asked, node, cancel);
             if (id is null or "" || Steps.Remove is null || id == _former[node])
             {
-                _ = await AskAsync(Steps.Add!, asked, node, id ?? "", cancel).ConfigureAwait(false);
-                id = await FindAsync(asked, node, cancel).ConfigureAwait(false);
+                _ = await AskAsync(Steps.Add!, asked, node, id ?? "", cancel);
+                id = await FindAsync(asked, node, cancel);
             }
 
             return new MemberChanged(id ?? "", "added");
@@ -110,7 +110,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
             return "";
         }
 
-        var answer = await AskAsync(find, asked, node, "", cancel).ConfigureAwait(false);
+        var answer = await AskAsync(find, asked, node, "", cancel);
         return answer.Match?.Groups[Placeholders.Found].Value;
     }
 
@@ -130,7 +130,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
         using var transport = new ProbeTransport(system.Security());
         var answer = await cluster.Options.Time.WithinAsync(
             probe.Command.Count > 0 ? system.StartTimeout : ProbeTimeout,
-            token => probe.AskAsync(transport, values, token), cancel).ConfigureAwait(false);
+            token => probe.AskAsync(transport, values, token), cancel);
         return answer is { IsYes: true } || (answer?.Text is not null && ReferenceEquals(probe, Steps.Find)) ? answer
             : throw new NodeControlException($"at n{asked}, {answer?.Failure?.Why ?? "the request timed out"}");
     }
@@ -146,7 +146,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
                 int[] others =
                     [.. Enumerable.Range(0, cluster.Count).Where(n => n != node && cluster[n].State == NodeState.Up)];
                 return await tryAt(others.Length > 0 ? others[turn % others.Length]
-                    : throw new NodeControlException("no other node is running")).ConfigureAwait(false);
+                    : throw new NodeControlException("no other node is running"));
             }
             catch (NodeControlException e)
             {
@@ -157,7 +157,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
                 }
             }
 
-            await Task.Delay(Pause, time, cancel).ConfigureAwait(false);
+            await Task.Delay(Pause, time, cancel);
         }
     }
 }

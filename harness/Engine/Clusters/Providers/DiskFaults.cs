@@ -79,14 +79,12 @@ internal sealed class DiskFaults(Cluster cluster)
         watch.Rule = new SyncRule(delay, Gap: rate > 0 ? TimeSpan.FromSeconds(1 / rate) : default);
         var elapsed = Stopwatch.StartNew();
         var timeout = fault.EvidenceTimeout(SyncTimeout + delay, minimum: 2 * delay);
-        await FirstAsync(node, "slow", () => watch.Counts.Delayed > before.Delayed, timeout, cancel)
-            .ConfigureAwait(false);
+        await FirstAsync(node, "slow", () => watch.Counts.Delayed > before.Delayed, timeout, cancel);
 
         // Measure from the first delayed sync, so that a sync already in progress is not counted as slow.
         var (first, begun) = (watch.Counts, Stopwatch.GetTimestamp());
         var sampling = fault.EvidenceTimeout(elapsed.Elapsed + Reaction + delay) - elapsed.Elapsed;
-        _ = await WithinAsync(sampling, () => watch.Counts.Since(first).Delayed >= Measured, cancel)
-            .ConfigureAwait(false);
+        _ = await WithinAsync(sampling, () => watch.Counts.Since(first).Delayed >= Measured, cancel);
         var since = watch.Counts.Since(first);
         return new SyncsSlowed(
             since.Mean, since.Delayed / Stopwatch.GetElapsedTime(begun).TotalSeconds, before.Mean, fault.Asked);
@@ -121,7 +119,7 @@ internal sealed class DiskFaults(Cluster cluster)
             }
 
             WatchOf(node).Rule = default;
-            return await within.Heal(fault, node, cancel).ConfigureAwait(false);
+            return await within.Heal(fault, node, cancel);
         }
     }
 
@@ -136,12 +134,10 @@ internal sealed class DiskFaults(Cluster cluster)
         (node.ExitExpected, watch.Rule) = (true, new SyncRule(Failing: (long)fault[FaultKinds.FailingSyncs]));
         var elapsed = Stopwatch.StartNew();
         var timeout = fault.EvidenceTimeout(SyncTimeout);
-        await FirstAsync(node.Index, "failing", () => watch.Counts.Failed > before.Failed, timeout, cancel)
-            .ConfigureAwait(false);
+        await FirstAsync(node.Index, "failing", () => watch.Counts.Failed > before.Failed, timeout, cancel);
         var mustEnd = cluster.Options.System.HasInProcessFaults;
         var reaction = fault.EvidenceTimeout(elapsed.Elapsed + Reaction) - elapsed.Elapsed;
-        var hasEnded = await WithinAsync(mustEnd ? SyncTimeout : reaction, () => node.LastExit is not null, cancel)
-            .ConfigureAwait(false);
+        var hasEnded = await WithinAsync(mustEnd ? SyncTimeout : reaction, () => node.LastExit is not null, cancel);
         if (hasEnded && mustEnd && node.LastExit?.Code != NodeEnd.DiskFailed)
         {
             cluster.ReportCrash(
@@ -150,7 +146,7 @@ internal sealed class DiskFaults(Cluster cluster)
 
         return new SyncsFailed(
             watch.Counts.Since(before).Failed, node.LastExit,
-            cluster.Options.System.Redact(await life.LastLogLineAsync().ConfigureAwait(false)));
+            cluster.Options.System.Redact(await life.LastLogLineAsync()));
     }
 
     /// <summary>
@@ -158,7 +154,7 @@ internal sealed class DiskFaults(Cluster cluster)
     /// </summary>
     private async Task FirstAsync(int node, string what, Func<bool> hasMet, TimeSpan timeout, CancellationToken cancel)
     {
-        if (await WithinAsync(timeout, hasMet, cancel).ConfigureAwait(false))
+        if (await WithinAsync(timeout, hasMet, cancel))
         {
             return;
         }
@@ -175,7 +171,7 @@ internal sealed class DiskFaults(Cluster cluster)
     {
         for (var begun = Stopwatch.GetTimestamp(); !isReached() && Stopwatch.GetElapsedTime(begun) < timeout;)
         {
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, cancel);
         }
 
         return isReached();

@@ -38,21 +38,21 @@ internal sealed class InProcessFaults(Cluster cluster)
     private async Task<FaultEvidence> SlowDownAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         using var admin = AdminOf(node);
-        var before = await admin.WritesAsync(cancel).ConfigureAwait(false);
+        var before = await admin.WritesAsync(cancel);
         var (delay, rate) = (Time(fault[FaultKinds.SyncDelay]), (int)fault[FaultKinds.SyncRate]);
-        var held = (await admin.InjectAsync(new FaultCommand { SyncTime = delay, SyncsPerSecond = rate }, cancel)
-            .ConfigureAwait(false)).HeldSyncs;
+        var command = new FaultCommand { SyncTime = delay, SyncsPerSecond = rate };
+        var held = (await admin.InjectAsync(command, cancel)).HeldSyncs;
         var limit = s_timeout + (delay * (Writes + 2));
         var sampling = fault.EvidenceTimeout(limit);
         LogWrites? first = null;
         for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < limit;)
         {
-            await Task.Delay(s_poll, cancel).ConfigureAwait(false);
-            var now = await admin.WritesAsync(cancel).ConfigureAwait(false);
+            await Task.Delay(s_poll, cancel);
+            var now = await admin.WritesAsync(cancel);
             var needed = Stopwatch.GetElapsedTime(begun) < sampling ? Writes : 1;
             if (first is null)
             {
-                var state = await admin.InjectAsync(new FaultCommand(), cancel).ConfigureAwait(false);
+                var state = await admin.InjectAsync(new FaultCommand(), cancel);
                 first = state.HeldSyncs > held ? now : null;
             }
             else if (now is not null && now.Count >= first.Count + needed)
@@ -64,7 +64,7 @@ internal sealed class InProcessFaults(Cluster cluster)
             }
         }
 
-        _ = await SpeedUpAsync(fault, node, cancel).ConfigureAwait(false);
+        _ = await SpeedUpAsync(fault, node, cancel);
         throw new NodeControlException(Text(
             $"n{node} issued too few writes within {limit.TotalSeconds:F0} s to be affected by the slow disk"));
     }
@@ -72,8 +72,7 @@ internal sealed class InProcessFaults(Cluster cluster)
     private async Task<FaultEvidence> SpeedUpAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         using var admin = AdminOf(node);
-        var now = await admin.InjectAsync(new FaultCommand { SyncTime = TimeSpan.Zero, SyncsPerSecond = 0 }, cancel)
-            .ConfigureAwait(false);
+        var now = await admin.InjectAsync(new FaultCommand { SyncTime = TimeSpan.Zero, SyncsPerSecond = 0 }, cancel);
         return Text($"disk speed restored; {now.HeldSyncs} syncs were delayed since the node started");
     }
 
@@ -85,7 +84,7 @@ internal sealed class InProcessFaults(Cluster cluster)
         try
         {
             var where = cluster[node].Running?.Where ?? "";
-            var ended = await cluster[node].EndByAsync(BeginAsync, cancel).ConfigureAwait(false);
+            var ended = await cluster[node].EndByAsync(BeginAsync, cancel);
             if (ended.Code != NodeEnd.DiskFailed)
             {
                 cluster.ReportCrash(
@@ -100,7 +99,7 @@ internal sealed class InProcessFaults(Cluster cluster)
             if (refusal is null)
             {
                 var harmless = new FaultCommand { FailingWrites = 0, FailingSyncs = 0 };
-                _ = await admin.InjectAsync(harmless, cancel).ConfigureAwait(false);
+                _ = await admin.InjectAsync(harmless, cancel);
             }
 
             throw new NodeControlException(
@@ -117,7 +116,7 @@ internal sealed class InProcessFaults(Cluster cluster)
             };
             try
             {
-                _ = await admin.InjectAsync(injection, cancel).ConfigureAwait(false);
+                _ = await admin.InjectAsync(injection, cancel);
             }
             catch (NodeControlException refused)
             {
@@ -131,9 +130,8 @@ internal sealed class InProcessFaults(Cluster cluster)
     private async Task<FaultEvidence> TakePowerAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         using var admin = AdminOf(node);
-        var loss = await admin.InjectAsync(new FaultCommand { PowerOff = Time(fault[FaultKinds.Losing]) }, cancel)
-            .ConfigureAwait(false);
-        var killed = await cluster[node].KillAsync(cancel).ConfigureAwait(false);
+        var loss = await admin.InjectAsync(new FaultCommand { PowerOff = Time(fault[FaultKinds.Losing]) }, cancel);
+        var killed = await cluster[node].KillAsync(cancel);
         return Text($"{loss.LostBytes} B were never synced and are lost")
             + (loss.TornBytes > 0 ? Text($", {loss.TornBytes} B of a torn write remain") : "") + $"; {killed}";
     }
@@ -142,18 +140,18 @@ internal sealed class InProcessFaults(Cluster cluster)
     {
         using var admin = AdminOf(node);
         var (ahead, percent) = (Time(fault[FaultKinds.Ahead]), fault[FaultKinds.Drift]);
-        var right = await admin.ClockAsync(cancel).ConfigureAwait(false);
+        var right = await admin.ClockAsync(cancel);
         var injection = new FaultCommand { Ahead = ahead, FasterPpm = (int)(percent * PpmPerPercent) };
-        _ = await admin.InjectAsync(injection, cancel).ConfigureAwait(false);
-        var wrong = await admin.ClockAsync(cancel).ConfigureAwait(false);
+        _ = await admin.InjectAsync(injection, cancel);
+        var wrong = await admin.ClockAsync(cancel);
         var found = new ClockWrong(wrong.Ahead - right.Ahead, ahead, 0, percent);
 
         // Keep measuring until the drift matches the request. A longer interval reduces the error from imprecise clock
         // readings on a busy machine.
         for (var begun = Stopwatch.GetTimestamp(); !found.DriftsAsAsked && Stopwatch.GetElapsedTime(begun) < s_timeout;)
         {
-            await Task.Delay(fault.EvidenceTimeout(TimeSpan.FromSeconds(1), s_poll), cancel).ConfigureAwait(false);
-            var later = await admin.ClockAsync(cancel).ConfigureAwait(false);
+            await Task.Delay(fault.EvidenceTimeout(TimeSpan.FromSeconds(1), s_poll), cancel);
+            var later = await admin.ClockAsync(cancel);
             found = found with { PercentFaster = later.PercentFaster(wrong) };
         }
 
@@ -162,16 +160,15 @@ internal sealed class InProcessFaults(Cluster cluster)
             return found;
         }
 
-        _ = await SetRightAsync(fault, node, cancel).ConfigureAwait(false);
+        _ = await SetRightAsync(fault, node, cancel);
         throw new NodeControlException(Text($"the clocks of n{node} did not change as requested: {found}"));
     }
 
     private async Task<FaultEvidence> SetRightAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         using var admin = AdminOf(node);
-        _ = await admin.InjectAsync(new FaultCommand { Ahead = TimeSpan.Zero, FasterPpm = 0 }, cancel)
-            .ConfigureAwait(false);
-        return new ClockRight((await admin.ClockAsync(cancel).ConfigureAwait(false)).Ahead.Duration());
+        _ = await admin.InjectAsync(new FaultCommand { Ahead = TimeSpan.Zero, FasterPpm = 0 }, cancel);
+        return new ClockRight((await admin.ClockAsync(cancel)).Ahead.Duration());
     }
 
     private static TimeSpan Time(double nanos) => TimeSpan.FromTicks((long)(nanos / NanosPerTick));

@@ -21,7 +21,7 @@ internal sealed class LastingUndo(int nodes) : IAsyncDisposable
         var under = _under[node] ??= undo(_end.Token);
         try
         {
-            return await under.WaitAsync(cancel).ConfigureAwait(false);
+            return await under.WaitAsync(cancel);
         }
         finally
         {
@@ -37,7 +37,7 @@ internal sealed class LastingUndo(int nodes) : IAsyncDisposable
             return;
         }
 
-        await _end.CancelAsync().ConfigureAwait(false);
+        await _end.CancelAsync();
         foreach (var under in _under)
         {
             await ((Task?)under ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

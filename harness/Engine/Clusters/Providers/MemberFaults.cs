@@ -39,7 +39,7 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
     /// <summary>Cancels pending changes, so that no node is started or changed afterwards.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _returns.DisposeAsync().ConfigureAwait(false);
+        await _returns.DisposeAsync();
         Changes.Dispose();
         _gate.Dispose();
     }
@@ -47,9 +47,8 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
     /// <summary>Transfers leadership to the node, or to the next node if it is already the leader.</summary>
     private async Task<FaultEvidence> TransferAsync(int node, CancellationToken cancel)
     {
-        var leader = await Changes.LeadsAsync(cancel).ConfigureAwait(false);
-        return await Changes.TransferAsync(leader == node ? (node + 1) % cluster.Count : node, cancel)
-            .ConfigureAwait(false);
+        var leader = await Changes.LeadsAsync(cancel);
+        return await Changes.TransferAsync(leader == node ? (node + 1) % cluster.Count : node, cancel);
     }
 
     /// <summary>
@@ -60,8 +59,8 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
             node, address,
             async token =>
             {
-                _ = await cluster[node].WipeAsync(token).ConfigureAwait(false);
-                progress($"{cluster[node].Name} is {await cluster[node].StartAsync(token).ConfigureAwait(false)}");
+                _ = await cluster[node].WipeAsync(token);
+                progress($"{cluster[node].Name} is {await cluster[node].StartAsync(token)}");
             },
             progress, cancel);
 
@@ -69,8 +68,8 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
     public async Task<FaultEvidence> WipeAsync(int node, CancellationToken cancel)
     {
         _replaced[node] = cluster.Options.System.ChangesMembers
-            ? long.Max(1, await Changes.VoterAsync(node, cancel).ConfigureAwait(false)) : 0;
-        return await cluster[node].WipeAsync(cancel).ConfigureAwait(false);
+            ? long.Max(1, await Changes.VoterAsync(node, cancel)) : 0;
+        return await cluster[node].WipeAsync(cancel);
     }
 
     /// <summary>
@@ -78,18 +77,17 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
     /// </summary>
     public async Task<FaultEvidence> RejoinAsync(int node, CancellationToken cancel)
     {
-        var started = await (Described?.RejoinAsync(node, cancel) ?? cluster[node].EnsureRunningAsync(cancel))
-            .ConfigureAwait(false);
+        var started = await (Described?.RejoinAsync(node, cancel) ?? cluster[node].EnsureRunningAsync(cancel));
         return _replaced[node] == 0 ? started
-            : started.Then(await Changes.ReplacedAsync(node, _replaced[node], cancel).ConfigureAwait(false));
+            : started.Then(await Changes.ReplacedAsync(node, _replaced[node], cancel));
     }
 
     private async Task<FaultEvidence> OneAtATimeAsync(Func<Task<FaultEvidence>> act, CancellationToken cancel)
     {
-        await _gate.WaitAsync(cancel).ConfigureAwait(false);
+        await _gate.WaitAsync(cancel);
         try
         {
-            return await act().ConfigureAwait(false);
+            return await act();
         }
         finally
         {

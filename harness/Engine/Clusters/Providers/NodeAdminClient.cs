@@ -19,7 +19,7 @@ internal sealed class NodeAdminClient(int node, string address, string? certific
     {
         try
         {
-            return await _probe.InjectAsync(fault, cancel).ConfigureAwait(false);
+            return await _probe.InjectAsync(fault, cancel);
         }
         catch (FaultRefusedException refused)
         {
@@ -30,7 +30,7 @@ internal sealed class NodeAdminClient(int node, string address, string? certific
     /// <summary>Returns the node's log write counters since startup, or null if it does not respond.</summary>
     public async Task<LogWrites?> WritesAsync(CancellationToken cancel)
     {
-        var status = NodeStatus.Of(await _probe.StatusAsync(cancel).ConfigureAwait(false));
+        var status = NodeStatus.Of(await _probe.StatusAsync(cancel));
         return status?.Number("log_write_micros_count") is { } count
             && status?.Number("log_write_micros_sum") is { } micros
             ? new LogWrites(count, micros, Stopwatch.GetTimestamp()) : null;
@@ -46,7 +46,7 @@ internal sealed class NodeAdminClient(int node, string address, string? certific
         for (var i = 0; i < Readings; i++)
         {
             var begun = Stopwatch.GetTimestamp();
-            var told = await InjectAsync(new FaultCommand(), cancel).ConfigureAwait(false);
+            var told = await InjectAsync(new FaultCommand(), cancel);
             var (ours, took) = (TimeProvider.System.GetUtcNow(), Stopwatch.GetElapsedTime(begun));
             if (took < quickest)
             {

@@ -24,15 +24,15 @@ internal sealed class PowerFailure(Cluster cluster)
         try
         {
             var losing = Task.Delay(DiskFaults.TimeOf(fault[FaultKinds.Losing]), cancel);
-            var others = await OnOwnThread(() => Inspect(tree, watch)).ConfigureAwait(false);
-            await losing.ConfigureAwait(false);
+            var others = await OnOwnThread(() => Inspect(tree, watch));
+            await losing;
             if (DoubtOf(watch, tree, others) is { } doubt)
             {
                 throw NotJudged(node, doubt);
             }
 
-            var killed = await node.KillAtOnceAsync(cancel).ConfigureAwait(false);
-            if (await OnOwnThread(() => Undo(fault, node, watch.Disk!)).ConfigureAwait(false) is { } undone)
+            var killed = await node.KillAtOnceAsync(cancel);
+            if (await OnOwnThread(() => Undo(fault, node, watch.Disk!)) is { } undone)
             {
                 cluster.Syncs!.NoteLosses(node.Name, undone);
                 return new PowerLost(undone, watch.Counts.Since(before).Held, cluster.Syncs.MeasuredFrom, killed);
@@ -46,7 +46,7 @@ internal sealed class PowerFailure(Cluster cluster)
         // Disk tracking failed after the check above. The node was killed but its data was not rolled back, so the
         // fault must not count as applied.
         var failure = NotJudged(node, watch.Disk!.Doubt ?? "had its files changed by another fault");
-        _ = await node.EnsureRunningAsync(cancel).ConfigureAwait(false);
+        _ = await node.EnsureRunningAsync(cancel);
         throw failure;
     }
 

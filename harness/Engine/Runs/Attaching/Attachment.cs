@@ -27,14 +27,12 @@ internal static class Attachment
     {
         if (!options.System.HasStatusApi)
         {
-            return await ExternalAttachment.ResolveAsync(options, cancel).ConfigureAwait(false);
+            return await ExternalAttachment.ResolveAsync(options, cancel);
         }
 
         using var probe = new GrpcNodeProbe(options.Certificates);
-        var resolved = await ResolveAsync(options, probe, AnswerTimeout, cancel).ConfigureAwait(false);
-        await WireCheck.RequireAsync(
-            resolved.System, resolved.AttachTo, options.Certificates, any: true, cancel)
-            .ConfigureAwait(false);
+        var resolved = await ResolveAsync(options, probe, AnswerTimeout, cancel);
+        await WireCheck.RequireAsync(resolved.System, resolved.AttachTo, options.Certificates, any: true, cancel);
         return resolved;
     }
 
@@ -43,8 +41,7 @@ internal static class Attachment
         RunOptions options, INodeProbe probe, TimeSpan timeout, CancellationToken cancel)
     {
         var statuses = await Task.WhenAll(
-            options.AttachTo.Select(a => AskAsync(a, probe, options.Certificates, timeout, cancel)))
-            .ConfigureAwait(false);
+            options.AttachTo.Select(a => AskAsync(a, probe, options.Certificates, timeout, cancel)));
         var strategy = Agreed(options.AttachTo, statuses, "strategy");
         var durability = Agreed(options.AttachTo, statuses, "durability");
         var build = Agreed(options.AttachTo, statuses, "build");
@@ -84,18 +81,18 @@ internal static class Attachment
         {
             while (true)
             {
-                if (await AskOnceAsync(address, probe, limit.Token).ConfigureAwait(false) is { } status)
+                if (await AskOnceAsync(address, probe, limit.Token) is { } status)
                 {
                     return status;
                 }
 
-                await Task.Delay(Poll, limit.Token).ConfigureAwait(false);
+                await Task.Delay(Poll, limit.Token);
             }
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             throw new AttachException(
-                await ClusterCertificate.RefusalAsync(address, certificates, cancel).ConfigureAwait(false)
+                await ClusterCertificate.RefusalAsync(address, certificates, cancel)
                 ?? string.Create(CultureInfo.InvariantCulture,
                 $"no testbed node answers at {address} within {timeout.TotalSeconds} s; is the cluster up?"));
         }
@@ -108,7 +105,7 @@ internal static class Attachment
         limit.CancelAfter(AskTimeout);
         try
         {
-            return NodeStatus.Of(await probe.StatusAsync(address, limit.Token).ConfigureAwait(false));
+            return NodeStatus.Of(await probe.StatusAsync(address, limit.Token));
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {

@@ -29,7 +29,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
 
             var readsCheaply = kind == ClientKind.Http;
             return readsCheaply ? OrNullAsync(_ => ReadAsync(cluster, address), cancel) : Task.FromResult<Node?>(null);
-        })).ConfigureAwait(false);
+        }));
         var nodes = asked.OfType<Node>().ToList();
         if (nodes.Count == 0)
         {
@@ -44,9 +44,9 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
 
     private static async Task<Node?> AskAsync(INodeQueries driver, CancellationToken cancel)
     {
-        var roundTrip = await driver.RoundTripAsync(cancel).ConfigureAwait(false);
-        var survey = await OrNullAsync(driver.SurveyAsync, cancel).ConfigureAwait(false);
-        var free = await OrNullAsync(driver.FreeConnectionsAsync, cancel).ConfigureAwait(false);
+        var roundTrip = await driver.RoundTripAsync(cancel);
+        var survey = await OrNullAsync(driver.SurveyAsync, cancel);
+        var free = await OrNullAsync(driver.FreeConnectionsAsync, cancel);
         return new Node(roundTrip, survey is { WriteGroup: null }, free);
     }
 
@@ -58,12 +58,12 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
         var key = Encoding.UTF8.GetBytes("testbed-round-trip");
         var roundTrip = await RoundTrips.MeasureAsync(async () =>
         {
-            var read = await client.GetAsync(key, ConnectionPolicy.FirstLoginPatience).ConfigureAwait(false);
+            var read = await client.GetAsync(key, ConnectionPolicy.FirstLoginPatience);
             if (read.Outcome is not (Outcome.Ok or Outcome.NotFound))
             {
                 throw new IOException(read.Reason);
             }
-        }).ConfigureAwait(false);
+        });
         return new Node(roundTrip, IsStandby: false, Free: null);
     }
 
@@ -74,7 +74,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
         limit.CancelAfter(Patience);
         try
         {
-            return await ask(limit.Token).WaitAsync(limit.Token).ConfigureAwait(false);
+            return await ask(limit.Token).WaitAsync(limit.Token);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

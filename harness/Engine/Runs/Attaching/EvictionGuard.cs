@@ -43,7 +43,7 @@ internal sealed class EvictionGuard : IDisposable
         if (options is { Kind: ClusterKind.Attach, System: ExternalSystem system } && plan.AddsRecords
             && system.File.Client.Kind == ClientKind.Resp && !options.AllowsEvictions)
         {
-            await guard.AddAsync(system, options.AttachTo, cancel).ConfigureAwait(false);
+            await guard.AddAsync(system, options.AttachTo, cancel);
         }
 
         return guard;
@@ -88,11 +88,11 @@ internal sealed class EvictionGuard : IDisposable
         while (!isLast)
         {
             var pause = Task.Delay(_servers.Min(IntervalOf), CancellationToken.None);
-            isLast = await Task.WhenAny(work, pause).ConfigureAwait(false) == work;
-            var reasons = await Task.WhenAll(_servers.Select(WhyStopAsync)).ConfigureAwait(false);
+            isLast = await Task.WhenAny(work, pause) == work;
+            var reasons = await Task.WhenAll(_servers.Select(WhyStopAsync));
             if (reasons.FirstOrDefault(reason => reason is not null) is { } why)
             {
-                await stop.CancelAsync().ConfigureAwait(false);
+                await stop.CancelAsync();
                 return why;
             }
         }
@@ -109,7 +109,7 @@ internal sealed class EvictionGuard : IDisposable
         while (pending.TryDequeue(out var address))
         {
             var queries = system.Values(NodePlace.Of([address])).OpenQueries();
-            var text = await TryAsync(queries, "INFO", cancel).ConfigureAwait(false);
+            var text = await TryAsync(queries, "INFO", cancel);
             if (text is null)
             {
                 queries.Dispose();
@@ -120,7 +120,7 @@ internal sealed class EvictionGuard : IDisposable
             _servers.Add(new Server(address, queries, new RespInfo(text)));
             if (_servers[^1].Before.IsCluster && _shards == 1)
             {
-                var nodes = await TryAsync(queries, "CLUSTER NODES", cancel).ConfigureAwait(false);
+                var nodes = await TryAsync(queries, "CLUSTER NODES", cancel);
                 var primaries = HashSlots.Parse(nodes ?? "", HostAndPort.Parse(address, 6379))
                     .Select(slots => StoreAddress(slots.Primary)).Distinct().ToList();
                 _shards = Math.Max(1, primaries.Count);
@@ -142,7 +142,7 @@ internal sealed class EvictionGuard : IDisposable
     private async Task<string?> WhyStopAsync(Server server)
     {
         var (address, queries, before) = server;
-        var text = before.Evicts ? await TryAsync(queries, "INFO", CancellationToken.None).ConfigureAwait(false) : null;
+        var text = before.Evicts ? await TryAsync(queries, "INFO", CancellationToken.None) : null;
         server.HasAnswered = text is not null;
         if (text is null)
         {
@@ -175,7 +175,7 @@ internal sealed class EvictionGuard : IDisposable
         limit.CancelAfter(Patience);
         try
         {
-            return await queries.PollAsync(query, limit.Token).ConfigureAwait(false);
+            return await queries.PollAsync(query, limit.Token);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {

@@ -27,7 +27,7 @@ internal static class ExternalAttachment
         {
             try
             {
-                await AwaitReadyAsync(store, probe, address, cancel).ConfigureAwait(false);
+                await AwaitReadyAsync(store, probe, address, cancel);
             }
             catch (AttachException e) when (options.AwaitsContainers && probe.FailureAt(address)?.IsDenied != true)
             {
@@ -47,22 +47,22 @@ internal static class ExternalAttachment
             var named = options.AttachTo;
             if (discovers)
             {
-                options = await MemberDiscovery.CompleteAsync(options, store, external, cancel).ConfigureAwait(false);
+                options = await MemberDiscovery.CompleteAsync(options, store, external, cancel);
             }
 
             if (!options.AttachTo.SequenceEqual(named))
             {
-                return await ResolveAsync(options, discovers: false, cancel).ConfigureAwait(false);
+                return await ResolveAsync(options, discovers: false, cancel);
             }
 
-            cluster = await SurveyAsync(cluster, options.Spec, system.File, external, cancel).ConfigureAwait(false);
+            cluster = await SurveyAsync(cluster, options.Spec, system.File, external, cancel);
 
             // The survey replaces the notes on the configuration.
             var discovered = options.Context.RunningCluster?.Notes ?? [];
             cluster = cluster with { Notes = [.. discovered.Union(cluster.Notes)] };
         }
 
-        var distance = await Distance.MeasureAsync(cluster, system, external, cancel).ConfigureAwait(false);
+        var distance = await Distance.MeasureAsync(cluster, system, external, cancel);
         cluster = cluster with { System = system.WithRoundTrip(distance?.Farthest ?? TimeSpan.Zero) };
         return options.With(options.Context with { RunningCluster = cluster, Distance = distance });
     }
@@ -78,7 +78,7 @@ internal static class ExternalAttachment
         try
         {
             // The first attempt alone may use up the time, while the driver is being compiled on a busy machine.
-            for (var attempt = 1; !await probe.IsServingAsync(address, limit.Token).ConfigureAwait(false); attempt++)
+            for (var attempt = 1; !await probe.IsServingAsync(address, limit.Token); attempt++)
             {
                 // Repeating a failed login could lock the account.
                 if (probe.FailureAt(address) is { } failure && (failure.IsDenied || failure.IsFinal))
@@ -91,7 +91,7 @@ internal static class ExternalAttachment
                     throw NotReady(FailureTimeout);
                 }
 
-                await Task.Delay(Poll, limit.Token).ConfigureAwait(false);
+                await Task.Delay(Poll, limit.Token);
             }
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -118,7 +118,7 @@ internal static class ExternalAttachment
             limit.CancelAfter(SilenceTimeout);
             try
             {
-                var survey = await probe.SurveyAsync(address, limit.Token).ConfigureAwait(false);
+                var survey = await probe.SurveyAsync(address, limit.Token);
                 caveats.AddRange(survey?.Caveats.Select(caveat => caveat with { Why = Shown(caveat.Why) }) ?? []);
                 surveys.AddRange(survey is null ? [] : [survey]);
                 if (survey?.WriteGroup is { } group)

@@ -22,7 +22,7 @@ internal static class MemberDiscovery
         List<Discovery> found = [];
         foreach (var address in options.AttachTo)
         {
-            if (await AskAsync(options.System, store, probe, address, cancel).ConfigureAwait(false) is { } discovery)
+            if (await AskAsync(options.System, store, probe, address, cancel) is { } discovery)
             {
                 found.Add(discovery);
             }
@@ -43,7 +43,7 @@ internal static class MemberDiscovery
 
         // Fault commands refer to nodes by their position, and must touch only those that the user named.
         var reached = options.System.FaultCommands.Count > 0 ? []
-            : await ReachableAsync(options.System, store, missing, cancel).ConfigureAwait(false);
+            : await ReachableAsync(options.System, store, missing, cancel);
         List<string> notes = reached.Count == 0 ? [] : [$"the store named further members: {Shown(reached)}"];
         if (missing.Except(reached).ToList() is [_, ..] others)
         {
@@ -61,7 +61,7 @@ internal static class MemberDiscovery
         limit.CancelAfter(Patience);
         try
         {
-            return await probe.DriverAt(address).DiscoverAsync(limit.Token).ConfigureAwait(false);
+            return await probe.DriverAt(address).DiscoverAsync(limit.Token);
         }
         catch (StoreFaultException e) when (e.Fault.Mistake is { } mistake)
         {

@@ -54,8 +54,8 @@ internal sealed class PhaseFaults(
 
         var part = PlanOf(FaultPhase.WarmUp, fromNanos - measuredFromNanos);
         var executor = ExecutorOf(part, measuredFromNanos, log, measuredFromNanos);
-        await executor.RunAsync(cancel).ConfigureAwait(false);
-        await executor.HealAllAsync(cancel).ConfigureAwait(false);
+        await executor.RunAsync(cancel);
+        await executor.HealAllAsync(cancel);
     }
 
     /// <summary>Runs the final read while injecting the drain-phase faults.</summary>
@@ -68,7 +68,7 @@ internal sealed class PhaseFaults(
     {
         if (!AreIn(phase))
         {
-            return await work().ConfigureAwait(false);
+            return await work();
         }
 
         var part = PlanOf(phase, nowNanos() - originNanos);
@@ -77,15 +77,15 @@ internal sealed class PhaseFaults(
         var faults = executor.RunAsync(end.Token);
         try
         {
-            return await work().ConfigureAwait(false);
+            return await work();
         }
         finally
         {
-            await end.CancelAsync().ConfigureAwait(false);
+            await end.CancelAsync();
             await faults.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!cancel.IsCancellationRequested)
             {
-                await executor.HealAllAsync(cancel).ConfigureAwait(false);
+                await executor.HealAllAsync(cancel);
                 TellRest(part, executor.Records, originNanos, told);
             }
         }

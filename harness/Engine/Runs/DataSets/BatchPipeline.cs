@@ -79,7 +79,7 @@ internal sealed class BatchPipeline
                     yield break;
                 }
 
-                last = await oldest.ConfigureAwait(false);
+                last = await oldest;
                 _hasSucceeded |= last.Problem is null;
                 if (!_hasSucceeded && BatchRecords > 1)
                 {
@@ -92,14 +92,14 @@ internal sealed class BatchPipeline
         }
         finally
         {
-            await Task.WhenAll(inFlight).ConfigureAwait(false);
+            await Task.WhenAll(inFlight);
         }
     }
 
     private async Task<BatchResult> SendAsync(KvEntry[] records)
     {
         var start = Stopwatch.GetTimestamp();
-        var answer = await new BatchWrite(_kind, records, Timeout).SendAsync(_store.Client).ConfigureAwait(false);
+        var answer = await new BatchWrite(_kind, records, Timeout).SendAsync(_store.Client);
         var isDone = answer.Outcome == Outcome.Ok || (_kind, answer.Outcome) is (RequestKind.Delete, Outcome.NotFound);
         return new BatchResult(
             records.Length, Stopwatch.GetElapsedTime(start), isDone ? null : answer.Reason ?? "no response");

@@ -56,12 +56,12 @@ internal sealed class DataSetLoader
     /// <summary>Creates the data set that the options name, or loads the records that it still lacks.</summary>
     public static async Task<DataSet> LoadAsync(RunOptions options, IRunView view, CancellationToken cancel)
     {
-        await using var store = await DataSetStore.ConnectAsync(options, cancel).ConfigureAwait(false);
+        await using var store = await DataSetStore.ConnectAsync(options, cancel);
         var workload = WorkloadChoice.Resolve(options, Environment.CurrentDirectory).Spec;
 
         // Even the description could evict a key, so the memory is checked before it is written.
-        var plan = PlanOf(options, workload, await store.ReadAsync(cancel).ConfigureAwait(false));
-        using var guard = await EvictionGuard.OpenAsync(store.Options, plan, cancel).ConfigureAwait(false);
+        var plan = PlanOf(options, workload, await store.ReadAsync(cancel));
+        using var guard = await EvictionGuard.OpenAsync(store.Options, plan, cancel);
         guard.RequireRoom();
         foreach (var note in (string?[])[plan.AddsRecords ? plan.Describe(store.Options) : null, guard.Warning])
         {
@@ -71,7 +71,7 @@ internal sealed class DataSetLoader
             }
         }
 
-        var set = await store.CreateAsync(DataSet.Empty(workload), cancel).ConfigureAwait(false);
+        var set = await store.CreateAsync(DataSet.Empty(workload), cancel);
         DataSetRules.RequireNotRemoved(store.Name, set);
         workload = DataSetRules.Fit(options, set);
         UsageException.ThrowIf(
@@ -91,7 +91,7 @@ internal sealed class DataSetLoader
             ? $"loading data set '{store.Name}', whose keys begin with '{set.Prefix}'"
             : $"resuming data set '{store.Name}' after {Units.Count(set.Load.Records, "record")}");
         var loader = new DataSetLoader(store, set, workload, view, guard.IsNeeded);
-        return await loader.LoadGuardedAsync(guard, cancel).ConfigureAwait(false);
+        return await loader.LoadGuardedAsync(guard, cancel);
     }
 
     private static WritePlan PlanOf(RunOptions options, WorkloadSpec workload, DataSet? stored) =>
@@ -103,24 +103,24 @@ internal sealed class DataSetLoader
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var loading = LoadRestAsync(stop.Token);
-        var why = await guard.WatchAsync(loading, stop).ConfigureAwait(false);
+        var why = await guard.WatchAsync(loading, stop);
         await ((Task)loading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (why is null && loading.IsFaulted && await IsDescriptionGoneAsync().ConfigureAwait(false))
+        if (why is null && loading.IsFaulted && await IsDescriptionGoneAsync())
         {
             why = "its description was removed, evicted or lost during the load";
         }
 
         if (why is null)
         {
-            return await loading.ConfigureAwait(false);
+            return await loading;
         }
 
         // Without the description nothing could find these keys again, so Ctrl-C does not stop their removal.
         _view.Note($"{why}; deleting the keys that begin with '{_set.Prefix}'");
         var end = _isResumed ? _set.Records : _sent;
         var remover = new DataSetRemover(_store, _keys, _view);
-        await remover.DeleteAsync(0, end, CancellationToken.None).ConfigureAwait(false);
-        await _store.DeleteAsync(_set, CancellationToken.None).ConfigureAwait(false);
+        await remover.DeleteAsync(0, end, CancellationToken.None);
+        await _store.DeleteAsync(_set, CancellationToken.None);
         throw new AttachException($"data set '{_store.Name}': {why}; the load was stopped, and its records were deleted");
     }
 
@@ -129,7 +129,7 @@ internal sealed class DataSetLoader
         using var limit = new CancellationTokenSource(_store.Timeout);
         try
         {
-            return (await _store.ReadAsync(limit.Token).ConfigureAwait(false))?.Prefix != _set.Prefix;
+            return (await _store.ReadAsync(limit.Token))?.Prefix != _set.Prefix;
         }
         catch (Exception e) when (e is OperationCanceledException or AttachException)
         {
@@ -142,10 +142,10 @@ internal sealed class DataSetLoader
         while (_loaded < _set.Records)
         {
             cancel.ThrowIfCancellationRequested();
-            if (await LoadAsNewWriterAsync(cancel).ConfigureAwait(false) is { } why)
+            if (await LoadAsNewWriterAsync(cancel) is { } why)
             {
                 var problem = $"writes fail after {Units.Count(_loaded, "record")} ({why}); repeat the command to resume";
-                await _store.PauseAsync(_sinceProgress, problem, cancel).ConfigureAwait(false);
+                await _store.PauseAsync(_sinceProgress, problem, cancel);
             }
         }
 
@@ -159,7 +159,7 @@ internal sealed class DataSetLoader
         var first = _loaded;
         var saved = _clock.Elapsed;
         string? problem = null;
-        await foreach (var result in _pipeline.SendAsync(Batches(writer, first), cancel).ConfigureAwait(false))
+        await foreach (var result in _pipeline.SendAsync(Batches(writer, first), cancel))
         {
             problem = result.Problem;
             if (result.HasShrunk)
@@ -179,14 +179,14 @@ internal sealed class DataSetLoader
             _progress.Show(_loaded);
             if (_clock.Elapsed - saved >= SaveInterval)
             {
-                await SaveAsync(writer).ConfigureAwait(false);
+                await SaveAsync(writer);
                 saved = _clock.Elapsed;
             }
         }
 
         if (_loaded > first)
         {
-            await SaveAsync(writer).ConfigureAwait(false);
+            await SaveAsync(writer);
         }
 
         return problem;
@@ -206,7 +206,7 @@ internal sealed class DataSetLoader
             {
                 Load = stored.Load.Records > load.Records ? stored.Load : load,
             },
-            CancellationToken.None).ConfigureAwait(false);
+            CancellationToken.None);
     }
 
     /// <summary>Generates the records from a number on. The value of record n has the sequence number n + 1.</summary>

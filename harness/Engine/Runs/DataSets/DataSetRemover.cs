@@ -25,18 +25,18 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
     public static async Task<string> RemoveAsync(
         RunOptions options, IRunView view, bool force, CancellationToken cancel)
     {
-        await using var store = await ConnectAsync(options, cancel).ConfigureAwait(false);
-        var set = await store.ReadAsync(cancel).ConfigureAwait(false) ?? throw new UsageException(
+        await using var store = await ConnectAsync(options, cancel);
+        var set = await store.ReadAsync(cancel) ?? throw new UsageException(
             $"the store has no data set '{store.Name}'; nothing was removed; if its records remain, repeat the load's "
             + "command with --remove --prefix and the ten digits with which their keys begin", Flags.DataSet);
         try
         {
-            set = await store.BeginRemovalAsync(set, RequireUnused, cancel).ConfigureAwait(false);
+            set = await store.BeginRemovalAsync(set, RequireUnused, cancel);
         }
         catch (AttachException e)
         {
             // A full store accepts only deletes. No run may find a description whose records are partly gone.
-            await store.DeleteAsync(set, cancel).ConfigureAwait(false);
+            await store.DeleteAsync(set, cancel);
             view.Note($"{e.Message}; its description was deleted first, so an interruption leaves keys that begin with '{set.Prefix}'");
         }
 
@@ -45,20 +45,19 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
             if (writer.InsertsFrom is { } first)
             {
                 var inserts = new DataSetRemover(store, set.KeysOf(writer), view);
-                var last = await inserts.FindEndAsync(first, long.MaxValue, cancel).ConfigureAwait(false);
-                await inserts.DeleteAsync(first, last, cancel).ConfigureAwait(false);
+                var last = await inserts.FindEndAsync(first, long.MaxValue, cancel);
+                await inserts.DeleteAsync(first, last, cancel);
             }
         }
 
         var records = new DataSetRemover(store, set.KeysOf(), view);
-        var end = await records.FindEndAsync(set.Load.Records, set.Records, cancel).ConfigureAwait(false);
-        await records.DeleteAsync(0, end, cancel).ConfigureAwait(false);
+        var end = await records.FindEndAsync(set.Load.Records, set.Records, cancel);
+        await records.DeleteAsync(0, end, cancel);
         var removed = $"removed data set '{store.Name}' with its {Units.Count(end, "record")}";
         if (set is { IsBeingRemoved: true, IsInUse: true })
         {
             // Without the description, a run that is still active would blame the store for the missing records.
-            set = await store.UpdateAsync(set, stored => stored with { IsRemoved = true }, cancel)
-                .ConfigureAwait(false);
+            set = await store.UpdateAsync(set, stored => stored with { IsRemoved = true }, cancel);
             if (set.IsInUse)
             {
                 return removed + $"; the key '{store.KeyText}' stays to tell the run that uses it, which will delete it; "
@@ -66,7 +65,7 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
             }
         }
 
-        await store.DeleteAsync(set, cancel).ConfigureAwait(false);
+        await store.DeleteAsync(set, cancel);
         return removed;
 
         void RequireUnused(DataSet stored) => UsageException.ThrowIf(
@@ -83,12 +82,12 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
         prefix = prefix.TrimEnd(':') + ":";
         UsageException.ThrowIf(!DataSet.IsPrefix(prefix),
             "--prefix must be the ten hexadecimal digits with which the data set's keys begin");
-        await using var store = await ConnectAsync(options, cancel).ConfigureAwait(false);
-        var stored = await store.ReadAsync(cancel).ConfigureAwait(false);
+        await using var store = await ConnectAsync(options, cancel);
+        var stored = await store.ReadAsync(cancel);
         UsageException.ThrowIf(stored?.Prefix == prefix, $"data set '{store.Name}' still exists; omit --prefix");
 
         var set = DataSet.Empty(workload) with { Prefix = prefix };
-        await new DataSetRemover(store, set.KeysOf(), view).DeleteAsync(0, set.Records, cancel).ConfigureAwait(false);
+        await new DataSetRemover(store, set.KeysOf(), view).DeleteAsync(0, set.Records, cancel);
         return $"deleted the first {Units.Count(set.Records, "record")} with the prefix '{prefix}', if they existed";
     }
 
@@ -107,11 +106,11 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
             cancel.ThrowIfCancellationRequested();
             var batches = Enumerable.Sequence(end - deleted - 1, first, -1)
                 .Select(record => new KvEntry(NameOf(record), default)).Chunk(pipeline.BatchRecords);
-            await foreach (var result in pipeline.SendAsync(batches, cancel).ConfigureAwait(false))
+            await foreach (var result in pipeline.SendAsync(batches, cancel))
             {
                 if (result.Problem is { } why)
                 {
-                    await store.PauseAsync(sinceProgress, $"deletes fail ({why})", cancel).ConfigureAwait(false);
+                    await store.PauseAsync(sinceProgress, $"deletes fail ({why})", cancel);
                     break;
                 }
 
@@ -137,7 +136,7 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
         {
             var reads = Enumerable.Sequence(next, next + ReadsAtOnce - 1, 1)
                 .Select(record => store.GetAsync(NameOf(record), cancel));
-            var results = await Task.WhenAll(reads).ConfigureAwait(false);
+            var results = await Task.WhenAll(reads);
             if (Array.FindLastIndex(results, result => result.Outcome == Outcome.Ok) is >= 0 and var last)
             {
                 end = next + last + 1;

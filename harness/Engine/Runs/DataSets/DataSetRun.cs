@@ -24,8 +24,8 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
     /// <summary>Reads the description of a run's data set, and throws if it is missing or incomplete.</summary>
     public static async Task<DataSet> FindAsync(RunOptions options, CancellationToken cancel)
     {
-        await using var store = await DataSetStore.ConnectAsync(options, cancel).ConfigureAwait(false);
-        return DataSetRules.RequireLoaded(store.Name, await store.ReadAsync(cancel).ConfigureAwait(false));
+        await using var store = await DataSetStore.ConnectAsync(options, cancel);
+        return DataSetRules.RequireLoaded(store.Name, await store.ReadAsync(cancel));
     }
 
     public static async Task<DataSetRun> BeginAsync(
@@ -39,8 +39,8 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
             After = WriterOrder.Latest(set.Writers),
             InsertsFrom = workload.Weights[(int)OperationType.Insert] > 0 ? workload.RecordCount : null,
         };
-        await using var store = await DataSetStore.ConnectAsync(options, cancel).ConfigureAwait(false);
-        set = await store.UpdateAsync(set, stored => stored.With(writer), cancel).ConfigureAwait(false);
+        await using var store = await DataSetStore.ConnectAsync(options, cancel);
+        set = await store.UpdateAsync(set, stored => stored.With(writer), cancel);
         return new DataSetRun(options, set, writer, workload.RecordCount);
     }
 
@@ -57,7 +57,7 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
         try
         {
             contested = found.History?.Parts.Sum(part => (long)Shared.CountContestedKeys(part)) ?? 0;
-            await SignOffAsync(found, view).ConfigureAwait(false);
+            await SignOffAsync(found, view);
         }
         catch (Exception e) when (e is AttachException or UsageException or ClusterStartException or ResultsException)
         {
@@ -97,24 +97,24 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
             ended = ended with { Settled = writes.Settled, SettledFrom = writes.SettledFrom };
         }
 
-        await using var store = await DataSetStore.ConnectAsync(options, CancellationToken.None).ConfigureAwait(false);
+        await using var store = await DataSetStore.ConnectAsync(options, CancellationToken.None);
         var remover = new DataSetRemover(store, set.KeysOf(writer), view);
 
         // Without a whole history, the last insert is unknown. The removal of the data set then searches for it.
         if (isWhole && options.System.CanDelete)
         {
-            await remover.DeleteAsync(records, writes.InsertsEnd, CancellationToken.None).ConfigureAwait(false);
+            await remover.DeleteAsync(records, writes.InsertsEnd, CancellationToken.None);
             ended = ended with { InsertsFrom = null };
         }
 
-        _latest = await store.SignOffAsync(set, ended).ConfigureAwait(false);
+        _latest = await store.SignOffAsync(set, ended);
         if (WasRemoved && options.System.CanDelete)
         {
             // The run's writes have recreated records that the removal had already deleted.
-            await remover.DeleteAsync(0, records, CancellationToken.None).ConfigureAwait(false);
+            await remover.DeleteAsync(0, records, CancellationToken.None);
             if (_latest is { IsRemoved: true, IsInUse: false })
             {
-                await store.DeleteAsync(set, CancellationToken.None).ConfigureAwait(false);
+                await store.DeleteAsync(set, CancellationToken.None);
             }
         }
     }

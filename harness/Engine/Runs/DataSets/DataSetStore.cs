@@ -46,11 +46,11 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
     {
         if (options is { Kind: ClusterKind.Attach, Context.RunningCluster: null })
         {
-            options = await Attachment.ResolveAsync(options, cancel).ConfigureAwait(false);
+            options = await Attachment.ResolveAsync(options, cancel);
         }
 
         var place = options.ForCluster() with { Certificates = options.Certificates };
-        await using var cluster = await ClusterFactory.StartAsync(options.Kind, place, cancel).ConfigureAwait(false);
+        await using var cluster = await ClusterFactory.StartAsync(options.Kind, place, cancel);
         var settings = LoadSource.ClientOptionsOf(options, cluster, options.Certificates) with
         {
             MaxValueBytes = Flags.MaxValueBytes,
@@ -59,8 +59,7 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
     }
 
     /// <summary>Returns the description, or null if the data set does not exist.</summary>
-    public async Task<DataSet?> ReadAsync(CancellationToken cancel) =>
-        Parse(await GetAsync(Key, cancel).ConfigureAwait(false));
+    public async Task<DataSet?> ReadAsync(CancellationToken cancel) => Parse(await GetAsync(Key, cancel));
 
     /// <summary>Stores a new description unless there is one. Returns the description that is in the store.</summary>
     public Task<DataSet> CreateAsync(DataSet set, CancellationToken cancel) =>
@@ -96,10 +95,10 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
     {
         // Confirm by reading, because a server that lacks the delete route also responds with "not found".
         var since = Stopwatch.StartNew();
-        while (await ReadAsync(cancel).ConfigureAwait(false) is { } stored && stored.Prefix == set.Prefix)
+        while (await ReadAsync(cancel) is { } stored && stored.Prefix == set.Prefix)
         {
-            var deleted = await client.DeleteAsync(Key, Timeout).ConfigureAwait(false);
-            await PauseAsync(since, deleted.Reason ?? "deleted keys can still be read", cancel).ConfigureAwait(false);
+            var deleted = await client.DeleteAsync(Key, Timeout);
+            await PauseAsync(since, deleted.Reason ?? "deleted keys can still be read", cancel);
         }
     }
 
@@ -109,13 +108,13 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
         var since = Stopwatch.StartNew();
         while (true)
         {
-            var result = await client.GetAsync(key, Timeout).WaitAsync(cancel).ConfigureAwait(false);
+            var result = await client.GetAsync(key, Timeout).WaitAsync(cancel);
             if (result.Outcome is Outcome.Ok or Outcome.NotFound)
             {
                 return result;
             }
 
-            await PauseAsync(since, $"reads fail ({result.Reason})", cancel).ConfigureAwait(false);
+            await PauseAsync(since, $"reads fail ({result.Reason})", cancel);
         }
     }
 
@@ -133,7 +132,7 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
         string? problem = null;
         while (true)
         {
-            var stored = await GetAsync(Key, cancel).ConfigureAwait(false);
+            var stored = await GetAsync(Key, cancel);
             var changed = change(Parse(stored));
             var json = changed.ToJson();
             if (stored.Value.Span.SequenceEqual(json))
@@ -141,12 +140,12 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
                 return changed;
             }
 
-            var result = await ReplaceAsync(stored, json).WaitAsync(cancel).ConfigureAwait(false);
+            var result = await ReplaceAsync(stored, json).WaitAsync(cancel);
             var isRetry = problem is not null;
             problem = result.Reason is { } why ? $"writes fail ({why})" : "its description does not read back as written";
             if (isRetry)
             {
-                await PauseAsync(since, problem, cancel).ConfigureAwait(false);
+                await PauseAsync(since, problem, cancel);
             }
         }
     }
@@ -159,12 +158,12 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
     {
         if (HasCompareAndSet && stored.Outcome == Outcome.Ok && _refusals < RefusalsBeforePut)
         {
-            var result = await client.CompareAndSetAsync(Key, stored.Value, json, Timeout).ConfigureAwait(false);
+            var result = await client.CompareAndSetAsync(Key, stored.Value, json, Timeout);
             _refusals = result.Outcome == Outcome.Failed ? _refusals + 1 : 0;
             return result;
         }
 
-        var put = await client.PutAsync(Key, json, Timeout).ConfigureAwait(false);
+        var put = await client.PutAsync(Key, json, Timeout);
         if (put.Outcome != Outcome.Ok)
         {
             // The store refuses all writes, so the earlier failures said nothing about compare-and-set.

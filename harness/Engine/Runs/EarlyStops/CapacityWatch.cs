@@ -52,7 +52,7 @@ internal sealed class CapacityWatch(RunOptions options, LoadGenerator load, RunR
         while (true)
         {
             var pause = recording.Clock.DelayUntilAsync(recording.Clock.NowNanos + IntervalNanos, end.Token);
-            await Task.WhenAny(running, pause).ConfigureAwait(false);
+            await Task.WhenAny(running, pause);
             if (running.IsCompleted || end.IsCancellationRequested)
             {
                 return null;
@@ -61,7 +61,7 @@ internal sealed class CapacityWatch(RunOptions options, LoadGenerator load, RunR
             var now = Sample();
             if (Shortage(before, now) is { } shortage)
             {
-                await end.CancelAsync().ConfigureAwait(false);
+                await end.CancelAsync();
                 return shortage;
             }
 

@@ -31,7 +31,7 @@ internal sealed class FutilityWatch(
         while (true)
         {
             var pause = clock.DelayUntilAsync(clock.NowNanos + IntervalNanos, end.Token);
-            await Task.WhenAny(running, pause).ConfigureAwait(false);
+            await Task.WhenAny(running, pause);
             if (running.IsCompleted || end.IsCancellationRequested)
             {
                 return null;
@@ -39,7 +39,7 @@ internal sealed class FutilityWatch(
 
             if (clock.NowNanos - begun >= PatienceNanos && Look(clock.NowNanos - begun) is { } causes)
             {
-                await end.CancelAsync().ConfigureAwait(false);
+                await end.CancelAsync();
                 return causes;
             }
         }

@@ -89,7 +89,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
         var begun = clock.NowNanos;
         while (true)
         {
-            var status = await cluster.StatusAsync(node, cancel).ConfigureAwait(false);
+            var status = await cluster.StatusAsync(node, cancel);
             var isCaughtUp = status is { IsCaughtUp: true };
             if (isCaughtUp || _isLost || status?.Rebuild is { IsLost: true }
                 || clock.NowNanos - begun > TimeoutNanos)
@@ -97,7 +97,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
                 return isCaughtUp;
             }
 
-            await Task.Delay(Poll, clock.Time, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, clock.Time, cancel);
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
             // If a later fault takes the node down again, it counts as never having caught up from this fault.
             while (_lastTakenNanos.GetValueOrDefault(node) <= backNanos)
             {
-                var status = await cluster.StatusAsync(node, cancel).ConfigureAwait(false);
+                var status = await cluster.StatusAsync(node, cancel);
                 var rebuild = status?.Rebuild;
                 if (rebuild is { CameBackEmpty: true })
                 {
@@ -137,7 +137,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
                 }
 
                 var pause = PauseAfter(clock.Time.GetElapsedTime(begun));
-                await Task.Delay(pause, clock.Time, cancel).ConfigureAwait(false);
+                await Task.Delay(pause, clock.Time, cancel);
             }
         }
         catch (OperationCanceledException)

@@ -24,7 +24,7 @@ internal sealed class FootprintMeter(RunOptions options, ICluster cluster, NodeS
 
     public async Task AddLoadedAsync(CancellationToken cancel)
     {
-        await sampler.SampleAsync(cancel).ConfigureAwait(false);
+        await sampler.SampleAsync(cancel);
         var rows = sampler.Last;
         if (Found is not null && rows.All(row => row.RssBytes > 0))
         {
@@ -57,7 +57,7 @@ internal sealed class FootprintMeter(RunOptions options, ICluster cluster, NodeS
         {
             var due = options.Round != RoundKind.Soak ? load
                 : clock.DelayUntilAsync(clock.NowNanos + (options.DurationNanos / SoakSamples), CancellationToken.None);
-            await Task.WhenAny(load, due).ConfigureAwait(false);
+            await Task.WhenAny(load, due);
             if (DataBytes(cluster.DataPaths) is { } bytes)
             {
                 Found = Found with { DataSizes = [.. Found.DataSizes, new DataSize(clock.NowNanos, bytes)] };

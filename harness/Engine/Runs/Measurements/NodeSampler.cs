@@ -31,7 +31,7 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
 
     public async Task SampleAsync(CancellationToken cancel)
     {
-        await SampleAsync(TimeSpan.Zero, cancel).ConfigureAwait(false);
+        await SampleAsync(TimeSpan.Zero, cancel);
         Keep();
     }
 
@@ -44,7 +44,7 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
         var maxSamples = cluster.HasStorageMetrics ? 5 : 1;
         for (var i = 0; i < maxSamples; i++)
         {
-            await SampleAsync(cancel).ConfigureAwait(false);
+            await SampleAsync(cancel);
             if (Last.All(r => r.StorePayloadBytes is not null || !r.MayServe))
             {
                 break;
@@ -66,7 +66,7 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
             var wanted = interval();
             if (wanted <= SamplePace.Frequent || clock.NowNanos - LastBeganNanos >= wanted.TotalNanoseconds)
             {
-                await SampleAsync(SamplePace.Frequent, cancel).ConfigureAwait(false);
+                await SampleAsync(SamplePace.Frequent, cancel);
                 Keep();
             }
         },
@@ -79,8 +79,8 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
         return Task.WhenAll(Enumerable.Range(0, cluster.Count).Select(async node =>
         {
             var laterNanos = (long)over.TotalNanoseconds * node / cluster.Count;
-            await clock.DelayUntilAsync(clock.NowNanos + laterNanos, cancel).ConfigureAwait(false);
-            await SampleNodeAsync(node, cancel).ConfigureAwait(false);
+            await clock.DelayUntilAsync(clock.NowNanos + laterNanos, cancel);
+            await SampleNodeAsync(node, cancel);
         }));
     }
 
@@ -89,10 +89,10 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     /// </summary>
     private async Task SampleNodeAsync(int node, CancellationToken cancel)
     {
-        await _one[node].WaitAsync(cancel).ConfigureAwait(false);
+        await _one[node].WaitAsync(cancel);
         try
         {
-            var row = await cluster.SampleAsync(node, cancel).ConfigureAwait(false);
+            var row = await cluster.SampleAsync(node, cancel);
             _usage[node].Add(row, Measuring);
             _rows[node] = row;
         }

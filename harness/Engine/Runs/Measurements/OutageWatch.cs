@@ -67,7 +67,7 @@ internal sealed class OutageWatch(RunOptions options, RunRecording recording, IR
         if (isWatched && isMeasuring && measuredFrom is { } origin && knownUntil >= _searchedUntil + (SecondNanos / 2))
         {
             _searchedUntil = knownUntil;
-            await ShowEndedAsync(origin, knownUntil, cluster).ConfigureAwait(false);
+            await ShowEndedAsync(origin, knownUntil, cluster);
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class OutageWatch(RunOptions options, RunRecording recording, IR
             return;
         }
 
-        var pauses = await cluster.TakeProxyPausesAsync().ConfigureAwait(false);
+        var pauses = await cluster.TakeProxyPausesAsync();
         var now = recording.Clock.NowNanos;
         foreach (var pause in pauses)
         {
@@ -124,7 +124,7 @@ internal sealed class OutageWatch(RunOptions options, RunRecording recording, IR
         }
 
         // The proxy is asked only now, because it could not answer during a pause.
-        await AddProxyPausesAsync(cluster).ConfigureAwait(false);
+        await AddProxyPausesAsync(cluster);
         foreach (var outage in _feed.Ended(knownUntil))
         {
             var label = _feed.IsCorrection(outage) ? "outage, longer than first shown: " : "outage: ";

@@ -17,7 +17,7 @@ internal sealed class TrafficMeter(NodeSampler sampler, IKvClient client)
 
     public async Task BeginAsync(CancellationToken cancel)
     {
-        _nodeBytes = await NodeBytesAsync(cancel).ConfigureAwait(false);
+        _nodeBytes = await NodeBytesAsync(cancel);
         _clientBytes = ClientBytes();
     }
 
@@ -28,7 +28,7 @@ internal sealed class TrafficMeter(NodeSampler sampler, IKvClient client)
     public async Task EndAsync(string phase, string operation, LoadReport report, CancellationToken cancel)
     {
         var clientBytes = ClientBytes() - _clientBytes;
-        var nodeBytes = await NodeBytesAsync(cancel).ConfigureAwait(false) - _nodeBytes;
+        var nodeBytes = await NodeBytesAsync(cancel) - _nodeBytes;
         if (nodeBytes >= 0 && report.Attempted > 0)
         {
             Phases.Add(new TrafficMetrics(phase, operation, report.Attempted, clientBytes, nodeBytes.Value));
@@ -39,7 +39,7 @@ internal sealed class TrafficMeter(NodeSampler sampler, IKvClient client)
 
     private async Task<long?> NodeBytesAsync(CancellationToken cancel)
     {
-        var rows = await sampler.SampleAllAsync(cancel).ConfigureAwait(false);
+        var rows = await sampler.SampleAllAsync(cancel);
         return rows.All(r => r.NetworkTxBytes is not null) ? rows.Sum(r => r.NetworkTxBytes) : null;
     }
 }

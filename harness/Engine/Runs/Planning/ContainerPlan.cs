@@ -28,8 +28,7 @@ internal static class ContainerPlan
             system = new ExternalSystem(system.File with { Leader = MySqlPrimary }) { RoundTrip = system.RoundTrip };
         }
 
-        var found = await platform.FindAsync(run.Containers!, run.ForCluster() with { System = system }, cancel)
-            .ConfigureAwait(false);
+        var found = await platform.FindAsync(run.Containers!, run.ForCluster() with { System = system }, cancel);
         List<string> notes = [found.Describe()];
         if (run.Cluster.Attached?.Members is { } members && members > found.Nodes.Count)
         {
@@ -52,7 +51,7 @@ internal static class ContainerPlan
         UsageException.ThrowIf(needsRoles && found.Primary is null,
             $"no single node says that it is the primary; name a node, as in --fault kill:n0@10s ({found.Describe()})",
             Flags.Schedule);
-        await platform.CheckAsync(run.ForCluster(plan), cancel).ConfigureAwait(false);
+        await platform.CheckAsync(run.ForCluster(plan), cancel);
         var isInMemory = run.Cluster.Attached?.Durability == Durability.Memory.Word();
         UsageException.ThrowIf(isInMemory && !run.AllowOutage && plan.Faults.Any(fault => fault.Kind.EndsNode),
             "this store keeps writes only in memory, so ending a node can erase your own data; use pause, or accept that with --allow-outage");

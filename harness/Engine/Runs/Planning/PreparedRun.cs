@@ -36,15 +36,15 @@ internal sealed record PreparedRun(
     {
         if (options.Kind == ClusterKind.Attach)
         {
-            options = await Attachment.ResolveAsync(options, cancel).ConfigureAwait(false);
-            options = await ContainerPlan.ResolveAsync(options, cancel).ConfigureAwait(false);
+            options = await Attachment.ResolveAsync(options, cancel);
+            options = await ContainerPlan.ResolveAsync(options, cancel);
         }
         else if ((options.NodeImage ?? options.System.Image) is null && options.System.Missing is { } missing)
         {
             throw new Clusters.ClusterStartException(OfficialImages.Offer(options.System, missing));
         }
 
-        await BuildFormats.RequireAsync(options, cancel).ConfigureAwait(false);
+        await BuildFormats.RequireAsync(options, cancel);
         var fitted = DistanceFit.Of(options);
         options = fitted.Options;
         var (workload, warnings) = WorkloadChoice.Resolve(
@@ -67,13 +67,13 @@ internal sealed record PreparedRun(
         {
             UsageException.ThrowIf(plan.Faults.Any(fault => fault.Phase == FaultPhase.Load),
                 "--fault: a run on a data set has no load phase; choose another phase, or omit --data-set", Flags.Fault);
-            dataSet = await DataSetRun.FindAsync(options, cancel).ConfigureAwait(false);
+            dataSet = await DataSetRun.FindAsync(options, cancel);
             workload = DataSetRules.Fit(WithOperationCount(options), dataSet);
         }
         else if (options.DataSet is not null)
         {
             // The data set still gives the store its size, so it must exist.
-            await DataSetRun.FindAsync(options, cancel).ConfigureAwait(false);
+            await DataSetRun.FindAsync(options, cancel);
             if (options.System.CanDelete)
             {
                 options = options.With(options.Spec.Derive(Flags.CleanUp, true));
@@ -85,7 +85,7 @@ internal sealed record PreparedRun(
         if (options.Kind == ClusterKind.Attach)
         {
             var writes = RunSize.Planned(options, workload).Writes;
-            using var guard = await EvictionGuard.OpenAsync(options, writes, cancel).ConfigureAwait(false);
+            using var guard = await EvictionGuard.OpenAsync(options, writes, cancel);
             UsageException.ThrowIf(
                 workload.FillsMisses && !options.System.UsesBundledNode && !options.AllowsEvictions,
                 $"workload {workload.Name} is meant to make the store evict keys, which may be those of other applications; "

@@ -59,8 +59,7 @@ internal static class NodeBuild
     public static async Task<string> SourceAsync(ICluster cluster, CancellationToken cancel)
     {
         var statuses = await Task.WhenAll(
-            Enumerable.Range(0, cluster.Count).Select(node => StatusAsync(cluster, node, cancel)))
-            .ConfigureAwait(false);
+            Enumerable.Range(0, cluster.Count).Select(node => StatusAsync(cluster, node, cancel)));
         var sources = statuses.Select(status => status?.Source ?? "")
             .Where(source => source.Length > 0)
             .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
@@ -72,6 +71,6 @@ internal static class NodeBuild
     /// </summary>
     private static async Task<NodeStatus?> StatusAsync(
         ICluster cluster, int node, CancellationToken cancel, int probes = 5) =>
-        await cluster.StatusAsync(node, cancel).ConfigureAwait(false)
-        ?? (probes > 1 ? await StatusAsync(cluster, node, cancel, probes - 1).ConfigureAwait(false) : null);
+        await cluster.StatusAsync(node, cancel)
+        ?? (probes > 1 ? await StatusAsync(cluster, node, cancel, probes - 1) : null);
 }

@@ -37,14 +37,14 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
     public async Task<string> DeleteAsync()
     {
         var done = $"--clean-up deleted the run's {Keys}";
-        if (load.Client.AcceptsBatches && await TryBatchesAsync().ConfigureAwait(false))
+        if (load.Client.AcceptsBatches && await TryBatchesAsync())
         {
             return done;
         }
 
         // Confirm the deletes by reading: a server that lacks the delete route also responds with "not found".
-        return await ForAllKeysAsync(DeleteKeyAsync).ConfigureAwait(false)
-            ?? await ForAllKeysAsync(ConfirmAbsenceAsync).ConfigureAwait(false)
+        return await ForAllKeysAsync(DeleteKeyAsync)
+            ?? await ForAllKeysAsync(ConfirmAbsenceAsync)
             ?? done;
     }
 
@@ -56,7 +56,7 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
         {
             KvEntry[] records = [.. keys.Select(key => new KvEntry(Encoding.ASCII.GetBytes(names.Text(key)), default))];
             var batch = new BatchWrite(RequestKind.Delete, records, BatchPatience * _timeout);
-            var answer = await batch.SendAsync(load.Client).ConfigureAwait(false);
+            var answer = await batch.SendAsync(load.Client);
             if (answer.Outcome != Outcome.Ok)
             {
                 return false;
@@ -74,8 +74,7 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
         string? why = null;
         foreach (var batch in load.Own.WrittenKeys.Chunk(KeysAtOnce))
         {
-            var results = await Task.WhenAll(batch.Select(key => RepeatAsync(step, names.Text(key))))
-                .ConfigureAwait(false);
+            var results = await Task.WhenAll(batch.Select(key => RepeatAsync(step, names.Text(key))));
             var failures = results.OfType<string>().ToList();
             left -= batch.Length - failures.Count;
             why ??= failures.FirstOrDefault();
@@ -94,25 +93,25 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
     {
         for (var attempt = 1; ; attempt++)
         {
-            var failure = await step(Encoding.ASCII.GetBytes(key)).ConfigureAwait(false);
+            var failure = await step(Encoding.ASCII.GetBytes(key));
             if (failure is null || attempt == Attempts)
             {
                 return failure;
             }
 
-            await clock.DelayUntilAsync(clock.NowNanos + PauseNanos, CancellationToken.None).ConfigureAwait(false);
+            await clock.DelayUntilAsync(clock.NowNanos + PauseNanos, CancellationToken.None);
         }
     }
 
     private async Task<string?> DeleteKeyAsync(byte[] key)
     {
-        var result = await load.Client.DeleteAsync(key, _timeout).ConfigureAwait(false);
+        var result = await load.Client.DeleteAsync(key, _timeout);
         return result.Outcome is Outcome.Ok or Outcome.NotFound ? null : result.Reason ?? NoAnswer;
     }
 
     private async Task<string?> ConfirmAbsenceAsync(byte[] key)
     {
-        var result = await load.Client.GetAsync(key, _timeout).ConfigureAwait(false);
+        var result = await load.Client.GetAsync(key, _timeout);
         return result.Outcome switch
         {
             Outcome.NotFound => null,

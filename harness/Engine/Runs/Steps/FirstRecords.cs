@@ -31,9 +31,8 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
         var deadline = clock.NowNanos + Math.Max(PatienceNanos, options.Promises.MaxStalenessNanos ?? 0);
         while (true)
         {
-            var asking = records.Select(async record =>
-                new Read(record, await client.GetAsync(record.Key, timeout).ConfigureAwait(false)));
-            var reads = await Task.WhenAll(asking).WaitAsync(cancel).ConfigureAwait(false);
+            var asking = records.Select(async record => new Read(record, await client.GetAsync(record.Key, timeout)));
+            var reads = await Task.WhenAll(asking).WaitAsync(cancel);
             var garbled = Array.Find(reads, read => read.IsGarbled);
             if (Array.Exists(reads, read => read.IsRecord))
             {
@@ -57,7 +56,7 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
                     + $"check the client's read and write operations in {description}");
             }
 
-            await clock.DelayUntilAsync(clock.NowNanos + PauseNanos, cancel).ConfigureAwait(false);
+            await clock.DelayUntilAsync(clock.NowNanos + PauseNanos, cancel);
         }
     }
 

@@ -59,9 +59,9 @@ internal static class ReplicaCheck
         }
 
         var all = Enumerable.Range(0, cluster.Count).ToList();
-        var samples = await Task.WhenAll(all.Select(node => cluster.SampleAsync(node, cancel))).ConfigureAwait(false);
+        var samples = await Task.WhenAll(all.Select(node => cluster.SampleAsync(node, cancel)));
         var statuses = system.ChangesMembers
-            ? await Task.WhenAll(all.Select(node => cluster.StatusAsync(node, cancel))).ConfigureAwait(false) : [];
+            ? await Task.WhenAll(all.Select(node => cluster.StatusAsync(node, cancel))) : [];
         var leader = NodeStatus.Leader(statuses) is { } leading ? statuses[leading] : null;
 
         var gaps = all.ConvertAll(
@@ -87,7 +87,7 @@ internal static class ReplicaCheck
             }
 
             return await new ReplicaComparer(read, load.Own.Spec, clock).CompareAsync(
-                gaps, load.Own.WrittenKeys, settle, cancel).ConfigureAwait(false);
+                gaps, load.Own.WrittenKeys, settle, cancel);
         }
         finally
         {
@@ -105,7 +105,7 @@ internal static class ReplicaCheck
     /// </summary>
     private static ReplicaReader WithoutMisses(ReplicaReader read) => async (node, keys, isAgain, cancel) =>
     {
-        var answers = await read(node, keys, isAgain, cancel).ConfigureAwait(false);
+        var answers = await read(node, keys, isAgain, cancel);
         var holdings = Array.ConvertAll(
             answers.Holdings, held => held.Kind == HoldingKind.Absent ? new Holding(HoldingKind.Elsewhere) : held);
         return answers with { Holdings = holdings };

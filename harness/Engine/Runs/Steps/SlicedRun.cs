@@ -35,12 +35,12 @@ internal sealed class SlicedRun(RunOptions options, FaultPlan plan, SliceClock c
         var deadline = clock.NowNanos + CatchUpTimeoutNanos;
         while (IsNearFault(clock.NowNanos) && clock.NowNanos < deadline)
         {
-            await clock.DelayUntilAsync(clock.NowNanos + SliceTurns.MeanSliceNanos, cancel).ConfigureAwait(false);
+            await clock.DelayUntilAsync(clock.NowNanos + SliceTurns.MeanSliceNanos, cancel);
         }
 
         clock.Turns.Leave(clock);
-        await clock.Turns.Over.WaitAsync(cancel).ConfigureAwait(false);
-        var idleCpus = options.Round == RoundKind.Trial ? await IdleCpusAsync(cancel).ConfigureAwait(false) : null;
+        await clock.Turns.Over.WaitAsync(cancel);
+        var idleCpus = options.Round == RoundKind.Trial ? await IdleCpusAsync(cancel) : null;
         return new SliceMetrics(clock.TurnCount, loadNanos / clock.TurnCount, idleCpus);
     }
 
@@ -69,15 +69,15 @@ internal sealed class SlicedRun(RunOptions options, FaultPlan plan, SliceClock c
     private async Task<double?> IdleCpusAsync(CancellationToken cancel)
     {
         var fromNanos = clock.NowNanos;
-        var before = await NodeCpuSecondsAsync(cancel).ConfigureAwait(false);
-        await clock.DelayUntilAsync(fromNanos + IdleNanos, cancel).ConfigureAwait(false);
-        var after = await NodeCpuSecondsAsync(cancel).ConfigureAwait(false);
+        var before = await NodeCpuSecondsAsync(cancel);
+        await clock.DelayUntilAsync(fromNanos + IdleNanos, cancel);
+        var after = await NodeCpuSecondsAsync(cancel);
         return (after - before) / ((clock.NowNanos - fromNanos) / 1e9);
     }
 
     private async Task<double?> NodeCpuSecondsAsync(CancellationToken cancel)
     {
-        await watch.Sampler.SampleAsync(cancel).ConfigureAwait(false);
+        await watch.Sampler.SampleAsync(cancel);
         var rows = watch.Sampler.Last;
         return rows.Any(row => row.CpuSeconds is null) ? null : rows.Sum(row => row.CpuSeconds);
     }

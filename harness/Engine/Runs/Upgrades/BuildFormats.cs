@@ -38,8 +38,8 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
             return;
         }
 
-        var before = await AskAsync(options.NodeProgram, options.Strategy, cancel).ConfigureAwait(false);
-        var after = await AskAsync(next, options.Strategy, cancel).ConfigureAwait(false);
+        var before = await AskAsync(options.NodeProgram, options.Strategy, cancel);
+        var after = await AskAsync(next, options.Strategy, cancel);
         if (after.WhyNotAfter(before, isStored: options.Level != Durability.Memory) is { } why)
         {
             throw new UsageException($"--upgrade-to {next}: {why}");
@@ -100,7 +100,7 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
         var result = await TimeProvider.System.WithinAsync(
             WaitTimeout,
             token => ProgramRun.RunAsync([.. NodeProgram.Command(program), "--formats"], Path.GetTempPath(), null, token),
-            cancel).ConfigureAwait(false)
+            cancel)
             ?? throw new UsageException($"{name} did not respond to --formats in time; is it a Testbed node program?");
         return result.ExitCode == 0 && Read(result.Output, core) is { } said ? said
             : result.Errors.Contains(NotAsked, StringComparison.Ordinal) ? FirstRelease

@@ -59,21 +59,20 @@ internal sealed class RollingUpgrade(
     public async Task RunAsync(long originNanos, long untilNanos, CancellationToken cancel)
     {
         var plan = PlanOf(options);
-        await UntilAsync(originNanos + plan.Faults[0].AtNanos, () => false, cancel).ConfigureAwait(false);
-        _from = await BuildAsync(options.System, cancel).ConfigureAwait(false);
+        await UntilAsync(originNanos + plan.Faults[0].AtNanos, () => false, cancel);
+        _from = await BuildAsync(options.System, cancel);
         _beganNanos = nowNanos();
         tracker.Upgrade(_beganNanos.Value, isOver: false);
         foreach (var restart in plan.Faults)
         {
             if (nowNanos() >= untilNanos
-                || !await RestartAsync(restart, originNanos, cancel).ConfigureAwait(false))
+                || !await RestartAsync(restart, originNanos, cancel))
             {
                 return;
             }
 
             var served = nowNanos();
-            await UntilAsync(untilNanos, () => watch.CaughtUpNanos(restart.Id) is not null, cancel)
-                .ConfigureAwait(false);
+            await UntilAsync(untilNanos, () => watch.CaughtUpNanos(restart.Id) is not null, cancel);
             if (watch.CaughtUpNanos(restart.Id) is not { } held)
             {
                 return;
@@ -85,15 +84,15 @@ internal sealed class RollingUpgrade(
 
         _endedNanos = nowNanos();
         tracker.Upgrade(_endedNanos.Value, isOver: true);
-        _to = await BuildAsync(options.System.WithProgram(_program), cancel).ConfigureAwait(false);
+        _to = await BuildAsync(options.System.WithProgram(_program), cancel);
     }
 
     /// <summary>
     /// Identifies a build by its commit for built-in stores, and otherwise by its version or program path.
     /// </summary>
     private async Task<string> BuildAsync(SystemDescription system, CancellationToken cancel) =>
-        system.Program is { } program ? await system.VersionAsync(cancel).ConfigureAwait(false) ?? program
-            : await NodeBuild.SourceAsync(cluster, cancel).ConfigureAwait(false);
+        system.Program is { } program ? await system.VersionAsync(cancel) ?? program
+            : await NodeBuild.SourceAsync(cluster, cancel);
 
     /// <summary>Restarts one node with the new build. Returns false on failure, which aborts the upgrade.</summary>
     private async Task<bool> RestartAsync(PlannedFault restart, long originNanos, CancellationToken cancel)
@@ -110,7 +109,7 @@ internal sealed class RollingUpgrade(
         try
         {
             cluster.UseProgram(node, _program);
-            var ended = await cluster.StopAsync(node, CancellationToken.None).ConfigureAwait(false);
+            var ended = await cluster.StopAsync(node, CancellationToken.None);
             var gone = nowNanos();
             record = record with
             {
@@ -118,7 +117,7 @@ internal sealed class RollingUpgrade(
                 HealRequestedNanos = gone, Evidence = ended.ToString(),
             };
             tracker.Updated(record);
-            var started = await cluster.StartAsync(node, cancel).ConfigureAwait(false);
+            var started = await cluster.StartAsync(node, cancel);
             tracker.Updated(record with
             {
                 State = FaultState.Healed, HealedNanos = nowNanos(), HealEvidence = started + ", on the new build",
@@ -139,7 +138,7 @@ internal sealed class RollingUpgrade(
     {
         while (nowNanos() < nanos && !isEnough())
         {
-            await Task.Delay(Poll, time ?? TimeProvider.System, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, time ?? TimeProvider.System, cancel);
         }
     }
 }

@@ -38,13 +38,13 @@ internal static class CompareExecutor
                 summary => Held(summary, options.Run.Thresholds), rules, view.Painter));
         }
 
-        await series.PullImagesAsync(options.Cells.SelectMany(cell => cell)).ConfigureAwait(false);
+        await series.PullImagesAsync(options.Cells.SelectMany(cell => cell));
         await using var records = new SeriesRecords([.. options.Cells.SelectMany(cell => cell)], series);
         options = options.WithEachRun(records.Supply);
         if (options.Rounds is { } rounds)
         {
-            await records.LoadAsync().ConfigureAwait(false);
-            return await CompareInRoundsAsync(options, rounds, rules, series, records).ConfigureAwait(false);
+            await records.LoadAsync();
+            return await CompareInRoundsAsync(options, rounds, rules, series, records);
         }
 
         if (options.Run.Spec.Get(CompareFlags.Vary).Any(variation => variation.Option.Flag == Flags.Clients)
@@ -54,9 +54,9 @@ internal static class CompareExecutor
         }
 
         using var progress = CompareProgress.Open(options, series);
-        await records.LoadAsync().ConfigureAwait(false);
-        var runs = await MakeRunsAsync(options, plan, progress, series).ConfigureAwait(false);
-        await records.CleanUpAsync().ConfigureAwait(false);
+        await records.LoadAsync();
+        var runs = await MakeRunsAsync(options, plan, progress, series);
+        await records.CleanUpAsync();
         var worst = runs.Select(run => run.Run.Summary.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
         var goesOn = runs.RemoveAll(run => IsInterrupted(run.Run)) > 0 && progress.Count > 0
             && CompareProgress.CanGoOn(options);
@@ -84,7 +84,7 @@ internal static class CompareExecutor
         Warn(BudgetAdvice.BeforeStart(plan, options.BudgetNanos));
         var rounds = new RoundSeries(
             plan, (side, round) => options.RunOf(0, side, plan.Sides[side].Seed + (ulong)round), series);
-        var last = await rounds.MakeTrialAsync().ConfigureAwait(false);
+        var last = await rounds.MakeTrialAsync();
         var worst = last.Select(run => run.Summary.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
         List<SweepRun> runs = [];
         var soaks = new CompareSoaks(options.Plan!, rounds);
@@ -99,7 +99,7 @@ internal static class CompareExecutor
         for (var round = 0; last.All(run => Counts(run.Summary)) && Next() is { Next: { } kind } next; round++)
         {
             var begun = series.Elapsed.TotalSeconds;
-            last = await rounds.MakeAsync(kind, next.IsRequired).ConfigureAwait(false);
+            last = await rounds.MakeAsync(kind, next.IsRequired);
             worst = last.Select(run => run.Summary.ExitCode).Aggregate(worst, ExitCodes.Worse);
             if (last.Count == 0 || !last.All(run => Counts(run.Summary)))
             {
@@ -117,7 +117,7 @@ internal static class CompareExecutor
             }
         }
 
-        await records.CleanUpAsync().ConfigureAwait(false);
+        await records.CleanUpAsync();
         if (last.FirstOrDefault(run => run.Summary.ExitCode == ExitCodes.Invalid) is { } wrong)
         {
             // Report only the violation: performance is irrelevant if the store returns wrong results.
@@ -237,7 +237,7 @@ internal static class CompareExecutor
                 var seed = FirstSeed(options, cell, side, progress.Seed);
                 var run = options.RunOf(cell, side, Turns.SeedOfPair(seed, round));
                 var label = $"run {i + 1} of {count}: {plan.NameOf(cell, side)}: {run.ClusterName}, seed {run.Seed}";
-                var made = await series.MakeAsync(new SeriesStep(label, run)).ConfigureAwait(false);
+                var made = await series.MakeAsync(new SeriesStep(label, run));
                 attempts = made.Attempts;
                 data = made.Run.Run;
                 if (!IsInterrupted(data))

@@ -24,10 +24,10 @@ internal abstract class Builds : IAsyncDisposable
             return null;
         }
 
-        var tree = await TreeAsync(cancel).ConfigureAwait(false);
-        var one = await SourceAsync(tree, baseline, cancel).ConfigureAwait(false);
-        var other = await SourceAsync(tree, candidate, cancel).ConfigureAwait(false);
-        return await tree.HasSameNodesAsync(one.Commit, other.Commit, cancel).ConfigureAwait(false)
+        var tree = await TreeAsync(cancel);
+        var one = await SourceAsync(tree, baseline, cancel);
+        var other = await SourceAsync(tree, candidate, cancel);
+        return await tree.HasSameNodesAsync(one.Commit, other.Commit, cancel)
             ? (one.Name, other.Name) : null;
     }
 
@@ -42,14 +42,14 @@ internal abstract class Builds : IAsyncDisposable
         }
 
         // Resolve both git references before starting the first build, which may take minutes.
-        var tree = await TreeAsync(cancel).ConfigureAwait(false);
+        var tree = await TreeAsync(cancel);
         List<Source> sources = [];
         foreach (var side in sides.Where(IsToBeBuilt))
         {
-            sources.Add(await SourceAsync(tree, side, cancel).ConfigureAwait(false));
+            sources.Add(await SourceAsync(tree, side, cancel));
         }
 
-        var built = await BuildAsync(tree, sources, given.FirstOrDefault(), cancel).ConfigureAwait(false);
+        var built = await BuildAsync(tree, sources, given.FirstOrDefault(), cancel);
         return (IsToBeBuilt(baseline) ? built[0] : given[0], IsToBeBuilt(candidate) ? built[^1] : given[0]);
     }
 
@@ -68,8 +68,7 @@ internal abstract class Builds : IAsyncDisposable
 
     private static async Task<Source> SourceAsync(SourceTree tree, string? side, CancellationToken cancel)
     {
-        var commit = await (side is null ? tree.SnapshotAsync(cancel) : tree.CommitAsync(side[OfGit.Length..], cancel))
-            .ConfigureAwait(false);
+        var commit = await (side is null ? tree.SnapshotAsync(cancel) : tree.CommitAsync(side[OfGit.Length..], cancel));
         return new Source($"{side ?? "the work tree"} ({commit[..7]})", commit);
     }
 

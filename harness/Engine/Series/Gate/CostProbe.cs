@@ -30,7 +30,7 @@ internal static class CostProbe
             WaitTimeout,
             token => ProgramRun.RunAsync(
                 [.. NodeProgram.Command(build.Program), "--costs", .. more], Path.GetTempPath(), Steady, token),
-            cancel).ConfigureAwait(false);
+            cancel);
         if (result is null)
         {
             return Failure("did not finish within a minute when run with --costs");

@@ -30,9 +30,9 @@ internal static class GateExecutor
             }
             : new NodeBuilds(Environment.CurrentDirectory, Path.Combine(UserDirectories.Cache, "nodes"), view.Note);
         var findings = !options.AsksForRuns && await builds
-            .FindSameAsync(options.Baseline, options.Candidate, host.Cancel).ConfigureAwait(false) is { } same
+            .FindSameAsync(options.Baseline, options.Candidate, host.Cancel) is { } same
                 ? Same(options, same.Baseline, same.Candidate)
-                : await CompareAsync(options, builds, series).ConfigureAwait(false);
+                : await CompareAsync(options, builds, series);
         var text = GateReport.Write(findings, directory, view.Width, view.Painter);
         if (options.SummaryFile is { } summary)
         {
@@ -94,22 +94,21 @@ internal static class GateExecutor
 
     private static async Task<GateFindings> CompareAsync(GateOptions options, Builds builds, RunSeries series)
     {
-        var (baseline, candidate) = await builds.FindAsync(options.Baseline, options.Candidate, series.Cancel)
-            .ConfigureAwait(false);
+        var (baseline, candidate) = await builds.FindAsync(options.Baseline, options.Candidate, series.Cancel);
         var isBuiltIn = options.Run.System.UsesBundledNode;
         if (isBuiltIn && !options.Force)
         {
             NodeBuild.RequireSameKind(baseline.Program, candidate.Program);
         }
 
-        await series.PullImagesAsync([options.RunOf(baseline), options.RunOf(candidate)]).ConfigureAwait(false);
+        await series.PullImagesAsync([options.RunOf(baseline), options.RunOf(candidate)]);
         series.StartBudget(options.BudgetNanos);
         var findings = Begin(options, baseline, candidate);
-        findings = isBuiltIn ? await CountAsync(findings, options, series).ConfigureAwait(false)
+        findings = isBuiltIn ? await CountAsync(findings, options, series)
             : findings with { NotCounted = "only the built-in stores have them" };
         if (findings.Verdict == GateVerdict.Passed)
         {
-            findings = await new GateRuns(options, findings, series).MakeAsync().ConfigureAwait(false);
+            findings = await new GateRuns(options, findings, series).MakeAsync();
         }
 
         return findings with { Seconds = series.Elapsed.TotalSeconds, VoidRuns = series.Uncounted.Count };
@@ -121,9 +120,8 @@ internal static class GateExecutor
     private static async Task<GateFindings> CountAsync(GateFindings findings, GateOptions options, RunSeries series)
     {
         series.View.Note("measuring per-operation costs");
-        var baseline = await CostProbe.CountAsync(findings.Baseline, [], series.Cancel).ConfigureAwait(false);
-        var candidate = await CostProbe.CountAsync(findings.Candidate, options.TestCandidate, series.Cancel)
-            .ConfigureAwait(false);
+        var baseline = await CostProbe.CountAsync(findings.Baseline, [], series.Cancel);
+        var candidate = await CostProbe.CountAsync(findings.Candidate, options.TestCandidate, series.Cancel);
 
         // A baseline that fails does not stop the gate, since the candidate may be the fix for it.
         if (candidate.HasFailed)

@@ -50,8 +50,8 @@ internal static class GateFiles
         }
 
         UsageException.ThrowIf(store.File.Build is null, GateOptions.NoBuild(store));
-        var tree = await SourceTree.OfStoreAsync([store.File.Here], cancel).ConfigureAwait(false);
-        options["system"] = await SourceTree.PathOfAsync(store.SourceFile!, cancel).ConfigureAwait(false);
+        var tree = await SourceTree.OfStoreAsync([store.File.Here], cancel);
+        options["system"] = await SourceTree.PathOfAsync(store.SourceFile!, cancel);
         var files = new Dictionary<string, Action<Stream>>
         {
             [Options] = Text(Json(options)),

@@ -19,7 +19,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     {
         var plan = options.RoundsOf(RunOf(0, 0), RunOf(1, 0));
         var rounds = new RoundSeries(plan, RunOf, series) { MaxAttempts = LagLimit.Attempts, BeforeRetry = Discard };
-        if (await rounds.MakeTrialAsync().ConfigureAwait(false) is [_, ..] trial && Take(trial) is { } failed)
+        if (await rounds.MakeTrialAsync() is [_, ..] trial && Take(trial) is { } failed)
         {
             return failed;
         }
@@ -34,7 +34,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
             }
 
             _attemptBegan = series.Elapsed;
-            var runs = await rounds.MakeAsync(kind, decision.IsRequired).ConfigureAwait(false);
+            var runs = await rounds.MakeAsync(kind, decision.IsRequired);
             if (runs.Count == 0)
             {
                 continue;

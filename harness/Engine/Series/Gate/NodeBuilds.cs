@@ -38,14 +38,14 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
         SourceTree tree, IReadOnlyList<Source> sources, GateBuild? given, CancellationToken cancel)
     {
         // If the node source code is identical, the baseline and the candidate share one build.
-        var isSame = await tree.HasSameNodesAsync(sources[0].Commit, sources[^1].Commit, cancel).ConfigureAwait(false);
+        var isSame = await tree.HasSameNodesAsync(sources[0].Commit, sources[^1].Commit, cancel);
         var kind = given?.Kind ?? ProgramBuild.Aot;
         List<GateBuild> built = [];
         while (built.Count < sources.Count)
         {
             var build = await BuildAsync(
                 tree, sources[built.Count].Name, sources[isSame ? 0 : built.Count].Commit, kind,
-                mustWork: kind != ProgramBuild.Aot || given is not null, cancel).ConfigureAwait(false);
+                mustWork: kind != ProgramBuild.Aot || given is not null, cancel);
             (built, kind) = build is null ? ([], ProgramBuild.Jit) : ((List<GateBuild>)[.. built, build], kind);
         }
 
@@ -79,7 +79,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
             + (kind == ProgramBuild.Aot ? " with Native AOT, which takes a minute or two" : ""));
         Directory.CreateDirectory(cache);
         var source = Path.Combine(cache, $"source-{Guid.NewGuid():N}");
-        await tree.CheckOutAsync(commit, source, cancel).ConfigureAwait(false);
+        await tree.CheckOutAsync(commit, source, cancel);
         try
         {
             var output = Path.Combine(source, "artifacts", "gate");
@@ -97,7 +97,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
                         ["-r", OwnPlatform.Name, "-p:PublishReadyToRun=true", "--no-self-contained"],
                     _ => [],
                 },
-            ], source, null, cancel).ConfigureAwait(false);
+            ], source, null, cancel);
             if (result.ExitCode != 0)
             {
                 var why = CauseOf(result, source);
@@ -122,7 +122,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
         }
         finally
         {
-            await tree.RemoveAsync(source).ConfigureAwait(false);
+            await tree.RemoveAsync(source);
         }
     }
 }

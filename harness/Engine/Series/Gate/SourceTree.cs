@@ -25,7 +25,7 @@ internal sealed class SourceTree
     /// repository.
     /// </summary>
     public static async Task<SourceTree> AroundAsync(string directory, CancellationToken cancel) =>
-        await RootAsync(directory, cancel).ConfigureAwait(false) is { } root
+        await RootAsync(directory, cancel) is { } root
         && File.Exists(Path.Combine(root, "nodes", "Node", "Testbed.Node.csproj")) ? new SourceTree(root, OfNodes)
             : throw new UsageException(
                 $"{directory} is not in a Testbed repository, so nothing can be built; name two node programs "
@@ -39,7 +39,7 @@ internal sealed class SourceTree
     {
         foreach (var directory in directories)
         {
-            if (await RootAsync(directory, cancel).ConfigureAwait(false) is { } root)
+            if (await RootAsync(directory, cancel) is { } root)
             {
                 return new SourceTree(root, OfStore);
             }
@@ -51,15 +51,18 @@ internal sealed class SourceTree
     /// <summary>
     /// Returns a file's path relative to the repository root, even if it is reached through symlinks.
     /// </summary>
-    public static async Task<string> PathOfAsync(string file, CancellationToken cancel) => (await ProgramRun
-        .RunAsync(["git", "rev-parse", "--show-prefix"], Path.GetDirectoryName(file), null, cancel)
-        .ConfigureAwait(false)).Output.TrimEnd('\n') + Path.GetFileName(file);
+    public static async Task<string> PathOfAsync(string file, CancellationToken cancel)
+    {
+        var prefix = await ProgramRun.RunAsync(
+            ["git", "rev-parse", "--show-prefix"], Path.GetDirectoryName(file), null, cancel);
+        return prefix.Output.TrimEnd('\n') + Path.GetFileName(file);
+    }
 
     /// <summary>Resolves a revision to a commit. Throws <see cref="UsageException"/> if it does not exist.</summary>
     public async Task<string> CommitAsync(string name, CancellationToken cancel)
     {
         var found = await GitAsync(null, cancel, "rev-parse", "--verify", "--quiet", "--end-of-options",
-            name + "^{commit}").ConfigureAwait(false);
+            name + "^{commit}");
         return found.ExitCode == 0 ? found.Output.Trim()
             : throw new UsageException($"git:{name}: {Root} has no such commit; fetch it first");
     }
@@ -81,23 +84,21 @@ internal sealed class SourceTree
         };
         try
         {
-            await MustAsync(own, cancel, "read-tree", "HEAD").ConfigureAwait(false);
-            await MustAsync(own, cancel, ["add", "--all", "--", .. _sources]).ConfigureAwait(false);
-            foreach (var (path, _) in await SubmodulesAsync(own, cancel).ConfigureAwait(false))
+            await MustAsync(own, cancel, "read-tree", "HEAD");
+            await MustAsync(own, cancel, ["add", "--all", "--", .. _sources]);
+            foreach (var (path, _) in await SubmodulesAsync(own, cancel))
             {
                 if (Below(path) is { IsCheckedOut: true } submodule)
                 {
-                    var commit = await submodule.SnapshotAsync(cancel).ConfigureAwait(false);
-                    await MustAsync(own, cancel, "update-index", "--cacheinfo", SubmoduleMode, commit, path)
-                        .ConfigureAwait(false);
+                    var commit = await submodule.SnapshotAsync(cancel);
+                    await MustAsync(own, cancel, "update-index", "--cacheinfo", SubmoduleMode, commit, path);
                 }
             }
 
-            var tree = await MustAsync(own, cancel, "write-tree").ConfigureAwait(false);
-            return tree == await MustAsync(own, cancel, "rev-parse", HeadTree).ConfigureAwait(false)
-                ? await MustAsync(own, cancel, "rev-parse", "HEAD").ConfigureAwait(false)
-                : await MustAsync(own, cancel, "commit-tree", tree, "-p", "HEAD", "-m", "work tree")
-                    .ConfigureAwait(false);
+            var tree = await MustAsync(own, cancel, "write-tree");
+            return tree == await MustAsync(own, cancel, "rev-parse", HeadTree)
+                ? await MustAsync(own, cancel, "rev-parse", "HEAD")
+                : await MustAsync(own, cancel, "commit-tree", tree, "-p", "HEAD", "-m", "work tree");
         }
         finally
         {
@@ -110,15 +111,14 @@ internal sealed class SourceTree
     {
         var difference = await GitAsync(
             null, cancel, ["diff", "--quiet", "--no-ext-diff", "--ignore-submodules=none", one, other, "--", .. _sources])
-            .ConfigureAwait(false);
+            ;
         return difference.ExitCode == 0;
     }
 
     /// <summary>Returns true if a file or directory of the work tree differs between two commits.</summary>
     public async Task<bool> DiffersAsync(string file, string one, string other, CancellationToken cancel)
     {
-        var difference = await GitAsync(null, cancel, "diff", "--quiet", "--no-ext-diff", one, other, "--", file)
-            .ConfigureAwait(false);
+        var difference = await GitAsync(null, cancel, "diff", "--quiet", "--no-ext-diff", one, other, "--", file);
 
         // Git fails with another exit code if the file is outside the repository.
         return difference.ExitCode == 1;
@@ -126,8 +126,7 @@ internal sealed class SourceTree
 
     /// <summary>Checks out a commit into a separate work tree.</summary>
     public async Task CheckOutAsync(string commit, string directory, CancellationToken cancel) =>
-        await MustAsync(null, cancel, "worktree", "add", "--detach", "--force", directory, commit)
-            .ConfigureAwait(false);
+        await MustAsync(null, cancel, "worktree", "add", "--detach", "--force", directory, commit);
 
     /// <summary>
     /// Populates a checkout's submodules at their recorded commits, from the user's local copies or else from their
@@ -136,24 +135,23 @@ internal sealed class SourceTree
     public async Task FillSubmodulesAsync(string directory, Action<string> note, CancellationToken cancel)
     {
         var checkout = new SourceTree(directory, _sources);
-        foreach (var (path, commit) in await checkout.SubmodulesAsync(null, cancel).ConfigureAwait(false))
+        foreach (var (path, commit) in await checkout.SubmodulesAsync(null, cancel))
         {
             var source = Below(path);
             var copy = checkout.Below(path);
-            if (await source.HasCommitAsync(commit, cancel).ConfigureAwait(false))
+            if (await source.HasCommitAsync(commit, cancel))
             {
                 // A linked work tree would let a build's own "git submodule update" change the user's repository.
-                await copy.MustAsync(null, cancel, "init").ConfigureAwait(false);
-                await copy.MustAsync(null, cancel, "fetch", "--depth=1", source.Root, commit).ConfigureAwait(false);
-                await copy.MustAsync(null, cancel, "checkout", "--detach", commit).ConfigureAwait(false);
-                await source.FillSubmodulesAsync(copy.Root, note, cancel).ConfigureAwait(false);
+                await copy.MustAsync(null, cancel, "init");
+                await copy.MustAsync(null, cancel, "fetch", "--depth=1", source.Root, commit);
+                await copy.MustAsync(null, cancel, "checkout", "--detach", commit);
+                await source.FillSubmodulesAsync(copy.Root, note, cancel);
                 continue;
             }
 
             var noPrompt = new Dictionary<string, string> { ["GIT_TERMINAL_PROMPT"] = "0" };
             var fetched = await checkout
-                .GitAsync(noPrompt, cancel, "submodule", "update", "--init", "--recursive", "--", path)
-                .ConfigureAwait(false);
+                .GitAsync(noPrompt, cancel, "submodule", "update", "--init", "--recursive", "--", path);
             if (fetched.ExitCode != 0)
             {
                 UsageException.ThrowIf(source.IsCheckedOut,
@@ -164,20 +162,18 @@ internal sealed class SourceTree
     }
 
     public async Task RemoveAsync(string directory) =>
-        await GitAsync(null, CancellationToken.None, "worktree", "remove", "--force", directory)
-            .ConfigureAwait(false);
+        await GitAsync(null, CancellationToken.None, "worktree", "remove", "--force", directory);
 
     private SourceTree Below(string path) => new(Path.Combine(Root, path), OfStore);
 
     private async Task<bool> HasCommitAsync(string commit, CancellationToken cancel) =>
-        IsCheckedOut && (await GitAsync(null, cancel, "cat-file", "-e", commit).ConfigureAwait(false)).ExitCode == 0;
+        IsCheckedOut && (await GitAsync(null, cancel, "cat-file", "-e", commit)).ExitCode == 0;
 
     /// <summary>The submodules in the index, with their commits.</summary>
     private async Task<IEnumerable<(string Path, string Commit)>> SubmodulesAsync(
         Dictionary<string, string>? variables, CancellationToken cancel)
     {
-        var entries = await MustAsync(variables, cancel, ["ls-files", "--stage", "-z", "--", .. _sources])
-            .ConfigureAwait(false);
+        var entries = await MustAsync(variables, cancel, ["ls-files", "--stage", "-z", "--", .. _sources]);
 
         // Each entry is: mode, object and stage, then a tab and the path.
         return
@@ -188,8 +184,7 @@ internal sealed class SourceTree
 
     private static async Task<string?> RootAsync(string directory, CancellationToken cancel)
     {
-        var top = await ProgramRun.RunAsync(["git", "rev-parse", "--show-toplevel"], directory, null, cancel)
-            .ConfigureAwait(false);
+        var top = await ProgramRun.RunAsync(["git", "rev-parse", "--show-toplevel"], directory, null, cancel);
         UsageException.ThrowIf(top.Errors.Contains("dubious ownership", StringComparison.Ordinal),
             $"git does not trust {directory}, which belongs to another user; see: {top.LastLine}");
         return top.ExitCode == 0 ? top.Output.Trim() : null;
@@ -198,7 +193,7 @@ internal sealed class SourceTree
     private async Task<string> MustAsync(
         Dictionary<string, string>? variables, CancellationToken cancel, params string[] words)
     {
-        var result = await GitAsync(variables, cancel, words).ConfigureAwait(false);
+        var result = await GitAsync(variables, cancel, words);
         return result.ExitCode == 0 ? result.Output.Trim()
             : throw new UsageException($"git {words[0]} in {Root}: {result.LastLine}");
     }

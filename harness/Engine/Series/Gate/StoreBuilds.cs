@@ -55,10 +55,10 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
     {
         foreach (var (tree, path) in _checkouts)
         {
-            await tree.RemoveAsync(path).ConfigureAwait(false);
+            await tree.RemoveAsync(path);
         }
 
-        await base.DisposeAsync().ConfigureAwait(false);
+        await base.DisposeAsync();
     }
 
     protected override Task<SourceTree> TreeAsync(CancellationToken cancel) =>
@@ -72,7 +72,7 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
     {
         if (!Force && sources is [var baseline, var candidate])
         {
-            await RequireSameSharedFilesAsync(tree, baseline, candidate, cancel).ConfigureAwait(false);
+            await RequireSameSharedFilesAsync(tree, baseline, candidate, cancel);
         }
 
         List<GateBuild> built = [];
@@ -83,10 +83,10 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
             // Avoid the user's cache directory: the nodes may run as another user who cannot access it.
             var checkout = Path.Combine(Path.GetTempPath(), $"testbed-build-{Guid.NewGuid():N}");
             _checkouts.Add((tree, checkout));
-            await tree.CheckOutAsync(commit, checkout, cancel).ConfigureAwait(false);
-            await tree.FillSubmodulesAsync(checkout, note, cancel).ConfigureAwait(false);
+            await tree.CheckOutAsync(commit, checkout, cancel);
+            await tree.FillSubmodulesAsync(checkout, note, cancel);
             var log = Path.Combine(gate, $"build-{commit[..7]}.log");
-            if (await WhyNotBuiltAsync(checkout, log, cancel).ConfigureAwait(false) is { } why)
+            if (await WhyNotBuiltAsync(checkout, log, cancel) is { } why)
             {
                 throw new UsageException(TableLayout.Printable(system.Redact($"{name} cannot be built: {why}")));
             }
@@ -115,7 +115,7 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
             // The directory in which the store is built differs in every change that is worth a gate.
             var prefix = Path.TrimEndingDirectorySeparator(pattern) + Path.DirectorySeparatorChar;
             var differs = !program.StartsWith(prefix, StringComparison.Ordinal)
-                && await tree.DiffersAsync(pattern, one.Commit, other.Commit, cancel).ConfigureAwait(false);
+                && await tree.DiffersAsync(pattern, one.Commit, other.Commit, cancel);
             UsageException.ThrowIf(differs,
                 $"{path} differs between {one.Name} and {other.Name}, but both sides would use the work tree's copy; "
                 + "let build.program load it from its own checkout, or ignore the change with --force");
@@ -134,11 +134,9 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
             }
 
             var result = await ProgramRun
-                .RunAsync([program, .. words.Skip(1)], checkout, null, cancel, mayLeaveHelpers: true)
-                .ConfigureAwait(false);
+                .RunAsync([program, .. words.Skip(1)], checkout, null, cancel, mayLeaveHelpers: true);
             var command = string.Join(' ', words.Select(system.Redact).Select(ShellWord.Quote));
-            await File.AppendAllTextAsync(log, $"$ {command}\n{system.Redact(result.Output + result.Errors)}", cancel)
-                .ConfigureAwait(false);
+            await File.AppendAllTextAsync(log, $"$ {command}\n{system.Redact(result.Output + result.Errors)}", cancel);
             if (result.ExitCode != 0)
             {
                 var cause = (result.Errors + "\n" + result.Output).Split('\n')

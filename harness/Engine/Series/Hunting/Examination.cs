@@ -68,7 +68,7 @@ internal sealed class Examination
         if (_repeater.Prefix is { DurationNanos: not null } prefix && prefix.Faults.Count < _whole.Faults.Count)
         {
             var shrinker = ShrinkerUntil(until, Math.Min(TriesOfPrefix, tries));
-            if (await shrinker.TryUntilShownAsync(prefix.Faults).ConfigureAwait(false) is { Shown: > 0 } shorter)
+            if (await shrinker.TryUntilShownAsync(prefix.Faults) is { Shown: > 0 } shorter)
             {
                 _fewest = shorter;
                 return;
@@ -78,7 +78,7 @@ internal sealed class Examination
         var counter = ShrinkerUntil(until, tries);
         while (counter.HasTriesLeft(_whole) && !(IsConfirmed && _whole.Shown > 0))
         {
-            _whole = await counter.OnceMoreAsync(_whole).ConfigureAwait(false);
+            _whole = await counter.OnceMoreAsync(_whole);
             IsConfirmed |= _whole.Shown > 0 && Suspects.Confirms(Shown.Summary, _suspect);
         }
     }
@@ -94,18 +94,18 @@ internal sealed class Examination
         // If every repeat reproduced the failure, fewer tries are enough to rule out a plan.
         var triesPerPlan = start.Shown == start.Runs ? Math.Min(2, tries) : tries;
         var shrinker = ShrinkerUntil(_series.Elapsed + ((until - _series.Elapsed) * ShrinkingShare), triesPerPlan);
-        var fewer = await shrinker.FewerAsync(start, _repeater.Prefix?.Faults).ConfigureAwait(false);
+        var fewer = await shrinker.FewerAsync(start, _repeater.Prefix?.Faults);
         _isSmallest = !shrinker.WasStopped && !shrinker.HasUntestedPlans;
         var counter = ShrinkerUntil(until, tries);
         if (fewer.Faults.Count == _whole.Faults.Count)
         {
-            _whole = await counter.ConfirmAsync(_whole).ConfigureAwait(false);
+            _whole = await counter.ConfirmAsync(_whole);
             return;
         }
 
         // Count a smaller plan from zero, because the runs that selected it would bias its reproduction rate upwards.
         var counted = fewer == start ? start : new TriedPlan(fewer.Faults, 0, 0);
-        _fewest = await counter.ConfirmAsync(counted).ConfigureAwait(false);
+        _fewest = await counter.ConfirmAsync(counted);
     }
 
     public void Release() => _repeater.Release();

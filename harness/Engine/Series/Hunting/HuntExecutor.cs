@@ -62,7 +62,7 @@ internal sealed class HuntExecutor : IDisposable
         using var executor = new HuntExecutor(options, host, end.Token);
         try
         {
-            await executor.HuntAsync().ConfigureAwait(false);
+            await executor.HuntAsync();
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
@@ -80,13 +80,13 @@ internal sealed class HuntExecutor : IDisposable
         _series.StartBudget(_options.Run.Spec.Get(HuntOptions.Budget));
         if (!_options.Run.System.UsesBundledNode)
         {
-            await LearnLimitsAsync().ConfigureAwait(false);
+            await LearnLimitsAsync();
         }
 
         bool isUnusable;
         do
         {
-            await TryAsync(Next()).ConfigureAwait(false);
+            await TryAsync(Next());
 
             // Stop if even the first, fault-free run did not work. Such a store would waste the whole budget.
             isUnusable = _counted.Count == 0 && _findings.All.Count == 0;
@@ -95,7 +95,7 @@ internal sealed class HuntExecutor : IDisposable
 
         foreach (var unjudged in _begun)
         {
-            _series.Release(await unjudged.Run!.ConfigureAwait(false));
+            _series.Release(await unjudged.Run!);
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed class HuntExecutor : IDisposable
             IsForHunt = true, Faults = [.. _options.Scope.Clusters.SelectMany(cluster => cluster.Kinds)],
         };
         _host.View.StepBegins(Label);
-        await UnlessHungAsync(trial.RunAsync()).ConfigureAwait(false);
+        await UnlessHungAsync(trial.RunAsync());
         problems.RemoveAll(found => found.Severity < Severity.Warn);
         var steps = string.Join(", ", problems.Select(found => found.StepName));
         _host.View.StepEnds(Label, problems.Count == 0 ? "all passed" : "failed checks: " + steps);
@@ -131,13 +131,13 @@ internal sealed class HuntExecutor : IDisposable
     /// </summary>
     private async Task<T> UnlessHungAsync<T>(Task<T> work)
     {
-        if (!await _host.Time.EndsWithinAsync(Timeout.InfiniteTimeSpan, work, _series.Cancel).ConfigureAwait(false))
+        if (!await _host.Time.EndsWithinAsync(Timeout.InfiniteTimeSpan, work, _series.Cancel))
         {
             _series.View.Note("a run did not stop when cancelled, so it is ignored");
             throw new OperationCanceledException(_series.Cancel);
         }
 
-        return await work.ConfigureAwait(false);
+        return await work;
     }
 
     /// <summary>
@@ -168,7 +168,7 @@ internal sealed class HuntExecutor : IDisposable
             {
                 var run = ahead ?? host.MakeRun(runs[0], view, host.Cancel);
                 ahead = null;
-                return [await run.ConfigureAwait(false)];
+                return [await run];
             },
             IsConclusive = run => HasPassed(run) || Suspects.In(run).Any(),
 
@@ -179,7 +179,7 @@ internal sealed class HuntExecutor : IDisposable
         };
         var uncountedBefore = _series.Uncounted.Count;
         _isAwaitingRun = true;
-        var made = (await _series.MakeAsync(step).ConfigureAwait(false)).Run;
+        var made = (await _series.MakeAsync(step)).Run;
         _isAwaitingRun = false;
         _wasRunInterrupted |= made.Summary.Causes.Any(cause => cause.Kind == CauseKind.Interrupted);
         _uncounted.AddRange(
@@ -188,7 +188,7 @@ internal sealed class HuntExecutor : IDisposable
         if (Suspects.In(made.Summary).Any())
         {
             _counted.Add(RowOf(trial, made));
-            if (!await _findings.AddAsync(made, Task.WhenAll(_begun.Select(each => each.Run!))).ConfigureAwait(false))
+            if (!await _findings.AddAsync(made, Task.WhenAll(_begun.Select(each => each.Run!))))
             {
                 _counted.RemoveAt(_counted.Count - 1);
             }
@@ -263,7 +263,7 @@ internal sealed class HuntExecutor : IDisposable
         await using var watch = new HuntView(view);
         var directory = Path.Combine(_series.DirectoryPath, "runs");
         var placed = run.With(run.Spec.WithNotes([])).KeptIn(directory).WithoutReport();
-        var result = await UnlessHungAsync(_host.MakeRun(placed, watch, cancel)).ConfigureAwait(false);
+        var result = await UnlessHungAsync(_host.MakeRun(placed, watch, cancel));
         watch.Stop();
         if (Suspects.In(result.Summary).Any())
         {

@@ -69,8 +69,8 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
         {
             if (entry.State == FindingState.New || !AreEnough)
             {
-                await otherRuns.ConfigureAwait(false);
-                await ExamineAsync(entry).ConfigureAwait(false);
+                await otherRuns;
+                await ExamineAsync(entry);
             }
         }
 
@@ -119,11 +119,11 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
             until = series.Elapsed + HuntOptions.TimeOf(spec, HuntOptions.ShrinkTime);
         }
 
-        await examination.RepeatAsync(tries, until).ConfigureAwait(false);
+        await examination.RepeatAsync(tries, until);
         Write(entry);
         if (examination.IsConfirmed)
         {
-            await examination.ShrinkAsync(tries, until).ConfigureAwait(false);
+            await examination.ShrinkAsync(tries, until);
 
             // Update the name, because shrinking may have removed the fault that destroyed data.
             var name = FindingName.Of(examination.Cause, examination.Shown.Summary);

@@ -65,7 +65,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         // An unsliced comparison skips the trial: its runs warm up the harness, and its clusters may be slow to start.
         if (_plan.WhyWhole is null || _plan.IsGate)
         {
-            runs = await MakeAsync("a trial round, which does not count", RoundKind.Trial, isRequired: true).ConfigureAwait(false);
+            runs = await MakeAsync("a trial round, which does not count", RoundKind.Trial, isRequired: true);
             _trial = [.. runs.Select(run => run.Summary)];
         }
 
@@ -131,7 +131,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         var begun = series.Elapsed;
         var first = RunOf(0, kind);
         var label = Invariant($"round {_count + 1}{Words(kind)}, seed {first.Seed}");
-        var runs = await MakeAsync(label, kind, isRequired).ConfigureAwait(false);
+        var runs = await MakeAsync(label, kind, isRequired);
         if (runs.Count == 0)
         {
             return runs;
@@ -244,7 +244,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
             IsOptional = !isRequired,
             BeforeRetry = runs => BeforeRetry?.Invoke(BySide(runs)),
         };
-        var made = await series.MakeAsync(step).ConfigureAwait(false);
+        var made = await series.MakeAsync(step);
         return made.Runs.Count == 0 ? [] : BySide(made.Runs);
 
         FinishedRun[] BySide(IReadOnlyList<FinishedRun> runs) =>

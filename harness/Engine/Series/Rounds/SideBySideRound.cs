@@ -19,10 +19,10 @@ internal static class SideBySideRound
             var place = new SideBySide(allReady.Task, Task.WhenAll(running));
             var own = new SideView(view, screen, showsProgress: running.Count == 0);
             running.Add(host.MakeRun(run.With(run.Context with { SideBySide = place }), own, host.Cancel));
-            await Task.WhenAny(place.Ready, running[^1]).ConfigureAwait(false);
+            await Task.WhenAny(place.Ready, running[^1]);
         }
 
         allReady.SetResult();
-        return await Task.WhenAll(running).ConfigureAwait(false);
+        return await Task.WhenAll(running);
     }
 }

@@ -21,17 +21,17 @@ internal static class SlicedRound
 
             // Start the clusters one at a time. Concurrent startup makes nodes look slow, which affects elections and
             // data placement.
-            await Task.WhenAny(clock.Ready, running[^1]).ConfigureAwait(false);
+            await Task.WhenAny(clock.Ready, running[^1]);
         }
 
-        return await Task.WhenAll(running).ConfigureAwait(false);
+        return await Task.WhenAll(running);
 
         async Task<FinishedRun> MakeOneAsync(RunOptions run, SliceClock clock, IRunView own)
         {
             try
             {
                 var sliced = run.With(run.Context with { Slices = clock });
-                return await host.MakeRun(sliced, own, host.Cancel).ConfigureAwait(false);
+                return await host.MakeRun(sliced, own, host.Cancel);
             }
             finally
             {

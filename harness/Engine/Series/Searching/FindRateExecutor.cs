@@ -26,7 +26,7 @@ internal static class FindRateExecutor
         var search = new RateSearch(options.RatePerSecond
             ?? throw new ArgumentException("a starting rate is required", nameof(options)));
         await using var records = new SeriesRecords([options], series);
-        await records.LoadAsync().ConfigureAwait(false);
+        await records.LoadAsync();
         var runs = new List<RateRun>();
         Manifest? manifest = null;
         int? exitCode = null;
@@ -47,7 +47,7 @@ internal static class FindRateExecutor
             FinishedRun made;
             try
             {
-                made = (await series.MakeAsync(step).ConfigureAwait(false)).Run;
+                made = (await series.MakeAsync(step)).Run;
             }
             catch (Exception e) when (runs.Count > 0 && e is AttachException or OperationCanceledException)
             {
@@ -69,7 +69,7 @@ internal static class FindRateExecutor
             search.Add(result == RateResult.Met);
         }
 
-        await records.CleanUpAsync().ConfigureAwait(false);
+        await records.CleanUpAsync();
         exitCode ??= search.Met is null ? ExitCodes.Missed : ExitCodes.Ok;
         if (manifest is null)
         {

@@ -45,14 +45,14 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
     public async Task<TriedPlan> ShrinkAsync(
         IReadOnlyList<PlannedFault> whole, Func<IReadOnlyList<PlannedFault>?>? suspected = null)
     {
-        var first = await TryUntilShownAsync(whole).ConfigureAwait(false);
+        var first = await TryUntilShownAsync(whole);
         if (first.Shown == 0)
         {
             return first;
         }
 
-        var smallest = await FewerAsync(first, suspected?.Invoke()).ConfigureAwait(false);
-        return await ConfirmAsync(smallest).ConfigureAwait(false);
+        var smallest = await FewerAsync(first, suspected?.Invoke());
+        return await ConfirmAsync(smallest);
     }
 
     /// <summary>Minimizes a plan that is known to reproduce the symptom.</summary>
@@ -61,7 +61,7 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
     public async Task<TriedPlan> FewerAsync(TriedPlan best, IReadOnlyList<PlannedFault>? suspected = null)
     {
         if (suspected is { Count: > 0 } && suspected.Count < best.Faults.Count
-            && await TryUntilShownAsync(suspected).ConfigureAwait(false) is { Shown: > 0 } part)
+            && await TryUntilShownAsync(suspected) is { Shown: > 0 } part)
         {
             best = part;
         }
@@ -72,8 +72,7 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
         {
             for (var end = best.Faults.Count; end > 0 && !WasStopped; end -= size)
             {
-                var fewer = await TryUntilShownAsync([.. best.Faults.Take(end - size), .. best.Faults.Skip(end)])
-                    .ConfigureAwait(false);
+                var fewer = await TryUntilShownAsync([.. best.Faults.Take(end - size), .. best.Faults.Skip(end)]);
                 HasUntestedPlans |= fewer.IsAbandoned;
                 if (fewer.Shown > 0)
                 {
@@ -90,7 +89,7 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
     {
         while (HasTriesLeft(plan))
         {
-            plan = await OnceMoreAsync(plan).ConfigureAwait(false);
+            plan = await OnceMoreAsync(plan);
         }
 
         return plan;
@@ -101,7 +100,7 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
         var plan = new TriedPlan(faults, 0, 0);
         while (plan.Shown == 0 && HasTriesLeft(plan))
         {
-            plan = await OnceMoreAsync(plan).ConfigureAwait(false);
+            plan = await OnceMoreAsync(plan);
         }
 
         return plan;
@@ -111,7 +110,7 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
 
     public async Task<TriedPlan> OnceMoreAsync(TriedPlan plan)
     {
-        var outcome = await tryOnce(plan.Faults).ConfigureAwait(false);
+        var outcome = await tryOnce(plan.Faults);
         WasStopped = outcome == TryOutcome.Stopped;
         return outcome switch
         {

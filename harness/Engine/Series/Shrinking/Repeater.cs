@@ -53,7 +53,7 @@ internal sealed class Repeater(
             IsConclusive = summary => shows(summary) || SeriesStep.IsJudged(summary)
                 || (!isWhole && HasWaitedInVain(summary, options.CompilePlan())),
         };
-        var result = await series.MakeAsync(step).ConfigureAwait(false);
+        var result = await series.MakeAsync(step);
 
         // An interrupted run counts if it reproduced the symptom, but is not evidence that the symptom is absent.
         if (series.Cancel.IsCancellationRequested && !shows(result.Run.Summary))
@@ -65,7 +65,7 @@ internal sealed class Repeater(
         if (!shows(result.Run.Summary) && isWhole && !isOriginal && !_hasCutRunShown)
         {
             _mayCutWhole = false;
-            return await TryAsync(faults).ConfigureAwait(false);
+            return await TryAsync(faults);
         }
 
         if (!shows(result.Run.Summary))

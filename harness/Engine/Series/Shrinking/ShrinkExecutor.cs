@@ -26,7 +26,7 @@ internal static class ShrinkExecutor
 
         var repeater = new Repeater(series, run, options.Symptom.Cause, options.Symptom.IsIn);
         var shrinker = new PlanShrinker(options.Tries, repeater.TryWithinBudgetAsync);
-        var best = await shrinker.ShrinkAsync(repeater.Whole, () => repeater.Prefix?.Faults).ConfigureAwait(false);
+        var best = await shrinker.ShrinkAsync(repeater.Whole, () => repeater.Prefix?.Faults);
         host.Cancel.ThrowIfCancellationRequested();
         if (repeater.Shown is not { } shown)
         {

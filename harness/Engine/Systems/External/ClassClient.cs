@@ -52,7 +52,7 @@ internal sealed class ClassClient : ExternalClient
     {
         if (store is IAsyncDisposable disposable)
         {
-            await disposable.DisposeAsync().ConfigureAwait(false);
+            await disposable.DisposeAsync();
         }
         else
         {
@@ -75,7 +75,7 @@ internal sealed class ClassClient : ExternalClient
         {
             // Call on the thread pool, so that a blocking client cannot delay the load schedule.
             answer = await Task.Run(() => CallAsync(kind, key, value, expected, isLocal, cancel), cancel)
-                .WaitAsync(timeout, _stop.Token).ConfigureAwait(false);
+                .WaitAsync(timeout, _stop.Token);
         }
         catch (OperationFailedException failed)
         {
@@ -105,18 +105,17 @@ internal sealed class ClassClient : ExternalClient
                 var reading = isLocal && store is ILocalReader local
                     ? local.ReadLocalAsync(key, cancel)
                     : store.ReadAsync(key, cancel);
-                return await reading.ConfigureAwait(false) is { } read
+                return await reading is { } read
                     ? new ClientAnswer(Outcome.Ok) { Value = read.ToArray() }
                     : new ClientAnswer(Outcome.NotFound);
             case RequestKind.Put:
-                await store.WriteAsync(key, value, cancel).ConfigureAwait(false);
+                await store.WriteAsync(key, value, cancel);
                 return new ClientAnswer(Outcome.Ok);
             case RequestKind.Delete:
-                await store.DeleteAsync(key, cancel).ConfigureAwait(false);
+                await store.DeleteAsync(key, cancel);
                 return new ClientAnswer(Outcome.Ok);
             case RequestKind.CompareAndSet:
-                var isSet = await store.CompareAndSetAsync(key, expected, value, cancel)
-                    .ConfigureAwait(false);
+                var isSet = await store.CompareAndSetAsync(key, expected, value, cancel);
                 return new ClientAnswer(isSet ? Outcome.Ok : Outcome.PreconditionFailed);
             default:
                 return new ClientAnswer(Outcome.Failed, "a client class does not support scans");

@@ -54,7 +54,7 @@ internal sealed class ClassProgram(IStoreClient store, Stream output)
         Reply reply;
         try
         {
-            reply = await CallAsync(request).ConfigureAwait(false);
+            reply = await CallAsync(request);
         }
         catch (OperationFailedException failed)
         {
@@ -81,15 +81,15 @@ internal sealed class ClassProgram(IStoreClient store, Stream output)
             case "init":
                 return new Reply("init_ok");
             case "read":
-                return new Reply("read_ok", await store.ReadAsync(key, never).ConfigureAwait(false));
+                return new Reply("read_ok", await store.ReadAsync(key, never));
             case "write":
-                await store.WriteAsync(key, Bytes("value")!, never).ConfigureAwait(false);
+                await store.WriteAsync(key, Bytes("value")!, never);
                 return new Reply("write_ok");
             case "delete":
-                await store.DeleteAsync(key, never).ConfigureAwait(false);
+                await store.DeleteAsync(key, never);
                 return new Reply("delete_ok");
             case "cas":
-                return await store.CompareAndSetAsync(key, Bytes("from"), Bytes("to")!, never).ConfigureAwait(false)
+                return await store.CompareAndSetAsync(key, Bytes("from"), Bytes("to")!, never)
                     ? new Reply("cas_ok") : Reply.Error(ExecErrors.PreconditionFailed, "the key holds a different value");
             default:
                 return Reply.Error(ExecErrors.NotSupported, "a store class does not support this request");

@@ -34,8 +34,7 @@ internal sealed class ClientsLeaderProbe : ILeaderProbe
     public async Task<bool> LeadsAsync(int node)
     {
         var status = await TimeProvider.System
-            .WithinAsync(Timeout, token => _probe.StatusAsync(_places[node].Address, token), CancellationToken.None)
-            .ConfigureAwait(false);
+            .WithinAsync(Timeout, token => _probe.StatusAsync(_places[node].Address, token), CancellationToken.None);
         return status?.GetValueOrDefault("role") == "leader";
     }
 

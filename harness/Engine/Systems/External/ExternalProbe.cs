@@ -49,7 +49,7 @@ internal sealed class ExternalProbe(
             // The driver negotiates TLS and reports a mismatch itself. That takes a while, so its last error is kept
             // during the next attempt.
             _failures[address] = FailureAt(address) ?? ProbeFailure.Late;
-            var response = await ready.AskAsync(_transport, nodes[address], cancel).ConfigureAwait(false);
+            var response = await ready.AskAsync(_transport, nodes[address], cancel);
             var isDenied = _transport.WasDenied(address);
             _failures[address] = response.Failure is { } failure ? failure with { IsDenied = isDenied } : null;
             _hasAnswered |= response.Text is not null;
@@ -60,11 +60,11 @@ internal sealed class ExternalProbe(
 
         // Treat a TLS mismatch as ready, since waiting cannot fix it. The client hits the same mismatch and reports it.
         async Task<bool> MismatchesAsync(bool usesTls) => !_hasAnswered && security?.UsesTls == usesTls
-            && await security.TlsMismatchAsync(address, cancel).ConfigureAwait(false) is not null;
+            && await security.TlsMismatchAsync(address, cancel) is not null;
 
         // Check for a plaintext server before probing, because a TLS probe would hang on it. A plaintext probe of a TLS
         // server fails immediately, so that case is checked afterwards.
-        if (await MismatchesAsync(usesTls: true).ConfigureAwait(false))
+        if (await MismatchesAsync(usesTls: true))
         {
             return true;
         }
@@ -72,28 +72,28 @@ internal sealed class ExternalProbe(
         _failures[address] = ProbeFailure.Late;
         if (ready.OnlyConnects && nodes[address].Place?.Forwarding is { } forwarding)
         {
-            var isOpen = await StaysOpenAsync(address, forwarding.DialTime, cancel).ConfigureAwait(false);
+            var isOpen = await StaysOpenAsync(address, forwarding.DialTime, cancel);
             _failures[address] = isOpen ? null : new("nothing listens behind its forwarded port");
             return isOpen;
         }
 
-        var result = await ready.AskAsync(_transport, nodes[address], cancel).ConfigureAwait(false);
+        var result = await ready.AskAsync(_transport, nodes[address], cancel);
         _failures[address] = result.Failure;
         _hasAnswered |= !string.IsNullOrEmpty(result.Text);
-        return result.IsYes || (!result.IsPortClosed && await MismatchesAsync(usesTls: false).ConfigureAwait(false));
+        return result.IsYes || (!result.IsPortClosed && await MismatchesAsync(usesTls: false));
     }
 
     public async Task<IReadOnlyDictionary<string, string>?> StatusAsync(
         string address, CancellationToken cancel)
     {
-        var result = await (leader ?? Liveness).AskAsync(_transport, nodes[address], cancel).ConfigureAwait(false);
+        var result = await (leader ?? Liveness).AskAsync(_transport, nodes[address], cancel);
         _leaderFailures[address] = result.Failure;
         if (result.Text is null && leader?.Fallback is { } fallback)
         {
-            result = await fallback.AskAsync(_transport, nodes[address], cancel).ConfigureAwait(false);
+            result = await fallback.AskAsync(_transport, nodes[address], cancel);
         }
 
-        if (!await HasAnsweredAsync(result, address, cancel).ConfigureAwait(false))
+        if (!await HasAnsweredAsync(result, address, cancel))
         {
             return null;
         }
@@ -133,14 +133,14 @@ internal sealed class ExternalProbe(
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         try
         {
-            await socket.ConnectAsync(server.IdnHost, server.Port, cancel).ConfigureAwait(false);
+            await socket.ConnectAsync(server.IdnHost, server.Port, cancel);
             if (_reached.GetValueOrDefault(address))
             {
                 return true;
             }
 
             limit.CancelAfter(dialTime);
-            return _reached[address] = await socket.ReceiveAsync(new byte[1], limit.Token).ConfigureAwait(false) > 0;
+            return _reached[address] = await socket.ReceiveAsync(new byte[1], limit.Token) > 0;
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
@@ -164,7 +164,7 @@ internal sealed class ExternalProbe(
             return result.Text is not null;
         }
 
-        var connection = await Connects.AskAsync(_transport, nodes[address], cancel).ConfigureAwait(false);
+        var connection = await Connects.AskAsync(_transport, nodes[address], cancel);
         return connection.IsYes;
     }
 }

@@ -191,8 +191,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     public override async Task<string?> VersionAsync(CancellationToken cancel)
     {
         var text = Start.Version.Count == 0 ? null : await TimeProvider.System.WithinAsync(
-            ProbeTimeout, token => Probe.RunAsync([Program, .. Values([]).Expand(Start.Version)], token), cancel)
-            .ConfigureAwait(false);
+            ProbeTimeout, token => Probe.RunAsync([Program, .. Values([]).Expand(Start.Version)], token), cancel);
         return text?.Trim().Split('\n')[0].TrimEnd();
     }
 
@@ -213,7 +212,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         using var transport = new ProbeTransport(Security());
         var timeout = ProbeTimeout + ConnectionPolicy.LoginTravel(RoundTrip);
         var answer = await TimeProvider.System
-            .WithinAsync(timeout, token => probe.AskAsync(transport, node, token), cancel).ConfigureAwait(false);
+            .WithinAsync(timeout, token => probe.AskAsync(transport, node, token), cancel);
         if ((answer?.Match ?? node.Expand(probe.Matches).Match(printed ?? "")) is not { Success: true } match)
         {
             return null;
@@ -269,8 +268,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
         using var transport = new ProbeTransport(null);
         var answer = await TimeProvider.System.WithinAsync(
-            StartTimeout, token => probe.AskAsync(transport, Values(places, node), token), cancel)
-            .ConfigureAwait(false);
+            StartTimeout, token => probe.AskAsync(transport, Values(places, node), token), cancel);
         if (answer?.Match?.Groups[Placeholders.Found].Value is not { } found)
         {
             return (0, answer?.Failure ?? ProbeFailure.Late);
@@ -288,8 +286,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         {
             foreach (var node in step.NodesOf(Start, places.Count))
             {
-                if (await AskUntilAsync(step, transport, Values(step.ViewOf(places), node), cancel)
-                    .ConfigureAwait(false) is { } last)
+                if (await AskUntilAsync(step, transport, Values(step.ViewOf(places), node), cancel) is { } last)
                 {
                     return $"setup step {number + 1} did not succeed on n{node}"
                         + (last.IsFinal ? "" : $" within {Start.Timeout} s") + $": {last.Why}";
@@ -301,7 +298,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         // is no leader.
         var asked = beforeReady || file.Leader is not { } leader || !Values(places).Covers(leader.Texts) ? null
             : await TimeProvider.System.WithinAsync(
-                ProbeTimeout, token => leader.AskAsync(transport, Values(places), token), cancel).ConfigureAwait(false);
+                ProbeTimeout, token => leader.AskAsync(transport, Values(places), token), cancel);
         return asked?.Failure is { IsFinal: true } wrong ? "invalid leader probe: " + wrong.Why : null;
     }
 
@@ -424,15 +421,14 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         {
             // Interrupting a command or a query may leave the cluster half configured.
             var timeout = probe.Command.Count > 0 || probe.Query is not null ? StartTimeout : ProbeTimeout;
-            var answer = await time.WithinAsync(timeout, token => probe.AskAsync(transport, node, token), cancel)
-                .ConfigureAwait(false);
+            var answer = await time.WithinAsync(timeout, token => probe.AskAsync(transport, node, token), cancel);
             if (answer is { IsYes: true })
             {
                 return null;
             }
 
             last = answer?.Failure ?? last;
-            await Task.Delay(Pause, cancel).ConfigureAwait(false);
+            await Task.Delay(Pause, cancel);
         }
 
         return last;

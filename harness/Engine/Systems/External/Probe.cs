@@ -74,7 +74,7 @@ internal record Probe : JsonSection
     {
         try
         {
-            var (text, failure) = await SendAsync(transport, node, cancel).ConfigureAwait(false);
+            var (text, failure) = await SendAsync(transport, node, cancel);
             if (failure is not null)
             {
                 var why = string.IsNullOrWhiteSpace(text) ? failure : $"{failure}: {Quote(text)}";
@@ -127,7 +127,7 @@ internal record Probe : JsonSection
     {
         try
         {
-            var result = await ProgramRun.RunAsync(command, null, null, cancel).ConfigureAwait(false);
+            var result = await ProgramRun.RunAsync(command, null, null, cancel);
             return result.ExitCode == 0 ? result.Output + result.Errors : null;
         }
         catch (UsageException)
@@ -141,7 +141,7 @@ internal record Probe : JsonSection
         var command = node.Command(Command);
         var running = node.Place?.RunInContainer?.Invoke(command).WaitAsync(cancel)
             ?? ProgramRun.RunAsync(command, null, null, cancel, node.UnsetVariables, node.Place?.StartCommand);
-        var result = await running.ConfigureAwait(false);
+        var result = await running;
         UsageException.ThrowIf(result.IsEndless, ProgramRun.Endless);
         return (result.Output + result.Errors,
             result.ExitCode == 0 ? null : $"{Path.GetFileName(Command[0])} failed with exit code {result.ExitCode}");
@@ -163,9 +163,8 @@ internal record Probe : JsonSection
         var scheme = transport.Security is null ? "http" : "https";
         var url = new Uri(address.StartsWith('/') ? $"{scheme}://{node["host"]}:{node["port"]}{address}" : address);
         var json = Post is null ? null : node.Expand(Post);
-        using var response = await transport.SendAsync(url, json, MayAskAnyNode ? node.Addresses : [], cancel)
-            .ConfigureAwait(false);
-        var text = await TextOfAsync(response.Content, cancel).ConfigureAwait(false);
+        using var response = await transport.SendAsync(url, json, MayAskAnyNode ? node.Addresses : [], cancel);
+        var text = await TextOfAsync(response.Content, cancel);
         if (response.IsSuccessStatusCode)
         {
             return (text, null);
@@ -179,24 +178,24 @@ internal record Probe : JsonSection
     {
         try
         {
-            return await content.ReadAsStringAsync(cancel).ConfigureAwait(false);
+            return await content.ReadAsStringAsync(cancel);
         }
         catch (Exception e) when (e is InvalidOperationException or NotSupportedException)
         {
             // .NET rejects many charset names, including "utf8". Fall back to UTF-8, because nearly all charsets are
             // ASCII-compatible.
-            return Encoding.UTF8.GetString(await content.ReadAsByteArrayAsync(cancel).ConfigureAwait(false));
+            return Encoding.UTF8.GetString(await content.ReadAsByteArrayAsync(cancel));
         }
     }
 
     /// <summary>Skips the reply, because the client reports a failed login.</summary>
     private static async Task LogInAsync(Stream stream, string login, CancellationToken cancel)
     {
-        await stream.WriteAsync(Encoding.UTF8.GetBytes(login), cancel).ConfigureAwait(false);
+        await stream.WriteAsync(Encoding.UTF8.GetBytes(login), cancel);
         var last = new byte[1];
         while (last[0] != '\n')
         {
-            await stream.ReadExactlyAsync(last, cancel).ConfigureAwait(false);
+            await stream.ReadExactlyAsync(last, cancel);
         }
     }
 
@@ -208,8 +207,7 @@ internal record Probe : JsonSection
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         var host = node["host"].Trim('[', ']');
-        await socket.ConnectAsync(host, int.Parse(node["port"], CultureInfo.InvariantCulture), cancel)
-            .ConfigureAwait(false);
+        await socket.ConnectAsync(host, int.Parse(node["port"], CultureInfo.InvariantCulture), cancel);
         if (Send is null)
         {
             return ("", null);
@@ -218,16 +216,16 @@ internal record Probe : JsonSection
         using Stream stream = security is null ? new NetworkStream(socket) : new SslStream(new NetworkStream(socket));
         if (stream is SslStream tls)
         {
-            await tls.AuthenticateAsClientAsync(security!.Tls(host), cancel).ConfigureAwait(false);
+            await tls.AuthenticateAsClientAsync(security!.Tls(host), cancel);
         }
 
         // Steps on nodes that the harness started may need more privileges than the client's user has.
         if ((this is not ClusterStep || node.Place is { IsAddressOnly: true }) && node.LoginText() is { } login)
         {
-            await LogInAsync(stream, login, cancel).ConfigureAwait(false);
+            await LogInAsync(stream, login, cancel);
         }
 
-        await stream.WriteAsync(Encoding.UTF8.GetBytes(node.Expand(Send)), cancel).ConfigureAwait(false);
+        await stream.WriteAsync(Encoding.UTF8.GetBytes(node.Expand(Send)), cancel);
         var pattern = node.Expand(Matches);
 
         // Rent the buffer: probes run continually, and allocating arrays of this size triggers full collections.
@@ -237,7 +235,7 @@ internal record Probe : JsonSection
         try
         {
             while (filled < answer.Length && (filled == 0 || !pattern.IsMatch(text))
-                && await stream.ReadAsync(answer.AsMemory(filled), cancel).ConfigureAwait(false) is > 0 and var more)
+                && await stream.ReadAsync(answer.AsMemory(filled), cancel) is > 0 and var more)
             {
                 filled += more;
                 text = Encoding.UTF8.GetString(answer, 0, filled);

@@ -35,7 +35,7 @@ internal sealed class ProbeTransport(ClientSecurity? security) : IDisposable
         {
             using var request = new HttpRequestMessage(json is null ? HttpMethod.Get : HttpMethod.Post, url);
             request.Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json");
-            var response = await _http.SendAsync(request, cancel).ConfigureAwait(false);
+            var response = await _http.SendAsync(request, cancel);
             var status = (int)response.StatusCode;
             if (status / 100 != 3 || response.Headers.Location is not { } location || redirects == MaxRedirects)
             {
@@ -62,7 +62,7 @@ internal sealed class ProbeTransport(ClientSecurity? security) : IDisposable
         _denials[node.Place!.Address] = false;
         try
         {
-            return (await driver.QueryAsync(query, cancel).WaitAsync(cancel).ConfigureAwait(false), null);
+            return (await driver.QueryAsync(query, cancel).WaitAsync(cancel), null);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

@@ -44,11 +44,11 @@ internal sealed record ServerIdentity(string? Self, string? Group)
 
         using var transport = new ProbeTransport(system.Security());
         var node = system.Values(NodePlace.Of([address]));
-        var self = await ReadAsync(protocol.Self).ConfigureAwait(false);
+        var self = await ReadAsync(protocol.Self);
         string? group = null;
         foreach (var probe in protocol.Groups)
         {
-            group ??= await ReadAsync(probe).ConfigureAwait(false);
+            group ??= await ReadAsync(probe);
         }
 
         return new ServerIdentity(self, group);
@@ -56,7 +56,7 @@ internal sealed record ServerIdentity(string? Self, string? Group)
         async Task<string?> ReadAsync(Probe probe)
         {
             var answer = await TimeProvider.System
-                .WithinAsync(Timeout, token => probe.AskAsync(transport, node, token), cancel).ConfigureAwait(false);
+                .WithinAsync(Timeout, token => probe.AskAsync(transport, node, token), cancel);
             return answer?.Match?.Groups[1].Value;
         }
     }

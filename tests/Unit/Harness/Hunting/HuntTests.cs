@@ -424,8 +424,7 @@ public sealed class HuntTests : IDisposable
 
         await using var view = new PlainView(_out, TextWriter.Null);
         var host = new SeriesHost(view, _ctrlC.Token) { MakeRun = Make, Time = _time };
-        return await HuntExecutor.ExecuteAsync(new HuntOptions(spec, Context), host)
-            .ConfigureAwait(false);
+        return await HuntExecutor.ExecuteAsync(new HuntOptions(spec, Context), host);
 
         Task<FinishedRun> Make(RunOptions run, IRunView seen, CancellationToken cancel)
         {

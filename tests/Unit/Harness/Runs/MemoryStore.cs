@@ -74,7 +74,7 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
 
     private async Task AnswerAsync(KvOperation operation)
     {
-        await Task.Delay(TimeSpan.FromMilliseconds(Millis(operation)), time).ConfigureAwait(false);
+        await Task.Delay(TimeSpan.FromMilliseconds(Millis(operation)), time);
         if (host.IsServing(0) && Transact is not null)
         {
             operation.CompleteAs(Transact(operation));

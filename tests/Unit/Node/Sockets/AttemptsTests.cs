@@ -77,7 +77,7 @@ public sealed class AttemptsTests
         {
             while (taken < 2 * each)
             {
-                taken += await attempts.RunAsync(Cancel).ConfigureAwait(false);
+                taken += await attempts.RunAsync(Cancel);
             }
         }
     }
