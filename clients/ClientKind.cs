@@ -54,7 +54,7 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
         CaveatsOf = (settings, nodes) => new MongoConcerns(settings).Caveats(nodes),
     };
 
-    /// <summary>Sends the HTTP requests defined in a store description. See docs/guides/http.md.</summary>
+    /// <summary>Sends the HTTP requests defined in a store description. See docs/reference/clients.md.</summary>
     public static ClientKind Http { get; } = new("http", options => new HttpStoreClient(options))
     {
         NeedsNodes = true, Settings = HttpStoreClient.Settings,
@@ -66,7 +66,7 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
         CanTransact = true, NeedsProgram = true, Settings = [ExecClient.LogSetting, "user", "password", "chroot"],
     };
 
-    /// <summary>Sends requests as JSON lines directly to the store's only node. See docs/guides/embedded.md.</summary>
+    /// <summary>Sends requests as JSON lines directly to the store's only node, an embedded store.</summary>
     public static ClientKind Embedded { get; } = new("embedded", options => new EmbeddedClient(options))
     {
         CanTransact = true, NeedsNodes = true,

@@ -44,7 +44,7 @@ public sealed record SimulationOptions
     public Action<string>? Trace { get; init; }
 
     /// <summary>
-    /// The name of a bug to plant in the strategy, or null. For tests only; see docs/guides/simulation.md.
+    /// The name of a bug to plant in the strategy, or null. For tests only; see docs/design/simulation.md.
     /// </summary>
     public string? Plant { get; init; }
 

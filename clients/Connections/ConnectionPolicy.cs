@@ -1,7 +1,7 @@
 namespace Testbed.Clients.Connections;
 
 /// <summary>
-/// The times that govern the connections of all bundled clients. docs/guides/across-a-network.md explains them.
+/// The times that govern the connections of all bundled clients. docs/design/connections.md explains them.
 /// </summary>
 internal static class ConnectionPolicy
 {

@@ -2,7 +2,7 @@ namespace Testbed.Clients.Http;
 
 /// <summary>
 /// Defines the HTTP request for each operation type of a store. An endpoint is null if the store does not support the
-/// operation. See docs/guides/http.md.
+/// operation. See docs/reference/description.md.
 /// </summary>
 public sealed record HttpApi
 {

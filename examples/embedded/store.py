@@ -1,4 +1,4 @@
-"""SQLite as an embedded store: store.py DIRECTORY SYNCHRONOUS. See docs/guides/embedded.md."""
+"""SQLite as an embedded store: store.py DIRECTORY SYNCHRONOUS. See docs/guides/test-your-store.md."""
 import json, sqlite3, sys
 
 db = sqlite3.connect(sys.argv[1] + "/kv.db", isolation_level=None)

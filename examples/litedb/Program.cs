@@ -1,4 +1,4 @@
-// LiteDB as an embedded store: litedb-store DIRECTORY [--checkpoint]. See docs/guides/embedded.md.
+// LiteDB as an embedded store: litedb-store DIRECTORY [--checkpoint]. See docs/guides/test-your-store.md.
 using System.Text.Json.Nodes;
 using LiteDB;
 

@@ -1,7 +1,7 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Protocol bugs that tests inject to verify that the checkers detect them. The table in docs/guides/simulation.md
+/// Protocol bugs that tests inject to verify that the checkers detect them. The table in docs/design/simulation.md
 /// lists the check that detects each bug. None is enabled in normal operation.
 /// </summary>
 [Flags]

@@ -154,7 +154,7 @@ public sealed record EccOptions : EccSettings
 
     /// <summary>
     /// Returns a copy of the options with the named bug injected, or with no bug if the name is null. For tests only;
-    /// see docs/guides/simulation.md.
+    /// see docs/design/simulation.md.
     /// </summary>
     public EccOptions WithPlant(string? name) => this with { Mutants = EccPlants.Parse(name) };
 }
@@ -169,7 +169,7 @@ public sealed record EccClientOptions : EccSettings
 
     /// <summary>
     /// Returns a copy of the options with the named bug injected, or with no bug if the name is null. For tests only;
-    /// see docs/guides/simulation.md.
+    /// see docs/design/simulation.md.
     /// </summary>
     public EccClientOptions WithPlant(string? name) => this with { Mutants = EccPlants.Parse(name) };
 }

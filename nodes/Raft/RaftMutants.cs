@@ -1,7 +1,7 @@
 namespace Testbed.Raft;
 
 /// <summary>
-/// Deliberate bugs that tests enable to prove that the checks detect them. The table in docs/guides/simulation.md lists
+/// Deliberate bugs that tests enable to prove that the checks detect them. The table in docs/design/simulation.md lists
 /// the check that detects each bug. None is enabled in normal operation.
 /// </summary>
 [Flags]

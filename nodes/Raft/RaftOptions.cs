@@ -169,7 +169,7 @@ public sealed record RaftOptions
 
     /// <summary>
     /// Returns a copy with the named deliberate bug enabled, or with no bug if the name is null. For tests only; see
-    /// docs/guides/simulation.md.
+    /// docs/design/simulation.md.
     /// </summary>
     public RaftOptions WithPlant(string? name) => this with { Mutants = RaftPlants.Parse(name) };
 

@@ -113,7 +113,7 @@ internal static class DocsCommand
             ## Support matrix
 
             Each cell names the kinds of cluster in which the fault works on Linux. An attached cluster needs
-            [its containers](../guides/your-containers.md) or [your own commands](../guides/running-clusters.md). Faults on the
+            [its containers](../guides/failover.md#kill-the-primary-in-your-containers) or [your own commands](../guides/failover.md#inject-faults-with-your-own-commands). Faults on the
             links of an external store in Docker need `{reach}` or `{peers}` in its [description](description.md).
 
             """;

@@ -28,7 +28,7 @@ public sealed record RaftClientOptions
 
     /// <summary>
     /// Returns a copy with the named deliberate bug enabled, or with no bug if the name is null. For tests only; see
-    /// docs/guides/simulation.md.
+    /// docs/design/simulation.md.
     /// </summary>
     public RaftClientOptions WithPlant(string? name) => this with { Mutants = RaftPlants.Parse(name) };
 

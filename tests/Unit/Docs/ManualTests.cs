@@ -30,7 +30,8 @@ public sealed partial class ManualTests
     [Fact]
     public void Every_link_leads_to_a_file_and_to_a_heading_in_it()
     {
-        string[] others = ["CONTRIBUTING.md", "CHANGELOG.md", "compose/README.md", "tests/Benchmarks/README.md"];
+        string[] others =
+            ["CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", "compose/README.md", "tests/Benchmarks/README.md"];
         var broken =
             from page in Manual.Concat(others.Select(name => Path.Combine(Root, name)))
             from link in Link().Matches(File.ReadAllText(page))

@@ -25,7 +25,7 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
     {
         ILookup<GateVerdict, double> ends = Simulate(recording, Gates, budgetSeconds: 600, (row, _) => row);
 
-        // The first two are often undecided, as docs/guides/ci.md says.
+        // The first two are often undecided, as docs/design/comparisons.md says.
         int passedPercent = recording switch
         {
             "miniraft-quiet" => 65,
