@@ -9,10 +9,6 @@ namespace Testbed.Harness.Runs;
 /// <summary>Waits for the running nodes of an external store, and reads their roles and configuration.</summary>
 internal static class ExternalAttachment
 {
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
-
-    // A node that fails its probe is given less time than one that is only slow to respond.
-    private static readonly TimeSpan FailureTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(20);
 
     public static Task<RunOptions> ResolveAsync(RunOptions options, CancellationToken cancel) =>
@@ -23,18 +19,7 @@ internal static class ExternalAttachment
         var store = TitleOf(options.Spec, options.System);
         var probe = options.System.CreateProbe(NodePlace.Of(options.AttachTo));
         using var connections = probe as IDisposable;
-        foreach (var address in options.AttachTo)
-        {
-            try
-            {
-                await AwaitReadyAsync(store, probe, address, cancel);
-            }
-            catch (AttachException e) when (options.AwaitsContainers && probe.FailureAt(address)?.IsDenied != true)
-            {
-                throw new AttachException(e.Message + "; if a killed run left a fault behind: harness cluster prune");
-            }
-        }
-
+        options = await MemberDiscovery.KeepReadyAsync(options, store, probe, cancel);
         var cluster = options.Cluster with { Level = options.Spec.Find(Flags.Level) };
         if (options.System is not ExternalSystem system || probe is not ExternalProbe external)
         {
@@ -69,40 +54,6 @@ internal static class ExternalAttachment
 
     private static string TitleOf(RunSpec spec, SystemDescription system) =>
         NodeChoice.InferredTitle(spec) ?? system.Facts.Title;
-
-    public static async Task AwaitReadyAsync(string store, INodeProbe probe, string address, CancellationToken cancel)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(SilenceTimeout);
-        var begun = TimeProvider.System.GetTimestamp();
-        try
-        {
-            // The first attempt alone may use up the time, while the driver is being compiled on a busy machine.
-            for (var attempt = 1; !await probe.IsServingAsync(address, limit.Token); attempt++)
-            {
-                // Repeating a failed login could lock the account.
-                if (probe.FailureAt(address) is { } failure && (failure.IsDenied || failure.IsFinal))
-                {
-                    throw new AttachException($"cannot attach to {store} at {address}: {failure.Why}");
-                }
-
-                if (attempt > 1 && TimeProvider.System.GetElapsedTime(begun) >= FailureTimeout)
-                {
-                    throw NotReady(FailureTimeout);
-                }
-
-                await Task.Delay(Poll, limit.Token);
-            }
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            throw NotReady(SilenceTimeout);
-        }
-
-        AttachException NotReady(TimeSpan waited) => new(
-            $"no {store} node became ready at {address} within {(int)waited.TotalSeconds} s; is it up?"
-            + (probe.FailureAt(address) is { } last ? $" The probe failed: {last.Why}" : ""));
-    }
 
     private static async Task<ResolvedCluster> SurveyAsync(
         ResolvedCluster cluster, RunSpec spec, SystemFile file, ExternalProbe probe, CancellationToken cancel)
@@ -150,6 +101,13 @@ internal static class ExternalAttachment
                 $"--nodes: {nodes} are separate primaries, since each accepts writes; name one primary and its read-only replicas",
                 Flags.Nodes);
             notes.Add($"WARNING: {nodes} each accept writes, and may be separate primaries");
+        }
+
+        var down = (spec.Get(Flags.Nodes)?.Addresses ?? []).Except(cluster.AttachTo).ToList();
+        if (standbys.Count == cluster.AttachTo.Count && down.Count > 0)
+        {
+            throw new AttachException(
+                $"only replicas respond, and no node became ready at {string.Join(" or ", down)}; is the primary up?");
         }
 
         var primary = standbys.Values.Select(survey => survey.Primary).FirstOrDefault(named => named is not null);

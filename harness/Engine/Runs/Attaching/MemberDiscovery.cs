@@ -8,12 +8,46 @@ using Testbed.Harness.Systems.External;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Completes the user's addresses as the store's own drivers do: a MongoDB member names the other members, and a Redis
-/// Sentinel names the servers of its service.
+/// Treats the user's addresses as the store's own drivers do: a host that is down is skipped, a MongoDB member names
+/// the other members, and a Redis Sentinel names the servers of its service.
 /// </summary>
 internal static class MemberDiscovery
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+
+    /// <summary>
+    /// Waits for the nodes, and returns the options without those that are down. Throws <see cref="AttachException"/>
+    /// if all are down, or if the run needs every one.
+    /// </summary>
+    public static async Task<RunOptions> KeepReadyAsync(
+        RunOptions options, string store, INodeProbe probe, CancellationToken cancel)
+    {
+        // Faults refer to nodes by their position, and a user's own client may do so too.
+        var needsAll = options.AwaitsContainers || options.System.FaultCommands.Count > 0
+            || options.System is not ExternalSystem { File.Client.Kind.OpenQueries: not null };
+        List<(string Address, string Why)> down = [];
+
+        // The nodes are asked in turn, so that a wrong password is tried only once.
+        foreach (var address in options.AttachTo)
+        {
+            if (await NodeReadiness.AwaitAsync(store, probe, address, cancel) is not { } why)
+            {
+                continue;
+            }
+
+            down.Add((address, why));
+            if (needsAll || down.Count == options.AttachTo.Count)
+            {
+                var advice = options.AwaitsContainers ? "; if a killed run left a fault behind: harness cluster prune" : "";
+                throw new AttachException(down[0].Why + advice);
+            }
+        }
+
+        var notes = down.ConvertAll(each =>
+            $"WARNING: {Shown([each.Address])} is left out, and a failover to it may look like an outage: {each.Why}");
+        return down.Count == 0 ? options
+            : With(options, [.. options.AttachTo.Except(down.Select(each => each.Address))], notes);
+    }
 
     /// <summary>Returns the options with all nodes, and with the settings that a client needs to follow them.</summary>
     public static async Task<RunOptions> CompleteAsync(
@@ -33,8 +67,9 @@ internal static class MemberDiscovery
             return Following(options, directory);
         }
 
+        var named = options.AttachTo.Union(options.Spec.Get(Flags.Nodes)?.Addresses ?? []);
         var missing = found.SelectMany(each => each.Members)
-            .Except([.. found.Select(each => each.Self!), .. options.AttachTo], StringComparer.OrdinalIgnoreCase)
+            .Except([.. found.Select(each => each.Self!), .. named], StringComparer.OrdinalIgnoreCase)
             .Where(Forms.IsAddress).ToList();
         if (missing.Count == 0)
         {
@@ -100,10 +135,10 @@ internal static class MemberDiscovery
     {
         var probe = system.CreateProbe(NodePlace.Of(members));
         using var connections = probe as IDisposable;
-        var tries = members.ConvertAll(member => ExternalAttachment.AwaitReadyAsync(store, probe, member, cancel));
-        await Task.WhenAll(tries).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var tries = members.ConvertAll(member => NodeReadiness.AwaitAsync(store, probe, member, cancel));
+        await ((Task)Task.WhenAll(tries)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancel.ThrowIfCancellationRequested();
-        return [.. members.Where((_, index) => tries[index].IsCompletedSuccessfully)];
+        return [.. members.Where((_, index) => tries[index] is { IsCompletedSuccessfully: true, Result: null })];
     }
 
     private static RunOptions With(RunOptions options, IReadOnlyList<string> addresses, List<string> notes)

@@ -1,0 +1,55 @@
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Systems;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>Waits for one running node of an external store to pass its readiness probe.</summary>
+internal static class NodeReadiness
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
+
+    // A node that fails its probe is given less time than one that is only slow to respond.
+    private static readonly TimeSpan FailureTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>
+    /// Returns null once the node is ready, or else the message for a node that seems to be down. Throws
+    /// <see cref="AttachException"/> if waiting cannot help, as after a refused login.
+    /// </summary>
+    public static async Task<string?> AwaitAsync(
+        string store, INodeProbe probe, string address, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(SilenceTimeout);
+        var begun = TimeProvider.System.GetTimestamp();
+        try
+        {
+            // The first attempt alone may use up the time, while the driver is being compiled on a busy machine.
+            for (var attempt = 1; !await probe.IsServingAsync(address, limit.Token); attempt++)
+            {
+                // Repeating a failed login could lock the account.
+                if (probe.FailureAt(address) is { } failure && (failure.IsDenied || failure.IsFinal))
+                {
+                    throw new AttachException($"cannot attach to {store} at {address}: {failure.Why}");
+                }
+
+                if (attempt > 1 && TimeProvider.System.GetElapsedTime(begun) >= FailureTimeout)
+                {
+                    return NotReady(FailureTimeout);
+                }
+
+                await Task.Delay(Poll, limit.Token);
+            }
+
+            return null;
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            return NotReady(SilenceTimeout);
+        }
+
+        string NotReady(TimeSpan waited) =>
+            $"no {store} node became ready at {address} within {(int)waited.TotalSeconds} s; is it up?"
+            + (probe.FailureAt(address) is { } last ? $" The probe failed: {last.Why}" : "");
+    }
+}
