@@ -15,6 +15,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
 {
     public const string SentinelsSetting = "sentinels";
     public const string ServiceSetting = "service";
+    public const string SentinelUserSetting = "sentinel_user";
     public const string SentinelPasswordSetting = "sentinel_password";
 
     private const string WaitSetting = "wait";
@@ -70,8 +71,8 @@ internal sealed class RespClient : ExternalClient, IBatchClient
                 : new RespNode(address, ClientAnswer.OtherNode, _login, _replicas, heard, Denied, _stop.Token),
             IsUsable);
         _sentinels = watched.Length == 0 ? null : new Sentinels(
-            service!, options.Settings.GetValueOrDefault(SentinelPasswordSetting), _login, _routes.Follow,
-            reply => ReportFault($"a Sentinel replied {reply}; check the client setting '{SentinelPasswordSetting}'"));
+            service!, SentinelLogin.Of(options.Settings), _login, _routes.Follow,
+            reply => ReportFault(SentinelLogin.Explain(reply)));
         _background = Task.WhenAll(watched.Distinct().Select(address => _sentinels!.WatchAsync(address, _stop.Token))
             .Append(WatchTlsAsync(_login.Security, [.. options.Nodes, .. sentinels], _stop.Token)));
     }
@@ -79,8 +80,8 @@ internal sealed class RespClient : ExternalClient, IBatchClient
     /// <summary>The names of the settings that this client supports. See docs/guides/write-a-client.md.</summary>
     public static IReadOnlyList<string> Settings { get; } =
     [
-        WaitSetting, SentinelsSetting, ServiceSetting, SentinelPasswordSetting, RoutingClient.DatabaseSetting,
-        ExternalClientOptions.ReplicaReadsSetting, .. ClientSecurity.Settings,
+        WaitSetting, SentinelsSetting, ServiceSetting, SentinelUserSetting, SentinelPasswordSetting,
+        RoutingClient.DatabaseSetting, ExternalClientOptions.ReplicaReadsSetting, .. ClientSecurity.Settings,
     ];
 
     /// <summary>Redis Cluster refuses commands whose keys are in different slots.</summary>

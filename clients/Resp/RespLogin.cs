@@ -71,7 +71,7 @@ internal sealed class RespLogin
             command is null ? Task.FromResult<RespReply?>(null) : connection.AskAsync(long.MaxValue, command);
     }
 
-    private static string[]? AuthCommand(string? user, string? password) => (user, password) switch
+    public static string[]? AuthCommand(string? user, string? password) => (user, password) switch
     {
         ([_, ..], _) => ["AUTH", user, password ?? ""],
         (_, [_, ..]) => ["AUTH", password],

@@ -83,12 +83,22 @@ internal sealed class RespQueries : INodeQueries
         }
 
         using var connection = new RespConnection(_address, _login.Security, cancel);
-        var refusal = await (_settings.GetValueOrDefault(RespClient.SentinelPasswordSetting) is { } own
-            ? connection.AskAsync(long.MaxValue, "AUTH", own) : _login.SendAsync(connection));
+        SentinelLogin? accepted = null;
+        RespReply? refusal = null;
+        foreach (var login in SentinelLogin.Candidates(_settings).Where(login => login.Command is not null))
+        {
+            refusal = await connection.AskAsync(long.MaxValue, login.Command!);
+            if (refusal is { IsError: false })
+            {
+                accepted = login;
+                break;
+            }
+        }
+
         var info = await connection.AskAsync(long.MaxValue, "INFO", "server");
         if (info?.Text.Contains("_mode:sentinel", StringComparison.Ordinal) == true)
         {
-            return await new SentinelDirectory(connection, _address).ReadAsync(_settings);
+            return await new SentinelDirectory(connection, _address).ReadAsync(_settings, accepted);
         }
 
         RequireLogin(refusal);

@@ -8,8 +8,8 @@ internal sealed class SentinelDirectory(RespConnection connection, DnsEndPoint a
     /// <summary>The service of the bundled descriptions. It says nothing about what the user wants.</summary>
     private const string DefaultService = "main";
 
-    /// <param name="settings">The client's settings. A Sentinel may have the nodes' password, its own, or none.</param>
-    public async Task<Discovery> ReadAsync(IReadOnlyDictionary<string, string> settings)
+    /// <param name="login">The login that the Sentinel accepted, or null if it needs none.</param>
+    public async Task<Discovery> ReadAsync(IReadOnlyDictionary<string, string> settings, SentinelLogin? login)
     {
         var services = await ListAsync("SENTINEL", "MASTERS") ?? [];
         var wanted = settings.GetValueOrDefault(RespClient.ServiceSetting, DefaultService);
@@ -28,17 +28,11 @@ internal sealed class SentinelDirectory(RespConnection connection, DnsEndPoint a
         var replicas = await ListAsync("SENTINEL", "REPLICAS", primary["name"]) ?? [];
         var others = await ListAsync("SENTINEL", "SENTINELS", primary["name"]) ?? [];
         var sentinels = others.Select(AddressOf).Prepend(Join(address.Host, $"{address.Port}"));
-        Dictionary<string, string> found = new()
+        Dictionary<string, string> found = new(login?.Settings ?? [])
         {
             [RespClient.ServiceSetting] = primary["name"],
             [RespClient.SentinelsSetting] = string.Join(',', sentinels),
         };
-        if (!settings.ContainsKey(RespClient.SentinelPasswordSetting) && !settings.ContainsKey("user")
-            && settings.TryGetValue("password", out var password))
-        {
-            found[RespClient.SentinelPasswordSetting] = password;
-        }
-
         var running = replicas.Where(replica => !replica["flags"].Contains("_down", StringComparison.Ordinal));
         return new Discovery([.. running.Prepend(primary).Select(AddressOf)], Self: null) { Settings = found };
     }

@@ -7,12 +7,12 @@ namespace Testbed.Clients.Resp;
 /// Polls Redis Sentinels for the current primary. The nodes themselves are unreliable for this, because a deposed
 /// primary still reports itself as master for about ten seconds.
 /// </summary>
-/// <param name="password">The Sentinels' password, or null if they have none.</param>
+/// <param name="own">The Sentinels' own login.</param>
 /// <param name="login">The TLS settings, which the Sentinels share with the nodes.</param>
 /// <param name="named">Called with each new primary. Calls are serialized.</param>
-/// <param name="denied">Called with a Sentinel's error if the password is missing or wrong.</param>
+/// <param name="denied">Called with a Sentinel's error if the login is missing or wrong.</param>
 internal sealed class Sentinels(
-    string service, string? password, RespLogin login, Action<DnsEndPoint> named, Action<string> denied)
+    string service, SentinelLogin own, RespLogin login, Action<DnsEndPoint> named, Action<string> denied)
 {
     private const int AnswerMillis = 2_000;
 
@@ -39,9 +39,9 @@ internal sealed class Sentinels(
         while (!stop.IsCancellationRequested)
         {
             using var connection = new RespConnection(sentinel, login.Security, stop);
-            if (password is { Length: > 0 })
+            if (own.Command is { } command)
             {
-                await AskAsync(connection, "AUTH", password);
+                await AskAsync(connection, command);
             }
 
             do
