@@ -9,28 +9,41 @@ using Testbed.Clients.Nats;
 using Testbed.Clients.Postgres;
 using Testbed.Clients.Resp;
 using Testbed.Clients.Sql;
+using Testbed.Clients.Urls;
 
 namespace Testbed.Clients;
 
-/// <summary>
-/// A type of client for an external store. Library users can define their own and pass it to a store description.
-/// </summary>
+/// <summary>A type of client for an external store, with all that the harness knows about it.</summary>
 /// <param name="Connect">Creates a client, which connects in the background. Operations wait for the connection until
 /// they time out. Throws <see cref="ExternalClientException"/> if the options are invalid.</param>
-public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClient> Connect)
+internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClient> Connect)
 {
     /// <summary>The client for etcd's v3 API.</summary>
     public static ClientKind Etcd { get; } = new("etcd", options => new EtcdClient(options))
     {
-        CanScan = true, CanTransact = true, NeedsNodes = true, Multiplexes = true,
+        CanScan = true, CanTransact = true, NeedsNodes = true, SharedConnections = 1,
         Settings = [.. ClientSecurity.Settings, ExternalClientOptions.ReplicaReadsSetting],
         OpenQueries = options => new EtcdQueries(options),
+        Server = new()
+        {
+            Scheme = UrlScheme.Etcd, YcsbBindings = [], Programs = ["etcd"], Primary = null, MayEvict = false,
+            Self = EtcdStatus("member_id"), Groups = [EtcdStatus("cluster_id")],
+        },
     };
 
     public static ClientKind Resp { get; } = new("resp", options => new RespClient(options))
     {
-        NeedsNodes = true, Multiplexes = true, SeparatesWrites = true, Settings = RespClient.Settings,
+        CanScan = false, CanTransact = false, NeedsNodes = true, SharedConnections = 2,
+        Settings = RespClient.Settings,
         OpenQueries = options => new RespQueries(options), LoginText = RespLogin.TextOf,
+        Server = new()
+        {
+            Scheme = UrlScheme.Redis, YcsbBindings = ["redis"], Primary = null, MayEvict = true,
+            Programs = ["redis-server", "valkey-server", "keydb-server"], Self = new("INFO server", @"run_id:(\w+)"),
+
+            // Each shard of a Redis Cluster has its own replication id, so the owner of slot 0 stands for the cluster.
+            Groups = [new("CLUSTER NODES", @"^(\w+) .*connected 0\b"), new("INFO replication", @"master_replid:(\w+)")],
+        },
     };
 
     /// <summary>
@@ -39,46 +52,75 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
     /// </summary>
     public static ClientKind Nats { get; } = new("nats", options => new NatsClient(options))
     {
-        NeedsNodes = true, ReadsSingleNodes = false, Multiplexes = true, Settings = NatsClient.Settings,
-        OpenQueries = options => new NatsQueries(options), ReadyQuery = NatsQueries.Info,
+        CanScan = false, CanTransact = false, NeedsNodes = true, ReadsSingleNodes = false, SharedConnections = 1,
+        Settings = NatsClient.Settings, OpenQueries = options => new NatsQueries(options),
+        ReadyQuery = NatsQueries.Info,
+        Server = new()
+        {
+            Scheme = UrlScheme.Nats, YcsbBindings = [], Programs = ["nats-server"], Primary = null, MayEvict = false,
+            Self = NatsGreeting("server_id"), Groups = [NatsGreeting("cluster")],
+        },
     };
 
-    public static ClientKind Postgres { get; } = OfSql("postgres", new PostgresDialect());
+    public static ClientKind Postgres { get; } = OfSql("postgres", new PostgresDialect(), new()
+    {
+        Scheme = UrlScheme.Postgres, YcsbBindings = ["db", "postgrenosql", "pg"], Primary = null, MayEvict = false,
+        Programs = ["postgres", "postmaster"],
+        Self = new("SELECT extract(epoch FROM pg_postmaster_start_time())::text", "(.+)"),
+        Groups = [new("SELECT system_identifier FROM pg_control_system()", "(.+)")],
+    });
 
-    public static ClientKind MySql { get; } = OfSql("mysql", new MySqlDialect());
+    public static ClientKind MySql { get; } = OfSql("mysql", new MySqlDialect(), new()
+    {
+        Scheme = UrlScheme.MySql, YcsbBindings = ["db", "mysql"], Programs = ["mysqld", "mariadbd"], MayEvict = false,
+        Primary = new("SHOW VARIABLES LIKE 'read_only'", "OFF"),
+        Self = new("SELECT @@hostname, @@port, @@server_id", "(.+)"),
+
+        // Only a privileged user could see the source of an asynchronous replica.
+        Groups = [new("SHOW STATUS LIKE 'wsrep_cluster_state_uuid'", @"uuid (\S+)")],
+    });
 
     public static ClientKind MongoDb { get; } = new("mongodb", options => new MongoStoreClient(options))
     {
-        CanScan = true, NeedsNodes = true, Settings = MongoStoreClient.Settings,
+        CanScan = true, CanTransact = false, NeedsNodes = true, Settings = MongoStoreClient.Settings,
         OpenQueries = options => new MongoNode(options.Nodes[0], options),
         CaveatsOf = (settings, nodes) => new MongoConcerns(settings).Caveats(nodes),
+        Server = new()
+        {
+            Scheme = UrlScheme.MongoDb, YcsbBindings = ["mongodb"], Programs = ["mongod"], Primary = null,
+            MayEvict = false, Self = new("{ hello: 1 }", "\"processId\" : ([^,]+)"),
+            Groups = [new("{ hello: 1 }", @"""hosts"" : \[([^\]]+)")],
+        },
     };
 
     /// <summary>Sends the HTTP requests defined in a store description. See docs/reference/clients.md.</summary>
     public static ClientKind Http { get; } = new("http", options => new HttpStoreClient(options))
     {
-        NeedsNodes = true, Settings = HttpStoreClient.Settings,
+        CanScan = false, CanTransact = false, NeedsNodes = true, Settings = HttpStoreClient.Settings,
+        HasDescribedRequests = true, OpenQueries = null, Server = null,
     };
 
     /// <summary>Runs a client program that reads requests as JSON lines. See docs/guides/write-a-client.md.</summary>
     public static ClientKind Exec { get; } = new("exec", options => new ExecClient(options))
     {
-        CanTransact = true, NeedsProgram = true, Settings = [ExecClient.LogSetting, "user", "password", "chroot"],
+        CanScan = false, CanTransact = true, NeedsProgram = true, OpenQueries = null, Server = null,
+        Settings = [ExecClient.LogSetting, "user", "password", "chroot"],
     };
 
     /// <summary>Sends requests as JSON lines directly to the store's only node, an embedded store.</summary>
     public static ClientKind Embedded { get; } = new("embedded", options => new EmbeddedClient(options))
     {
-        CanTransact = true, NeedsNodes = true,
+        CanScan = false, CanTransact = true, NeedsNodes = true, IsEmbedded = true, Settings = [],
+        OpenQueries = null, Server = null,
     };
 
     /// <summary>The client types that a store description can select by name.</summary>
     public static IReadOnlyList<ClientKind> BuiltIn { get; } =
         [Etcd, Resp, Nats, Postgres, MySql, MongoDb, Http, Exec, Embedded];
 
-    public bool CanScan { get; init; }
+    public required bool CanScan { get; init; }
 
-    public bool CanTransact { get; init; }
+    public required bool CanTransact { get; init; }
 
     /// <summary>
     /// True if a client pinned to one node can read that node's local state, which allows replicas to be compared.
@@ -97,33 +139,49 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
     /// </summary>
     public bool IsInProcess { get; init; }
 
-    public IReadOnlyList<string> Settings { get; init; } = [];
+    /// <summary>
+    /// True if the store's only node reads requests from standard input, so it must be a child of the harness.
+    /// </summary>
+    public bool IsEmbedded { get; init; }
 
-    /// <summary>True if concurrent operations share one connection to each node.</summary>
-    public bool Multiplexes { get; init; }
+    /// <summary>True if the store description defines the request for each operation.</summary>
+    public bool HasDescribedRequests { get; init; }
 
-    /// <summary>True if writes have a second connection beside the one that <see cref="Multiplexes"/>.</summary>
-    internal bool SeparatesWrites { get; init; }
+    public required IReadOnlyList<string> Settings { get; init; }
+
+    /// <summary>The connections to each node that concurrent operations share, or 0 if they share none.</summary>
+    public int SharedConnections { get; init; }
+
+    /// <summary>Null if the client may lead to any kind of server.</summary>
+    public required KnownServer? Server { get; init; }
 
     /// <summary>Connects probes to the only node in the options. Null if this kind cannot query one.</summary>
-    internal Func<ExternalClientOptions, INodeQueries>? OpenQueries { get; init; }
+    public required Func<ExternalClientOptions, INodeQueries>? OpenQueries { get; init; }
 
     /// <summary>Replaces a readiness probe that needs an extra port of an attached node. May be null.</summary>
-    internal string? ReadyQuery { get; init; }
+    public string? ReadyQuery { get; init; }
 
     /// <summary>Returns the anomalies that the client's settings permit in a cluster of the given size.</summary>
-    internal Func<IReadOnlyDictionary<string, string>, int, IEnumerable<Caveat>>? CaveatsOf { get; init; }
+    public Func<IReadOnlyDictionary<string, string>, int, IEnumerable<Caveat>>? CaveatsOf { get; init; }
 
     /// <summary>
     /// Returns the text that logs in a probe with the given settings, or null. The server replies with one line.
     /// </summary>
-    internal Func<IReadOnlyDictionary<string, string>, string?>? LoginText { get; init; }
+    public Func<IReadOnlyDictionary<string, string>, string?>? LoginText { get; init; }
 
-    private static ClientKind OfSql(string name, SqlDialect dialect) =>
+    private static ClientKind OfSql(string name, SqlDialect dialect, KnownServer server) =>
         new(name, options => new SqlClient(dialect, options))
         {
             CanScan = true, CanTransact = true, NeedsNodes = true,
             Settings = [.. SqlClient.Settings, .. dialect.Settings],
-            OpenQueries = options => new SqlQueries(dialect, options),
+            OpenQueries = options => new SqlQueries(dialect, options), Server = server,
         };
+
+    private static ServerRequest EtcdStatus(string name) =>
+        new(null, JsonField(name), Http: "/v3/maintenance/status", Post: "{}");
+
+    // An unknown command makes the server close the connection after its greeting.
+    private static ServerRequest NatsGreeting(string name) => new(null, JsonField(name), Send: "QUIT\r\n");
+
+    private static string JsonField(string name) => $"\"{name}\":\"([^\"]+)\"";
 }

@@ -77,7 +77,7 @@ internal static class ClusterTarget
         IReadOnlyDictionary<string, IReadOnlyList<string>>? further, CancellationToken cancel)
     {
         await WireCheck.RequireAsync(system, options.Nodes, options.Certificates, any: false, cancel);
-        return system.Connect(options, settings, further);
+        return system.Client.Connect(options, settings, further);
     }
 
     /// <summary>

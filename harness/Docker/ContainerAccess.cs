@@ -42,7 +42,7 @@ internal sealed class ContainerAccess(string? publishedHost) : IDisposable
     /// <summary>Keeps official images off the network, because some of their peer ports take no password.</summary>
     public static void RequireLoopback(string host, ClusterOptions options)
     {
-        if (options.System.IsOfficialImage && options.NodeAccess != "direct" && EngineAddress.Listen(host).Length == 0)
+        if (options.System.Launcher.IsOfficialImage && options.NodeAccess != "direct" && EngineAddress.Listen(host).Length == 0)
         {
             throw new ClusterStartException($"a remote Docker engine would publish {options.System.Name} on all its interfaces; "
                 + "run the harness on the engine's machine, or add --node-access direct if it can reach the containers");

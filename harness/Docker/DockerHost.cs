@@ -70,7 +70,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     /// Whether the harness intercepts the nodes' fsync calls. False for built-in nodes, which inject sync faults
     /// in-process and therefore also work with a remote Docker engine.
     /// </summary>
-    public bool WatchesSyncs => !options.System.HasInProcessFaults;
+    public bool WatchesSyncs => !options.System.UsesBundledNode;
 
     public Engine Engine => _containers!.Engine;
 
@@ -78,7 +78,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     public DataVolumes? Volumes { get; private set; }
 
     private ProgramFiles Files =>
-        ProgramFiles.Of(options.System.Program ?? options.NodeProgram).With(options.System.Tools);
+        ProgramFiles.Of(Launcher.Program ?? options.NodeProgram).With(Launcher.Tools);
 
     /// <summary>
     /// True if each node gets a sandbox container. When the link proxy is used, every node of an external store needs a
@@ -88,10 +88,12 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
 
     /// <summary>An official image may lack the <c>cat</c> that a sandbox runs, so files alone get it none.</summary>
     private bool FitsOneContainer =>
-        options.System.IsOfficialImage ? !options.System.HasHelperPrograms : options.System.IsOneProgram;
+        Launcher.IsOfficialImage ? !Launcher.HasHelperPrograms : Launcher.IsOneProgram;
 
     /// <summary>The name of the nodes' image, or null if the harness builds it.</summary>
-    private string? GivenImage => options.NodeImage ?? options.System.Image;
+    private string? GivenImage => options.NodeImage ?? Launcher.Image;
+
+    private NodeLauncher Launcher => options.System.Launcher;
 
     public IEnumerable<FaultProvider> Faults(Cluster cluster) => new ContainerFaults(this, cluster).Providers;
 
@@ -119,7 +121,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         {
             NodeImage.RunnableIn(engine, Files);
         }
-        else if (!options.System.PullsImage)
+        else if (!Launcher.PullsImage)
         {
             await NodeImage.GivenAsync(engine, GivenImage);
         }
@@ -135,7 +137,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             var containers = _containers = new ClusterContainers(await Engine.ConnectAsync(cancel), options);
             ContainerFaults.RequireLimits(Engine.Info, options);
             ContainerAccess.RequireLoopback(Engine.PublishedHost, options);
-            if (options.System.PullsImage)
+            if (Launcher.PullsImage)
             {
                 await new ImagePull(GivenImage!, options.Progress).EnsureAsync(Engine, cancel);
             }
@@ -178,7 +180,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             var inside = Places(options.System, direct);
             var plan = !launch.LinkProxy ? null
                 : options.System.UsesBundledNode ? new LinkPlan(direct, LinkAt)
-                : LinkPlan.Shared(inside, options.System.ReachedPorts, LinkAt);
+                : LinkPlan.Shared(inside, Launcher.ReachedPorts, LinkAt);
             inside = plan?.Places is [_, ..] reached ? reached : inside;
             _access.Expose(
             [
@@ -293,8 +295,8 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         plan.Entrypoint = [File.Exists(words[0]) ? Path.GetFileName(words[0]) : words[0], .. words.Skip(1)];
 
         // Images built by the harness have no named users and run under a fixed unprivileged user id.
-        plan.User = GivenImage is null ? plan.User : options.System.User ?? plan.User;
-        if (options.System.IsOfficialImage)
+        plan.User = GivenImage is null ? plan.User : Launcher.User ?? plan.User;
+        if (Launcher.IsOfficialImage)
         {
             plan.WorkingDir = DataDirectory;
         }
@@ -315,7 +317,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     {
         var inside = place with { RunInContainer = command => RunBesideAsync(_launches[node]!, command) };
         var seen = _access!.Publishes ? inside.Through(_access.WayTo, ContainerAccess.DialTime) : place;
-        return options.System.IsOfficialImage
+        return Launcher.IsOfficialImage
             ? seen with { RunInContainer = inside.RunInContainer, DataDirectory = DataDirectory } : seen;
     }
 
@@ -326,7 +328,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
 
         // A sandbox also shares the node's data, and keeps its network while the node is down.
         _sandboxes[node.Node]?.Join(plan);
-        return StartingAsync(() => _containers!.RunAsync(plan, options.System.StartTimeout));
+        return StartingAsync(() => _containers!.RunAsync(plan, Launcher.StartTimeout));
     }
 
     /// <summary>
@@ -350,7 +352,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     private async Task<string> CreateAsync(NodeLaunch node)
     {
         var command = ContainerCommand.Of(options, node);
-        string[] words = [Path.GetFileName(options.System.Program) ?? NodeImage.Repository, .. command.Arguments];
+        string[] words = [Path.GetFileName(Launcher.Program) ?? NodeImage.Repository, .. command.Arguments];
         var plan = PlanOf(node, node.Name, node.Recipe.Shell is { } line ? ["sh", "-c", line, "sh", .. words] : words);
         if (command.Program is null && node.Recipe.Shell is null)
         {

@@ -42,7 +42,7 @@ internal sealed class LocalData : IDisposable
         DataDirectories.Make(_launchers);
         Linux.SetMode(_data, OwnerOnly);
         _reaper = Reaper.Start(_data, ownDirectory: _launchers);
-        if (options.System.IsOfficialImage && Linux.Stat(_data) is { } own)
+        if (options.System.Launcher.IsOfficialImage && Linux.Stat(_data) is { } own)
         {
             _users = Path.Combine(_launchers, "passwd");
             File.WriteAllText(_users, FormattableString.Invariant($"testbed:x:{own.User}:{own.Group}::/tmp:/bin/sh\n"));

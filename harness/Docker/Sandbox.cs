@@ -32,7 +32,7 @@ internal sealed class Sandbox(
         await containers.PutFilesAsync(holder.Id, node.Recipe.Files, owner);
         foreach (var command in node.Recipe.Prepare)
         {
-            var step = await containers.RunAsync(Join(plan(node.Name, command)), options.System.StartTimeout);
+            var step = await containers.RunAsync(Join(plan(node.Name, command)), options.System.Launcher.StartTimeout);
             await File.AppendAllTextAsync(LogOf(node.Name), step.Output + step.Errors);
             if (step.ExitCode != 0)
             {

@@ -180,7 +180,7 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
     private async Task CheckRouteAsync(int node, RunningPod life, PodShell shell, CancellationToken cancel)
     {
         var check = new RouteCheck(shell.SocketTablesAsync, ClientPort);
-        if (!await check.ListensAsync(life.Exit, options.System.StartTimeout, cancel))
+        if (!await check.ListensAsync(life.Exit, options.System.Launcher.StartTimeout, cancel))
         {
             throw new KubeException($"the node is not listening on port {ClientPort}; its log ends with: "
                 + options.System.Redact(await life.LastLogLineAsync()));

@@ -8,7 +8,7 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 internal static class NodePods
 {
     public static string ImageOf(ClusterOptions options) =>
-        options.NodeImage ?? options.System.Image ?? options.Kube.Image;
+        options.NodeImage ?? options.System.Launcher.Image ?? options.Kube.Image;
 
     /// <summary>Returns true if nodes need a persistent volume. With durability <c>memory</c> they do not.</summary>
     public static bool KeepsData(ClusterOptions options) => !options.IsVolatile;

@@ -186,7 +186,7 @@ internal static class ClusterCommands
             context.Out.WriteLine(
                 "LOST: more nodes are empty than the cluster tolerates, so it rejects requests. "
                 + "It recovers if nodes that still have their data come back;");
-            context.Out.WriteLine("to discard the data and start over: " + (state.System.CanReset
+            context.Out.WriteLine("to discard the data and start over: " + (state.System.Admin.CanReset
                 ? "harness cluster reset --yes" : "harness cluster down, then harness cluster up"));
         }
     }

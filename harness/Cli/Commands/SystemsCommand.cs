@@ -73,12 +73,12 @@ internal static class SystemsCommand
             return "built in";
         }
 
-        if (system.Missing is { } missing)
+        if (system.Launcher.Missing is { } missing)
         {
             return "no: " + OfficialImages.Offer(system, missing);
         }
 
-        var version = await system.VersionAsync(cancel);
+        var version = await system.Launcher.VersionAsync(cancel);
         return string.IsNullOrEmpty(version) ? "yes" : version;
     }
 }

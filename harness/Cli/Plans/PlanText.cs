@@ -103,10 +103,10 @@ internal static class PlanText
         ClusterKind.Attach => "already running at " + string.Join(",", o.AttachTo)
             + (o.Cluster.Attached?.Members is { } members && members > o.Nodes ? Text($", with {members} members") : "")
             + (o.Cluster.Attached?.Encryption is { } encryption ? "; " + encryption : ""),
-        ClusterKind.Docker => (o.NodeImage ?? o.System.Image) is { } image ? "containers of " + image
-            : "containers with " + (o.System.Program ?? o.NodeProgram ?? "the node program next to the harness"),
-        ClusterKind.Kubernetes => "Pods of " + (o.NodeImage ?? o.System.Image ?? o.Kube.Image),
-        _ => "processes of " + (o.System.Program ?? o.NodeProgram ?? "the node program next to the harness")
+        ClusterKind.Docker => (o.NodeImage ?? o.System.Launcher.Image) is { } image ? "containers of " + image
+            : "containers with " + (o.System.Launcher.Program ?? o.NodeProgram ?? "the node program next to the harness"),
+        ClusterKind.Kubernetes => "Pods of " + (o.NodeImage ?? o.System.Launcher.Image ?? o.Kube.Image),
+        _ => "processes of " + (o.System.Launcher.Program ?? o.NodeProgram ?? "the node program next to the harness")
             + (o.BasePort == 0 ? "" : Text($" starting at port {o.BasePort}")),
     };
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Testbed.Faults;
-using Testbed.Harness.Systems.External;
 using Testbed.Injectors;
 using Testbed.Results;
 using static System.FormattableString;
@@ -91,7 +90,7 @@ internal sealed class ContainerCluster : ICluster
         }
 
         await PrepareForPartitionsAsync(_nodes[node]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var timeout = _options.System.StartTimeout;
+        var timeout = _options.System.Launcher.StartTimeout;
         while (await StatusAsync(node, cancel) is not { IsCaughtUp: true })
         {
             if (Stopwatch.GetElapsedTime(begun) > timeout)
@@ -158,7 +157,7 @@ internal sealed class ContainerCluster : ICluster
 
         await Task.WhenAll(_tunnels.Select(tunnel => tunnel.PrepareAsync()));
         await Task.WhenAll(_nodes.Select(PrepareForPartitionsAsync));
-        var system = (ExternalSystem)_options.System;
+        var system = _options.System;
         if (_tunnels.Exists(tunnel => tunnel.UsesToolbox))
         {
             system = system.WithRoundTrip(system.RoundTrip + ToolboxRoundTrip);

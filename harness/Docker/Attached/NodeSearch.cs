@@ -11,9 +11,7 @@ internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions 
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    private readonly ExternalSystem _system = (ExternalSystem)options.System;
-
-    private IReadOnlyList<string> Programs => ServerIdentity.ProgramsOf(_system);
+    private IReadOnlyList<string> Programs => options.System.Client.ServerPrograms;
 
     public async Task<FoundContainers> FindAsync(ContainerChoice choice, CancellationToken cancel)
     {
@@ -21,12 +19,12 @@ internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions 
         var areChosen = choice.Names.Count > 0;
         var servers = all.Where(each => (each.IsChosen || !areChosen) && MayBeNode(each)).ToList();
         UsageException.ThrowIf(servers.Count == 0,
-            $"none of the containers runs a known server of {_system.Facts.Title}; name the nodes with --containers NAME:PORT,...");
+            $"none of the containers runs a known server of {options.System.Facts.Title}; name the nodes with --containers NAME:PORT,...");
 
         Dictionary<string, ServerIdentity> entries = [];
         foreach (var address in options.AttachTo)
         {
-            entries[address] = await ServerIdentity.AskAsync(_system, address, cancel);
+            entries[address] = await ServerIdentity.AskAsync(options.System.File!, address, cancel);
         }
 
         var candidates = await Task.WhenAll(servers.Select(each => AskAsync(each, cancel)));
@@ -55,7 +53,7 @@ internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions 
         var container = named.Container;
         int? PortBehind(string address) => container.PortBehind(address, engine.PublishedHost);
         var port = named.GivenPort ?? named.ConfiguredPort(Programs) ?? options.AttachTo.Min(PortBehind)
-            ?? _system.File.DefaultPort
+            ?? options.System.File?.DefaultPort
             ?? throw new UsageException($"the port of {container.Name} is unknown; use --containers {container.Name}:PORT");
         var own = options.AttachTo.FirstOrDefault(address => PortBehind(address) == port);
         return new FoundNode(container.Id, container.Name, port, own);
@@ -66,7 +64,7 @@ internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions 
         var node = NodeOf(named);
         await using var tunnel = new NodeTunnel(engine, toolbox, options, node, () => named.Container);
         await tunnel.PrepareAsync();
-        var probe = _system.CreateProbe(NodePlace.Of([tunnel.Address]));
+        var probe = options.System.CreateProbe(NodePlace.Of([tunnel.Address]));
         using var connections = probe as IDisposable;
         var isReady = await TimeProvider.System
             .WithinAsync(Timeout, token => probe.IsServingAsync(tunnel.Address, token), cancel);
@@ -76,7 +74,7 @@ internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions 
             return new Candidate(node, new ServerIdentity(null, null), Leads: false, failure.Why);
         }
 
-        var identity = await ServerIdentity.AskAsync(_system, tunnel.Address, cancel);
+        var identity = await ServerIdentity.AskAsync(options.System.File!, tunnel.Address, cancel);
         var status = await NodeStatus.AskAsync(probe, tunnel.Address, Timeout, TimeProvider.System, cancel);
         return new Candidate(node, identity, status is { IsLeader: true });
     }

@@ -85,7 +85,7 @@ internal sealed class Cluster : ICluster
     public IReadOnlyList<string> Addresses => [.. Site.Nodes.Select(node => node.ClientAddress)];
 
     public IReadOnlyDictionary<string, IReadOnlyList<string>> FurtherAddresses =>
-        Options.System.MorePorts.ToDictionary(
+        Options.System.Launcher.MorePorts.ToDictionary(
             port => port,
             IReadOnlyList<string> (port) => [.. Site.Places.Where(at => at.Ports.ContainsKey(port)).Select(place =>
                 place.ClientAddressOf(port))])
@@ -117,7 +117,7 @@ internal sealed class Cluster : ICluster
 
     public IReadOnlyList<ProcessStat> ProcessesOf(int node) => _nodes[node].Running?.Tree?.Known ?? [];
 
-    public bool HasStorageMetrics => Options.System.HasStorageMetrics;
+    public bool HasStorageMetrics => Options.System.UsesBundledNode;
 
     public IReadOnlyList<NodeStatus?> LastStatuses => _said;
 
@@ -209,7 +209,7 @@ internal sealed class Cluster : ICluster
     public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
     {
         var status = await StatusIfUpAsync(node, cancel);
-        return status is null || Options.System.HasStatusApi ? status
+        return status is null || Options.System.UsesBundledNode ? status
             : await status.WithReadinessAsync(
                 Probe, Site.Nodes[node].Address, Options.ProbeTimeout, Options.Time, cancel);
     }
@@ -287,7 +287,8 @@ internal sealed class Cluster : ICluster
             yield return "the nodes' syncs ran through a seccomp filter: latencies include its overhead";
         }
 
-        if (Options.System.HasInProcessClient && Options.Faults.Any(kind => kind.Links is { Clients: true }))
+        if (Options.System.Client.Kind is { IsInProcess: true }
+            && Options.Faults.Any(kind => kind.Links is { Clients: true }))
         {
             yield return "WARNING: the client runs inside the harness, so connections that bypass a link fault cannot be detected; "
                 + "make sure that it uses only the addresses that it is given";
@@ -309,7 +310,7 @@ internal sealed class Cluster : ICluster
 
         var begun = Options.Time.GetTimestamp();
         var members = _nodes.Where(node => !Site.Nodes[node.Index].IsRemoved).ToList();
-        var bootstraps = Site.IsFormed && system.NeedsBootstrap;
+        var bootstraps = Site.IsFormed && system.Launcher.NeedsBootstrap;
         if (bootstraps)
         {
             await Bootstrap.ChooseAsync(preferred: 0, cancel);
@@ -331,7 +332,7 @@ internal sealed class Cluster : ICluster
         }
 
         StartTime = Options.Time.GetElapsedTime(begun);
-        if (system.HasStatusApi)
+        if (system.UsesBundledNode)
         {
             ThrowIf(await WireCheck.MismatchAsync(Probe, [Site.Nodes[0].Address], any: false, cancel));
 
@@ -348,7 +349,7 @@ internal sealed class Cluster : ICluster
         }
 
         int StageOf(ClusterNode node) =>
-            bootstraps && Bootstrap.IsFounder(node.Index) ? -1 : system.StageOf(node.Index, Count);
+            bootstraps && Bootstrap.IsFounder(node.Index) ? -1 : system.Launcher.StageOf(node.Index, Count);
     }
 
     /// <summary>Waits until the last nodes to be launched are ready, and runs the setup steps around that.</summary>
@@ -360,10 +361,10 @@ internal sealed class Cluster : ICluster
         {
             await ReadyAsync(nodes, cancel);
         }
-        catch (ClusterStartException e) when (e.Stage == StartStage.Ready && system.HasOnlyLateSetup)
+        catch (ClusterStartException e) when (e.Stage == StartStage.Ready && system.Launcher.HasOnlyLateSetup)
         {
             // The nodes may be waiting for the setup, while the setup waits for them.
-            if (await system.SetUpAsync(Site.Places, beforeReady: false, cancel) is not null)
+            if (await system.Launcher.SetUpAsync(Site.Places, beforeReady: false, cancel) is not null)
             {
                 throw;
             }
@@ -373,7 +374,7 @@ internal sealed class Cluster : ICluster
             return;
         }
 
-        ThrowIf(await system.SetUpAsync(Site.Places, beforeReady: false, cancel));
+        ThrowIf(await system.Launcher.SetUpAsync(Site.Places, beforeReady: false, cancel));
     }
 
     /// <summary>
@@ -382,7 +383,7 @@ internal sealed class Cluster : ICluster
     private async Task SetUpEarlyAsync(IEnumerable<ClusterNode> nodes, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var setup = Options.System.SetUpAsync(Site.Places, beforeReady: true, stop.Token);
+        var setup = Options.System.Launcher.SetUpAsync(Site.Places, beforeReady: true, stop.Token);
         var exits = nodes.Select(node => node.Running?.Exit ?? Task.CompletedTask);
         if (await Task.WhenAny(exits.Prepend(setup)) == setup)
         {

@@ -25,7 +25,7 @@ internal sealed class ClusterBootstrap(Cluster cluster)
     {
         var time = cluster.Options.Time;
         var begun = time.GetTimestamp();
-        while (cluster.Options.System.NeedsBootstrap)
+        while (cluster.Options.System.Launcher.NeedsBootstrap)
         {
             await ChooseAsync(node, cancel);
             var founder = _founder;
@@ -34,7 +34,7 @@ internal sealed class ClusterBootstrap(Cluster cluster)
                 return;
             }
 
-            var isLate = time.GetElapsedTime(begun) > 2 * cluster.Options.System.StartTimeout;
+            var isLate = time.GetElapsedTime(begun) > 2 * cluster.Options.System.Launcher.StartTimeout;
             if (founder != NoFounder && (isLate || cluster[founder].HasFailed))
             {
                 throw new ClusterStartException(
@@ -70,7 +70,7 @@ internal sealed class ClusterBootstrap(Cluster cluster)
     {
         var system = cluster.Options.System;
         var positions = await Task.WhenAll(
-            nodes.Select(node => system.PositionAsync(cluster.Site.Places, node, cancel)));
+            nodes.Select(node => system.Launcher.PositionAsync(cluster.Site.Places, node, cancel)));
 
         // Do not guess: a node without a position may hold writes that the others lack, and their loss would be blamed
         // on the store.

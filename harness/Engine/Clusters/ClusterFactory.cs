@@ -1,7 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Clusters.Providers;
-using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Clusters;
 
@@ -38,8 +37,7 @@ internal static class ClusterFactory
             : CommandsOf(options)?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 
     private static CommandFaults? CommandsOf(ClusterOptions options) =>
-        options is { System: ExternalSystem system, Faults.Count: > 0, Containers: null }
-            ? new CommandFaults(system, options) : null;
+        options is { System.File: not null, Faults.Count: > 0, Containers: null } ? new CommandFaults(options) : null;
 
     /// <summary>Returns the host factory, or null if the cluster is attached or the system has no nodes.</summary>
     private static Func<ClusterOptions, INodeHost>? HostOf(ClusterKind kind, ClusterOptions options) =>

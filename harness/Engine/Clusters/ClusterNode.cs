@@ -235,11 +235,11 @@ internal sealed class ClusterNode(Cluster cluster, int index)
                 throw new ClusterStartException($"{Name} is running, but too few other nodes are left for it to become ready");
             }
 
-            if (waited > system.StartTimeout)
+            if (waited > system.Launcher.StartTimeout)
             {
                 throw await FailedAsync(
                     StartStage.Ready,
-                    $"is running but was not ready within {(int)system.StartTimeout.TotalSeconds} s"
+                    $"is running but was not ready within {(int)system.Launcher.StartTimeout.TotalSeconds} s"
                         + (failure is null ? "" : ": " + failure.Why),
                     life.Trouble);
             }

@@ -84,7 +84,7 @@ internal sealed record NodeLaunch(NodeStart Start, IReadOnlyList<string> Argumen
                 .. options.TestArguments,
             ],
         };
-        var recipe = system.RecipeOf(start);
+        var recipe = system.Launcher.RecipeOf(start);
         var environment = recipe.Environment.ToDictionary();
         foreach (var (name, value) in launch.Environment)
         {
@@ -92,9 +92,9 @@ internal sealed record NodeLaunch(NodeStart Start, IReadOnlyList<string> Argumen
         }
 
         var settings = options.NamedSettings
-            .SelectMany(each => system.NamedSettings[each.Key].ArgumentsFor(each.Value));
+            .SelectMany(each => system.Launcher.NamedSettings[each.Key].ArgumentsFor(each.Value));
         return new NodeLaunch(
-            start, [.. system.Arguments(start), .. settings, .. launch.Arguments],
+            start, [.. system.Launcher.Arguments(start), .. settings, .. launch.Arguments],
             recipe with { Environment = environment });
     }
 }

@@ -16,7 +16,7 @@ internal static class WireCheck
         SystemDescription system, IEnumerable<string> addresses, string? certificates, bool any,
         CancellationToken cancel)
     {
-        if (!system.HasStatusApi)
+        if (!system.UsesBundledNode)
         {
             return null;
         }

@@ -43,9 +43,9 @@ internal sealed class FaultTrial(
         {
             var prepared = options with { Faults = [.. samples.Select(sample => sample.Kind)] };
             await using var cluster = await ClusterFactory.StartAsync(run.Kind, prepared, cancel);
-            await using var client = run.System.Connect(
+            await using var client = run.System.Client.Connect(
                 LoadSource.ClientOptionsOf(run, cluster, run.Certificates), run.Settings, cluster.FurtherAddresses);
-            var requests = new RequestTrial(client, run.System.StartTimeout / 2, cancel);
+            var requests = new RequestTrial(client, run.System.Launcher.StartTimeout / 2, cancel);
             if (await requests.WriteAsync('a') is { } why)
             {
                 throw new ClusterStartException("all writes failed: " + why);

@@ -78,10 +78,10 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         cluster.UnexpectedExit += failure =>
             (_crash, _node) = (_crash ?? failure.What, failure.Node < 0 ? null : failure.Node);
         _step = TrialStep.Write;
-        await using (var client = Store.Connect(
+        await using (var client = Store.Client.Connect(
             LoadSource.ClientOptionsOf(run, cluster, run.Certificates), run.Settings, cluster.FurtherAddresses))
         {
-            var requests = new RequestTrial(client, Store.StartTimeout / 2, cancel);
+            var requests = new RequestTrial(client, Store.Launcher.StartTimeout / 2, cancel);
             await RequireAsync(TrialStep.Write, () => requests.WriteAsync('a'), "a value is stored");
             if (!IsForHunt)
             {
@@ -91,7 +91,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
 
             await OfferAsync(TrialStep.CompareAndSet, requests, () => requests.CompareAndSetAsync('b'),
                 "succeeds on a match, and fails on a mismatch");
-            await (Store.CanScan
+            await (Store.Client.CanScan
                 ? OfferAsync(TrialStep.Scan, requests, () => requests.ScanAsync('a'), "finds the next key")
                 : Skip(TrialStep.Scan, "not supported by this kind of client"));
             await OfferAsync(TrialStep.Delete, requests, () => requests.DeleteAsync('c'), "the key is absent afterwards")
@@ -107,7 +107,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
 
             // Test transactions last. A client program that does not support them is marked as failed and cannot be
             // used again.
-            if (Store.CanTransact && run.Promises.Isolation is not null)
+            if (Store.Client.CanTransact && run.Promises.Isolation is not null)
             {
                 await OfferAsync(TrialStep.Transaction, requests, () => requests.TransactAsync('e'), "an append is committed")
                     ;
@@ -125,7 +125,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
 
     private async Task CheckProgramsAsync()
     {
-        var image = run.NodeImage ?? Store.Image;
+        var image = run.NodeImage ?? Store.Launcher.Image;
         if (run.Kind == ClusterKind.Attach)
         {
             _step = TrialStep.Ready;
@@ -135,10 +135,10 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         }
 
         var isImage = image is not null && run.Kind != ClusterKind.Process;
-        Require(!isImage && Store.Missing is { } missing ? OfficialImages.Offer(Store, missing) : null);
+        Require(!isImage && Store.Launcher.Missing is { } missing ? OfficialImages.Offer(Store, missing) : null);
         Say(Severity.Ok, isImage ? "in the image " + image
-            : Store.Program is not { Length: > 0 } program ? "found"
-            : program + (await Store.VersionAsync(cancel) is { } version ? $" ({version})" : ""));
+            : Store.Launcher.Program is not { Length: > 0 } program ? "found"
+            : program + (await Store.Launcher.VersionAsync(cancel) is { } version ? $" ({version})" : ""));
     }
 
     private async Task<ICluster> StartAsync(ClusterOptions options)
@@ -169,7 +169,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
                 Say(Severity.Ok, _step switch
                 {
                     TrialStep.Start => $"{run.ClusterName}, durability {run.Level.Word()}"
-                        + (run.Kind == ClusterKind.Process && NodeUser.Of(Store.User) is { } user ? $", as {user.Name}" : ""),
+                        + (run.Kind == ClusterKind.Process && NodeUser.Of(Store.Launcher.User) is { } user ? $", as {user.Name}" : ""),
                     TrialStep.Ready => "every node passes its readiness probe",
                     _ => "the cluster is formed" + Took,
                 });
@@ -229,10 +229,10 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         _ = await cluster.StartAsync(node, cancel);
 
         // A built-in node serves before it has caught up. Wait, or the next kill could destroy the last copy.
-        while (Store.HasStatusApi
-            && !(await cluster.StatusAsync(node, cancel) is { } status && Store.Serves(status)))
+        while (Store.UsesBundledNode
+            && !(await cluster.StatusAsync(node, cancel) is { } status && Store.Admin.Serves(status)))
         {
-            Require(_watch.Elapsed < Store.StartTimeout ? null : $"{cluster[node].Name} restarted but did not catch up");
+            Require(_watch.Elapsed < Store.Launcher.StartTimeout ? null : $"{cluster[node].Name} restarted but did not catch up");
             await Task.Delay(Poll, cancel);
         }
 

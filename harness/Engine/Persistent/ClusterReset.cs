@@ -97,7 +97,7 @@ internal static class ClusterReset
     /// <summary>Throws <see cref="UsageException"/> for a system whose nodes cannot be reset.</summary>
     internal static void Require(SystemDescription system)
     {
-        if (!system.CanReset)
+        if (!system.Admin.CanReset)
         {
             throw new UsageException(system.Name
                 + " does not support reset; to discard the data and start over, run cluster down, then cluster up");

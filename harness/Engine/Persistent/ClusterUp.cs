@@ -5,7 +5,6 @@ using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
@@ -31,7 +30,7 @@ internal static class ClusterUp
         UsageException.ThrowIf(known is { IsUp: true },
             $"a cluster is already up ({path}); stop it with: harness cluster down");
         var directory = Path.TrimEndingDirectorySeparator(spec.Get(Data) ?? known?.DirectoryPath
-            ?? (NodeUser.Of(spec.Get(Flags.Strategy).User) is null
+            ?? (NodeUser.Of(spec.Get(Flags.Strategy).Launcher.User) is null
                 ? Path.Combine(Path.GetDirectoryName(path) ?? ".", "cluster-" + NewName())
                 : Path.Combine(ProcessHost.SharedTemporary, "testbed-cluster-" + NewName())));
         RefuseElsewhere(directory);
@@ -83,17 +82,17 @@ internal static class ClusterUp
     private static void Check(RunOptions run, ClusterState? kept)
     {
         var system = run.System;
-        UsageException.ThrowIf(system.IsEmbedded,
+        UsageException.ThrowIf(system.Client.IsEmbedded,
             $"{system.Name} is an embedded store, which cannot outlive the harness; use harness run");
         UsageException.ThrowIf(system.MaxNodes == 0,
             $"the store description of {system.Name} has no \"start\", so there is no cluster to start");
-        if (system is ExternalSystem { File.Start.Sidecars.Count: > 0 })
+        if (system.File is { Start.Sidecars.Count: > 0 })
         {
             run.Context.Os.Require(OsFeature.KeptSidecars);
         }
 
         RunRules.CheckPlace(run);
-        if (system.WithProgram(run.Spec.Get(Flags.NodeProgram) ?? kept?.NodeProgram).Missing is { } missing)
+        if (system.WithProgram(run.Spec.Get(Flags.NodeProgram) ?? kept?.NodeProgram).Launcher.Missing is { } missing)
         {
             throw new ClusterStartException(missing);
         }
@@ -120,7 +119,7 @@ internal static class ClusterUp
         Cluster = NewName(),
         StartedUtc = DateTimeOffset.UtcNow.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
         Strategy = run.Strategy,
-        Description = run.System.SourceFile,
+        Description = run.System.File?.Path,
         Marks = ProcessMark.NewPrefix(),
         DataElements = run.DataElements,
         Settings = run.Settings,
@@ -158,7 +157,7 @@ internal static class ClusterUp
             Durability = level?.Word() ?? state.Durability,
             Settings = state.Settings.With(run.Settings),
             Seed = run.SeedGiven ? run.Seed : state.Seed,
-            Description = run.System.SourceFile,
+            Description = run.System.File?.Path,
             Marks = ProcessMark.NewPrefix(),
             NodeProgram = run.Spec.Get(Flags.NodeProgram) ?? state.NodeProgram,
             Tls = run.Tls || state.Tls,

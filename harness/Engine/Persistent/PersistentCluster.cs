@@ -83,7 +83,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     {
         var name = Member(node).Name;
         _ = await AskRuleAsync(Step.Replace, node, "replaced", cancel);
-        if (System.ChangesMembers
+        if (System.Admin.ChangesMembers
             && await cluster.Members.Changes.VoterAsync(node, cancel) == 0)
         {
             throw new NodeControlException($"{name} is not a voting member, so it cannot be replaced");
@@ -180,10 +180,10 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     /// description does not define the requested command.
     /// </summary>
     private DescribedMembers? Described(string key, Func<MembersSection, Probe?> step) =>
-        System is not ExternalSystem store || step(store.File.Members) is not null ? cluster.Members.Described
+        System.File is not { } store || step(store.Members) is not null ? cluster.Members.Described
             : throw new UsageException($"the store description of {store.Name} does not define this operation; add members.{key}");
 
-    private MemberChanges Changes() => System.ChangesMembers ? cluster.Members.Changes
+    private MemberChanges Changes() => System.Admin.ChangesMembers ? cluster.Members.Changes
         : throw new UsageException(
             $"{System.Cluster} has fixed membership; use 'cluster replace' to replace a node");
 

@@ -188,7 +188,7 @@ internal sealed class PersistentHost(string path, ClusterState state) : INodeHos
     {
         var (former, system) = (state.Ports, state.System);
         var written = !system.UsesBundledNode ? former.Count
-            : system.ChangesMembers && state.Members.Any(member => member.Joins) ? state.Members.Count : 0;
+            : system.Admin.ChangesMembers && state.Members.Any(member => member.Joins) ? state.Members.Count : 0;
         var wanted = basePort > 0 ? Ports.From(basePort, former.Count) : former;
         var others = new Queue<int>(Ports.Choose(former.Count));
         int[] free = [.. wanted.Select(port => port > 0 && Ports.IsFree(port) ? port : others.Dequeue())];

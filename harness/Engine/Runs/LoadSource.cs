@@ -58,7 +58,7 @@ internal class LoadSource : IAsyncDisposable
         var load = LoadOptionsOf(options, workload, cluster, plan);
         var (clock, recorder) = (recording.Clock, recording.Recorder);
         var client = new Connections(options.Connections, clientOptions,
-            one => options.System.Connect(one, options.Settings, cluster.FurtherAddresses), options.PinsClients)
+            one => options.System.Client.Connect(one, options.Settings, cluster.FurtherAddresses), options.PinsClients)
         {
             KeyPrefix = workload.Spec.KeyPrefix,
         };
@@ -156,7 +156,7 @@ internal class LoadSource : IAsyncDisposable
         Clients = options.Clients,
         Connections = options.Connections,
         PinnedNodes = options.PinsClients ? cluster.Addresses.Count : 0,
-        ReadsReplicas = options.System.ReadsReplicas,
+        ReadsReplicas = options.System.Client.ReadsReplicas,
         TimeoutMicros = options.TimeoutNanos / 1000,
         OpenConnections = plan.Open,
         ConnectionsForReads = plan.ForReads,
@@ -172,16 +172,15 @@ internal class LoadSource : IAsyncDisposable
     private static GeneratorJob JobOf(
         RunOptions options, WorkloadSpec workload, ICluster cluster, KvClientOptions client, LoadOptions load) => new()
     {
-        SystemName = options.System.SourceFile is { } file ? Path.GetFullPath(file) : options.Strategy,
-        Description = options.System is { SourceFile: not null, HasSecrets: false } described
-            ? described.SourceText : null,
+        SystemName = options.System.File?.Path is { } file ? Path.GetFullPath(file) : options.Strategy,
+        Description = options.System.File is { Path: not null, Secrets.Exist: false } described ? described.Text : null,
         Settings = KnownSystems.Options.Where(option => options.Settings.Said(option) is not null)
             .ToDictionary(option => option.Key, option => options.Settings.Said(option)!),
         Client = client,
 
         // A generator cannot know the password that this process has generated.
-        ClientSettings = options.System is ExternalSystem { IsOfficialImage: true } store
-            ? store.CommonClientSettings : options.ClientSettings,
+        ClientSettings = options.System.File is { IsOfficialImage: true } image
+            ? image.CommonClientSettings() : options.ClientSettings,
         Further = cluster.FurtherAddresses,
         Workload = workload,
         Load = load,

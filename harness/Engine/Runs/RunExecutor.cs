@@ -64,7 +64,7 @@ internal static class RunExecutor
             CodecKernel = run.CodecKernel,
         };
         directory.Write(manifest);
-        options.System.SaveSource(directory.In(RunManifest.DescriptionName));
+        options.System.File?.Save(directory.In(RunManifest.DescriptionName));
         view.RunBegins(directory, options.Seed);
         if (options.MayHoldOthersKeys)
         {
@@ -83,7 +83,7 @@ internal static class RunExecutor
         }
         finally
         {
-            warnings.AddRange(options.System.RedactLogs(directory.In("logs")));
+            warnings.AddRange(options.System.File?.Secrets.RedactLogs(directory.In("logs")) ?? []);
         }
 
         return Report(options, manifest, summary with { Notes = [.. warnings, .. summary.Notes] }, directory, view);

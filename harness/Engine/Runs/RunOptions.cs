@@ -276,7 +276,7 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
     {
         Strategy = Strategy,
         HasLeader = System.Facts.HasLeader || AwaitsContainers,
-        LeaderAdvice = System.SourceFile is null ? "" : ", or add a 'leader' probe to the store description",
+        LeaderAdvice = System.File?.Path is null ? "" : ", or add a 'leader' probe to the store description",
         Described = FaultSupport.DescribedOf(this),
         WhyNot = kind => FaultSupport.WhyNot(kind, this),
         Nodes = AwaitsContainers ? NodeChoice.Max : Nodes,

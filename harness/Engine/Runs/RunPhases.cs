@@ -45,7 +45,7 @@ internal sealed class RunPhases(
 
     /// <summary>A last-resort timeout for a fault that hangs despite the timeouts of its individual steps.</summary>
     private TimeSpan FaultDeadline =>
-        TimeSpan.FromMinutes(options.Kind == ClusterKind.Process ? 1 : 10) + (4 * options.System.StartTimeout);
+        TimeSpan.FromMinutes(options.Kind == ClusterKind.Process ? 1 : 10) + (4 * options.System.Launcher.StartTimeout);
 
     private long PlannedUntil => _measuredFrom + options.DurationNanos;
 

@@ -67,9 +67,9 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
     {
         foreach (var run in runs)
         {
-            if (run.System.PullsImage && run.Platform is { } platform)
+            if (run.System.Launcher.PullsImage && run.Platform is { } platform)
             {
-                await platform.PullAsync(run.NodeImage ?? run.System.Image!, View.Note, Cancel);
+                await platform.PullAsync(run.NodeImage ?? run.System.Launcher.Image!, View.Note, Cancel);
             }
         }
     }

@@ -23,7 +23,7 @@ internal sealed class SeriesRecords(IReadOnlyList<RunOptions> runs, RunSeries se
     /// <summary>Says how the runs get their records. Returns nothing if the series loads no running store.</summary>
     public static IEnumerable<string> Plan(IReadOnlyList<RunOptions> runs) => runs.Where(NeedsRecords)
         .Select(run => WhyNotShared(run, runs) is { } why
-            ? $"each run loads records of its own{(run.System.CanDelete ? " and deletes them" : "")}, because {why}"
+            ? $"each run loads records of its own{(run.System.Client.CanDelete ? " and deletes them" : "")}, because {why}"
             : "the records are loaded once, and " + (run.CleansUp ? "removed at the end"
                 : "stay in the store as a data set; --clean-up removes them at the end"))
         .Distinct();
@@ -38,7 +38,7 @@ internal sealed class SeriesRecords(IReadOnlyList<RunOptions> runs, RunSeries se
         // A client setting may select another database, so each variant is tried. A loaded data set is left as it is.
         var loads = runs.Where(run => NeedsRecords(run) && WhyNotShared(run, runs) is null).Select(Supply)
             .OrderByDescending(run => run.Clients)
-            .DistinctBy(run => (run.DataSet, run.System.SourceFile,
+            .DistinctBy(run => (run.DataSet, run.System.File?.Path,
                 string.Join(',', run.AttachTo), string.Join(',', run.ClientSettings)));
         foreach (var run in loads)
         {
@@ -63,7 +63,7 @@ internal sealed class SeriesRecords(IReadOnlyList<RunOptions> runs, RunSeries se
 
         if (WhyNotShared(run, runs) is not null)
         {
-            return run.System.CanDelete ? run.With(run.Spec.Derive(Flags.CleanUp, true)) : run;
+            return run.System.Client.CanDelete ? run.With(run.Spec.Derive(Flags.CleanUp, true)) : run;
         }
 
         var workload = WorkloadOf(run);

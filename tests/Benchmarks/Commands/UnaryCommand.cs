@@ -51,7 +51,7 @@ internal static class UnaryCommand
     public static async Task<IReadOnlyList<UnaryCell>> RunAsync(
         TextWriter output, UnaryOptions options, CancellationToken cancel)
     {
-        if (KnownSystems.Of(Etcd).Missing is not null)
+        if (KnownSystems.Of(Etcd).Launcher.Missing is not null)
         {
             throw new ClusterStartException("etcd is not installed: apt-get install etcd-server");
         }

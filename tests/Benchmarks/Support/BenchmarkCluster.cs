@@ -96,7 +96,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
             throw;
         }
 
-        IKvClient Connect(IReadOnlyList<string> addresses) => options.System.Connect(
+        IKvClient Connect(IReadOnlyList<string> addresses) => options.System.Client.Connect(
             new KvClientOptions
             {
                 Strategy = strategy,

@@ -175,7 +175,7 @@ public sealed class EmbeddedStoreTests : IDisposable
         LogDirectory = _files.Path, DataDirectory = Path.Combine(_files.Path, "data"),
     }, options => new ProcessHost(options), Cancel);
 
-    private static IKvClient Connect(SystemDescription system, Cluster cluster) => system.Connect(
+    private static IKvClient Connect(SystemDescription system, Cluster cluster) => system.Client.Connect(
         new KvClientOptions { Strategy = system.Name, Nodes = cluster.Addresses, Seed = 1 }, SystemSettings.None);
 
     /// <summary>It has no lock, and writes to the disk only when it is disposed.</summary>

@@ -155,7 +155,7 @@ public sealed class NetworkTests : IDisposable
     {
         relay.LoginDelay = TimeSpan.FromMilliseconds(1200);
         await using var client = Connect(relay.Address, ConnectionPolicy.Nearby);
-        if (_system.File.Client.IsHttp)
+        if (_system.File.Client.Kind.HasDescribedRequests)
         {
             // Plain HTTP has no login. The delay meets the first request, which the harness sends in this step.
             await OpenAsync(client, 8);
@@ -237,7 +237,7 @@ public sealed class NetworkTests : IDisposable
         return client;
     }
 
-    private IKvClient Connect(string address, TimeSpan roundTrip) => _system.Connect(
+    private IKvClient Connect(string address, TimeSpan roundTrip) => _system.Client.Connect(
         new KvClientOptions { Strategy = "store", Nodes = [address], Seed = 1, RoundTrip = roundTrip, MaxConnections = 9 },
         SystemSettings.None);
 

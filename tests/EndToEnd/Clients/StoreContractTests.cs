@@ -79,9 +79,9 @@ public sealed class StoreContractTests
             Strategy = store, System = system, Nodes = nodes, Durability = system.DurabilityLevels[0], Seed = 1,
             LogDirectory = files.Path, DataDirectory = Path.Combine(files.Path, "data"),
         }, options => new ProcessHost(options), Cancel);
-        await using var client = system.Connect(
+        await using var client = system.Client.Connect(
             new KvClientOptions { Strategy = store, Nodes = cluster.Addresses, Seed = 1 }, SystemSettings.None);
-        await ClientContract.HoldsAsync(client, system.CanScan);
+        await ClientContract.HoldsAsync(client, system.Client.CanScan);
         Assert.Null(client.Fault);
     }
 
@@ -92,7 +92,7 @@ public sealed class StoreContractTests
         using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
-            "run", "--system", "redis-cluster", "--node-program", Require("valkey").Program!, "--nodes", "3",
+            "run", "--system", "redis-cluster", "--node-program", Require("valkey").Launcher.Program!, "--nodes", "3",
             "--durability", "os", "--workload", "a", "--records", "300", "--rate", "300", "--warmup", "200ms",
             "--duration", "4s", "--max-lag", "10s", "--no-report", "--fault", "kill:n0@1s for 2s", "--allow-outage",
             "--limit", "keys_unavailable < 10%", "--results", results.Root,
@@ -107,7 +107,7 @@ public sealed class StoreContractTests
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "links between external nodes are cut on Linux");
         var system = ExternalSystems.Find(store)!;
-        Installed.Require(system.Missing is null, system.Missing ?? "");
+        Installed.Require(system.Launcher.Missing is null, system.Launcher.Missing ?? "");
         return system;
     }
 

@@ -96,7 +96,7 @@ public sealed class OfficialImageTests : IDisposable
     private static async Task<string?> WriteWithoutPasswordAsync(string system, string address)
     {
         await using var client = ExternalSystems.Find(system)!
-            .Connect(new KvClientOptions { Strategy = system, Nodes = [address], Seed = 1 }, SystemSettings.None);
+            .Client.Connect(new KvClientOptions { Strategy = system, Nodes = [address], Seed = 1 }, SystemSettings.None);
         for (var attempt = 0; attempt < 50 && client.Fault is null; attempt++)
         {
             await client.PutAsync("stranger"u8.ToArray(), "value"u8.ToArray(), TimeSpan.FromMilliseconds(300));

@@ -215,7 +215,7 @@ public sealed partial class HttpStoreClientTests
         "mine", ("{ 'promises': 'linearizable', 'client': { 'kind': 'http', " + keys + " } }").Replace('\'', '"'));
 
     private static IKvClient Connect(string keys, string[] nodes, int? pinned = null) =>
-        new ExternalSystem(Describe(keys)).Connect(
+        new ExternalSystem(Describe(keys)).Client.Connect(
             new KvClientOptions { Strategy = "mine", Nodes = nodes, Seed = 0, PinnedNode = pinned, MaxValueBytes = 100 },
             SystemSettings.None);
 }

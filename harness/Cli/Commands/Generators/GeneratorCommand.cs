@@ -38,7 +38,7 @@ internal static class GeneratorCommand
         job.RequireKey(context.Variables.GetValueOrDefault(IGeneratorPlaces.KeyVariable));
         var system = job.Description is { } text ? ExternalSystems.Restore(job.SystemName, text)
             : (SystemDescription)Flags.Strategy.Read(job.SystemName, context.DirectoryPath);
-        return system.WithClient(job.ClientSettings).Connect(
+        return system.WithClient(job.ClientSettings).Client.Connect(
             job.Client,
             KnownSystems.Options.Aggregate(
                 SystemSettings.None,

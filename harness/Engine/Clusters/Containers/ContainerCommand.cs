@@ -18,8 +18,8 @@ internal sealed record ContainerCommand(
         if (!system.UsesBundledNode)
         {
             // Override the entry point of a user-supplied image, because the arguments are meant for this program.
-            var isGiven = (options.NodeImage ?? system.Image) is not null;
-            return new(isGiven ? Path.GetFileName(system.Program) : null, node.Arguments, environment);
+            var isGiven = (options.NodeImage ?? system.Launcher.Image) is not null;
+            return new(isGiven ? Path.GetFileName(system.Launcher.Program) : null, node.Arguments, environment);
         }
 
         if (CodecKernel.Forced is { } kernel)

@@ -28,7 +28,7 @@ internal static class ContainerLayout
 
     /// <summary>Returns a node's additional ports by name, numbered upwards from the client port.</summary>
     public static Dictionary<string, int> FurtherPorts(SystemDescription system) =>
-        system.MorePorts.Index().ToDictionary(
+        system.Launcher.MorePorts.Index().ToDictionary(
             port => port.Item, port => ClientPort + 1 + port.Index);
 
     /// <summary>Derives each node's listening addresses from its client address.</summary>

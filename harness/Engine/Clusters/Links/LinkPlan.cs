@@ -73,7 +73,7 @@ internal sealed class LinkPlan
     /// listener, and the proxy identifies the source of each connection. Clients may be redirected there too.
     /// </summary>
     /// <param name="nodes">The nodes' listening addresses, as seen from the proxy.</param>
-    /// <param name="ports">See <see cref="SystemDescription.ReachedPorts"/>.</param>
+    /// <param name="ports">See <see cref="NodeLauncher.ReachedPorts"/>.</param>
     /// <param name="listenAt">Returns the IP:port of the proxy listener with an index from 0 to
     /// <see cref="SharedCountFor"/> - 1.</param>
     /// <param name="redirects">True to include the <see cref="RedirectedLinks"/>.</param>

@@ -126,7 +126,7 @@ internal sealed record ClusterState
     public ClusterOptions ForCluster() => new()
     {
         Strategy = Strategy,
-        System = System is var system && system.MorePorts.Count == (Members[0].Ports?.Count ?? 0) ? system
+        System = System is var system && system.Launcher.MorePorts.Count == (Members[0].Ports?.Count ?? 0) ? system
             : throw new UsageException(
                 $"the ports in {Description} have changed since the cluster was started; revert the change, or run: harness cluster down"),
         Nodes = Members.Count,
@@ -294,7 +294,7 @@ internal sealed record MemberState(
     public static MemberState New(SystemDescription system, Func<int> port) => new(
         Processes.Ports.Loopback(port()), system.UsesBundledNode ? Processes.Ports.Loopback(port()) : null, 0, null)
     {
-        Ports = system.UsesBundledNode ? null : [.. system.MorePorts.Select(_ => port())],
+        Ports = system.UsesBundledNode ? null : [.. system.Launcher.MorePorts.Select(_ => port())],
     };
 
     [JsonIgnore]

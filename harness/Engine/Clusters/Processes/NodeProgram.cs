@@ -25,7 +25,7 @@ internal static class NodeProgram
     /// <see cref="Command(string?)"/>.
     /// </summary>
     public static IReadOnlyList<string> Command(SystemDescription system, string? given) =>
-        system.WithProgram(given).Program is { } program ? [program] : Command(given);
+        system.WithProgram(given).Launcher.Program is { } program ? [program] : Command(given);
 
     /// <summary>Returns the command for the given node program, or for the bundled one if none is given.</summary>
     public static IReadOnlyList<string> Command(string? given) =>

@@ -57,7 +57,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     private Reaper? _reaper;
     private string? _version;
 
-    public IReadOnlyDictionary<string, string> Facts => options.System.Program is not { } program ? []
+    public IReadOnlyDictionary<string, string> Facts => Launcher.Program is not { } program ? []
         : new Dictionary<string, string> { ["program"] = program, ["version"] = _version ?? "" };
 
     public IReadOnlyList<string> Notes
@@ -105,7 +105,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     private bool IsBuiltIn => options.System.UsesBundledNode;
 
-    private IReadOnlyList<string> MorePorts => options.System.MorePorts;
+    private NodeLauncher Launcher => options.System.Launcher;
 
     private string DataDirectory => _movedData ?? Path.GetFullPath(options.DataDirectory);
 
@@ -127,7 +127,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     public async Task<ClusterSite> OpenAsync(Cluster cluster, Launch launch, CancellationToken cancel)
     {
-        (_cluster, _user) = (cluster, NodeUser.Of(options.System.User));
+        (_cluster, _user) = (cluster, NodeUser.Of(Launcher.User));
         var ports = _ports = kept?.Ports ?? ChoosePorts(launch, _reservation);
         if (kept is null)
         {
@@ -142,13 +142,13 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         var direct = Take(options.Nodes);
         var metrics = Take(options.Metrics ? options.Nodes : 0);
         NodePlace[] places = IsBuiltIn ? []
-            : [.. direct.Select((at, node) => PlaceOf(node, at, Take(MorePorts.Count)))];
+            : [.. direct.Select((at, node) => PlaceOf(node, at, Take(Launcher.MorePorts.Count)))];
         LinkPlan? plan = null;
         if (launch.LinkProxy)
         {
             var listeners = Take(free.Count);
             plan = IsBuiltIn ? new LinkPlan(direct, i => listeners[i])
-                : LinkPlan.Shared(places, options.System.ReachedPorts, i => listeners[i], redirects: WatchesSyncs);
+                : LinkPlan.Shared(places, Launcher.ReachedPorts, i => listeners[i], redirects: WatchesSyncs);
             places = [.. plan.Places];
             await StartProxyAsync(plan, listeners[^1], cancel);
         }
@@ -197,7 +197,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     public async Task StartSidecarsAsync(CancellationToken cancel)
     {
-        _version = await options.System.VersionAsync(cancel);
+        _version = await Launcher.VersionAsync(cancel);
         foreach (var node in _launches.Values.OrderBy(node => node.Node))
         {
             foreach (var (index, (name, words)) in node.Recipe.Sidecars.Index())
@@ -241,7 +241,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     private NodePlace PlaceOf(int node, string address, string[] further)
     {
-        var ports = MorePorts.Zip(further.Select(Ports.Of)).ToDictionary();
+        var ports = Launcher.MorePorts.Zip(further.Select(Ports.Of)).ToDictionary();
         return new NodePlace
         {
             Address = address,
@@ -256,16 +256,16 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     private IReadOnlyList<int> ChoosePorts(Launch launch, PortReservation reservation)
     {
         var nodes = options.Nodes;
-        var count = (nodes * ((options.Metrics ? 2 : 1) + MorePorts.Count))
+        var count = (nodes * ((options.Metrics ? 2 : 1) + Launcher.MorePorts.Count))
             + (!launch.LinkProxy
                 ? 0 : 1 + (IsBuiltIn ? LinkPlan.CountFor(nodes)
-                    : LinkPlan.SharedCountFor(nodes, options.System.ReachedPorts.Count)));
+                    : LinkPlan.SharedCountFor(nodes, Launcher.ReachedPorts.Count)));
         return options.BasePort == 0 ? reservation.Take(count) : Ports.From(options.BasePort, count);
     }
 
     private async Task PrepareAsync(NodeLaunch node, CancellationToken cancel)
     {
-        var (data, timeout) = (node.Start.DataDirectory, options.System.StartTimeout);
+        var (data, timeout) = (node.Start.DataDirectory, Launcher.StartTimeout);
         try
         {
             if (_user is not null && !await _user.TakeOverAsync(data, cancel))
@@ -332,7 +332,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         }
 
         // Debian's profile for MariaDB 11.8 allows only the server's own directories and temporary ones.
-        var profile = "/etc/apparmor.d/" + Path.GetFileName(options.System.Program);
+        var profile = "/etc/apparmor.d/" + Path.GetFileName(Launcher.Program);
         return kept is null && File.Exists(profile) ? $"the AppArmor profile {profile} may confine the nodes" : null;
     }
 
@@ -354,7 +354,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
                     Bypasses = IsBuiltIn ? null : new BypassWatch(plan.Places, () => Task.FromResult(Sockets()))
                     {
                         WasRedirectDenied = node =>
-                            !options.System.PeersUseProxy && _redirects.GetValueOrDefault(node) is { WasDenied: true },
+                            !Launcher.PeersUseProxy && _redirects.GetValueOrDefault(node) is { WasDenied: true },
                     },
                 };
                 _redirects = await RedirectedLinks.AskAsync(connection, _links, plan, cancel);
@@ -381,7 +381,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         var logFile = Path.Combine(options.LogDirectory, log + ".log");
         var mark = node is null ? null : ProcessMark.Of(_marks, node.Node, sidecar);
         var user = node is null ? null : _user;
-        var isEmbedded = options.System.IsEmbedded && node is not null && sidecar == 0;
+        var isEmbedded = options.System.Client.IsEmbedded && node is not null && sidecar == 0;
         var info = NodeProgram.StartInfo(
             user?.Command(words) ?? words, logFile, tied: kept is null, kept?.Cluster, mark, answers: isEmbedded);
         if (node is not null)

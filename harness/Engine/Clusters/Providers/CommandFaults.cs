@@ -34,7 +34,7 @@ internal sealed class CommandFaults : IAsyncDisposable
     private static readonly TimeSpan ProgramTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan GlanceTimeout = TimeSpan.FromMilliseconds(200);
 
-    private readonly ExternalSystem _system;
+    private readonly SystemDescription _system;
     private readonly ClusterOptions _options;
     private readonly ProbeTransport _transport;
     private readonly NodeValues[] _nodes;
@@ -45,13 +45,14 @@ internal sealed class CommandFaults : IAsyncDisposable
     /// Validates the commands. Throws <see cref="ClusterStartException"/> if a planned fault could not be injected or
     /// undone.
     /// </summary>
-    public CommandFaults(ExternalSystem system, ClusterOptions options)
+    public CommandFaults(ClusterOptions options)
     {
+        var system = options.System;
         (_system, _options) = (system, options);
-        var (places, names) = (NodePlace.Of(options.AttachTo), system.File.Names);
+        var (places, names) = (NodePlace.Of(options.AttachTo), system.File!.Names);
         Require(names.Count == 0 || names.Count == places.Count,
             Invariant($"the store description lists {names.Count} node names, but --nodes has {places.Count} addresses"));
-        _nodes = [.. places.Select((_, node) => system.Values(places, node))];
+        _nodes = [.. places.Select((_, node) => system.File!.Values(places, node))];
         foreach (var (node, name) in names.Index())
         {
             _nodes[node]["name"] = name;
@@ -63,7 +64,7 @@ internal sealed class CommandFaults : IAsyncDisposable
                 $"fault '{kind}' uses a placeholder that is not available for attached nodes, such as an additional port; use a literal value");
             foreach (var program in _nodes[0].Expand(section.Inject.Take(1).Concat(section.Undo.Take(1))))
             {
-                Require(system.File.Find(program) is not null, $"cannot find the program '{program}' for fault '{kind}'");
+                Require(system.File!.Find(program) is not null, $"cannot find the program '{program}' for fault '{kind}'");
             }
 
             // ssh joins its arguments and passes them to a remote shell.
@@ -75,7 +76,7 @@ internal sealed class CommandFaults : IAsyncDisposable
                 $"{kind} passes a value to a shell through ssh; its argument may contain only letters, digits and _-./:@=,");
         }
 
-        _transport = new ProbeTransport(system.Security());
+        _transport = new ProbeTransport(system.File!.Security());
 
         static void Require(bool condition, string otherwise) =>
             _ = condition ? true : throw new ClusterStartException(otherwise);
@@ -132,10 +133,10 @@ internal sealed class CommandFaults : IAsyncDisposable
         try
         {
             var running = UndoAsync(fault, node);
-            var seen = SeenAsync(section, node, isInForce: false, running, _system.StartTimeout, cancel);
+            var seen = SeenAsync(section, node, isInForce: false, running, _system.Launcher.StartTimeout, cancel);
             await Task.WhenAll(running, seen);
             var took = await seen ?? throw new NodeControlException(
-                Invariant($"{name} did not recover within {_system.StartTimeout.TotalSeconds} s"));
+                Invariant($"{name} did not recover within {_system.Launcher.StartTimeout.TotalSeconds} s"));
             _flaws.TryRemove(fault.Id, out _);
             return new CommandSeen(Text(section.Undo, node), took, false, section.Evidence is null);
         }
@@ -187,7 +188,7 @@ internal sealed class CommandFaults : IAsyncDisposable
     {
         var begun = Stopwatch.GetTimestamp();
         var (ended, wasSilent) = (begun, false);
-        var limit = (section.Evidence ?? _system.File.Start.Ready).Command.Count > 0 ? ProgramTimeout : ProbeTimeout;
+        var limit = (section.Evidence ?? _system.File!.Start.Ready).Command.Count > 0 ? ProgramTimeout : ProbeTimeout;
         while (!command.IsFaulted && Stopwatch.GetElapsedTime(ended) < timeout)
         {
             // A busy node may miss one probe, so it takes two timeouts in a row to confirm a fault. Timeouts do not
@@ -218,7 +219,7 @@ internal sealed class CommandFaults : IAsyncDisposable
     /// process.
     /// </summary>
     private Task<bool> IsReadyAsync(int node, CancellationToken cancel) =>
-        _system.File.Start.Ready is var ready && ready.Texts.Any(text => text.Length > 0)
+        _system.File!.Start.Ready is var ready && ready.Texts.Any(text => text.Length > 0)
             ? SucceedsAsync(ready, node, cancel) : Ports.AnswersAsync(_options.AttachTo[node], cancel);
 
     private async Task<bool> SucceedsAsync(Probe probe, int node, CancellationToken cancel) =>
@@ -239,13 +240,13 @@ internal sealed class CommandFaults : IAsyncDisposable
             Directory.CreateDirectory(_options.LogDirectory).FullName, $"{LinkPlan.NodeName(node)}-faults.log");
         await File.AppendAllTextAsync(log, $"$ {Text(words, node)}\n");
         var info = NodeProgram.StartInfo(_nodes[node].Command(words), log, tied: false);
-        info.WorkingDirectory = _system.File.Here;
+        info.WorkingDirectory = _system.File!.Here;
         try
         {
             using var process = Process.Start(info)!;
-            await process.WaitForExitAsync().WaitAsync(_system.StartTimeout)
+            await process.WaitForExitAsync().WaitAsync(_system.Launcher.StartTimeout)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var failure = !process.HasExited ? Invariant($"did not finish within {_system.StartTimeout.TotalSeconds} s")
+            var failure = !process.HasExited ? Invariant($"did not finish within {_system.Launcher.StartTimeout.TotalSeconds} s")
                 : process.ExitCode != 0 ? Invariant($"failed with exit code {process.ExitCode}") : null;
             if (failure is not null)
             {

@@ -19,10 +19,10 @@ internal sealed class DescribedActions(Cluster cluster)
             throw new NodeControlException($"{cluster[node].Name} is not serving");
         }
 
-        var system = (ExternalSystem)cluster.Options.System;
-        var values = system.Values(cluster.Site.Places, node);
-        using var transport = new ProbeTransport(system.Security());
-        foreach (var step in system.Actions[fault.Kind.Name])
+        var file = cluster.Options.System.File!;
+        var values = file.Values(cluster.Site.Places, node);
+        using var transport = new ProbeTransport(file.Security());
+        foreach (var step in file.Actions[fault.Kind.Name])
         {
             var answer = await cluster.Options.Time
                 .WithinAsync(ProbeTimeout, token => step.AskAsync(transport, values, token), cancel);

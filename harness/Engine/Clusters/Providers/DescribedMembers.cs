@@ -8,7 +8,7 @@ namespace Testbed.Harness.Clusters.Providers;
 /// the other nodes in turn until it succeeds. On timeout, throws <see cref="NodeControlException"/> with the last
 /// error.
 /// </summary>
-internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
+internal sealed class DescribedMembers(Cluster cluster, SystemFile file)
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -16,7 +16,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
     // The most recently removed member id of each node. A lagging node may still list it.
     private readonly string?[] _former = new string?[cluster.Count];
 
-    private MembersSection Steps => system.File.Members;
+    private MembersSection Steps => file.Members;
 
     /// <summary>
     /// Removes a member. Each attempt first checks that the member still exists, because an earlier attempt may have
@@ -119,7 +119,7 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
         // Send the request to the address that the harness uses, but identify the member by the address that its peers
         // use.
         var (values, member) =
-            (system.Values(cluster.Site.Places, asked), system.Values(cluster.Site.Nodes[asked].Places, node));
+            (file.Values(cluster.Site.Places, asked), file.Values(cluster.Site.Nodes[asked].Places, node));
         values[Placeholders.Found] = found;
         foreach (var name in probe.Texts.SelectMany(Placeholders.Names)
             .Where(name => name.StartsWith(Placeholders.Member, StringComparison.Ordinal)))
@@ -127,9 +127,9 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
             values[name] = member.Expand($"{{{name[Placeholders.Member.Length..]}}}");
         }
 
-        using var transport = new ProbeTransport(system.Security());
+        using var transport = new ProbeTransport(file.Security());
         var answer = await cluster.Options.Time.WithinAsync(
-            probe.Command.Count > 0 ? system.StartTimeout : ProbeTimeout,
+            probe.Command.Count > 0 ? cluster.Options.System.Launcher.StartTimeout : ProbeTimeout,
             token => probe.AskAsync(transport, values, token), cancel);
         return answer is { IsYes: true } || (answer?.Text is not null && ReferenceEquals(probe, Steps.Find)) ? answer
             : throw new NodeControlException($"at n{asked}, {answer?.Failure?.Why ?? "the request timed out"}");
@@ -150,10 +150,10 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
             }
             catch (NodeControlException e)
             {
-                if (time.GetElapsedTime(begun) > system.StartTimeout)
+                if (time.GetElapsedTime(begun) > cluster.Options.System.Launcher.StartTimeout)
                 {
                     throw new NodeControlException(
-                        $"members.{step} did not succeed for n{node} within {system.File.Start.Timeout} s: {e.Message}");
+                        $"members.{step} did not succeed for n{node} within {file.Start.Timeout} s: {e.Message}");
                 }
             }
 

@@ -99,7 +99,7 @@ internal sealed class DiskFaults(Cluster cluster)
 
     private FaultProvider DiskError(FaultProvider within)
     {
-        var isBuiltIn = cluster.Options.System.HasInProcessFaults;
+        var isBuiltIn = cluster.Options.System.UsesBundledNode;
         return new(within.Kind, InjectAsync, HealAsync)
         {
             Prepare = launch => Watch(isBuiltIn ? within.Prepare(launch) : launch),
@@ -135,7 +135,7 @@ internal sealed class DiskFaults(Cluster cluster)
         var elapsed = Stopwatch.StartNew();
         var timeout = fault.EvidenceTimeout(SyncTimeout);
         await FirstAsync(node.Index, "failing", () => watch.Counts.Failed > before.Failed, timeout, cancel);
-        var mustEnd = cluster.Options.System.HasInProcessFaults;
+        var mustEnd = cluster.Options.System.UsesBundledNode;
         var reaction = fault.EvidenceTimeout(elapsed.Elapsed + Reaction) - elapsed.Elapsed;
         var hasEnded = await WithinAsync(mustEnd ? SyncTimeout : reaction, () => node.LastExit is not null, cancel);
         if (hasEnded && mustEnd && node.LastExit?.Code != NodeEnd.DiskFailed)

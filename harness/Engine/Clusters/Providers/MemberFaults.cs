@@ -1,5 +1,4 @@
 using Testbed.Faults;
-using Testbed.Harness.Systems.External;
 using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Providers;
@@ -18,7 +17,7 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
 
     /// <summary>Changes the membership of an external store. Null for the built-in stores.</summary>
     public DescribedMembers? Described { get; } =
-        cluster.Options.System is ExternalSystem system ? new(cluster, system) : null;
+        cluster.Options.System.File is { } file ? new(cluster, file) : null;
 
     public IEnumerable<FaultProvider> Providers =>
     [
@@ -67,7 +66,7 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
     /// <summary>Begins a replacement by killing the node and deleting its data.</summary>
     public async Task<FaultEvidence> WipeAsync(int node, CancellationToken cancel)
     {
-        _replaced[node] = cluster.Options.System.ChangesMembers
+        _replaced[node] = cluster.Options.System.Admin.ChangesMembers
             ? long.Max(1, await Changes.VoterAsync(node, cancel)) : 0;
         return await cluster[node].WipeAsync(cancel);
     }

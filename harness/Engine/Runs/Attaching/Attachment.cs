@@ -25,7 +25,7 @@ internal static class Attachment
     /// </summary>
     public static async Task<RunOptions> ResolveAsync(RunOptions options, CancellationToken cancel)
     {
-        if (!options.System.HasStatusApi)
+        if (!options.System.UsesBundledNode)
         {
             return await ExternalAttachment.ResolveAsync(options, cancel);
         }
@@ -163,7 +163,7 @@ internal static class Attachment
     /// </summary>
     internal static void MatchCount(IReadOnlyList<string> addresses, string strategy, long? founders)
     {
-        var grows = KnownSystems.Of(strategy).ChangesMembers;
+        var grows = KnownSystems.Of(strategy).Admin.ChangesMembers;
         if (founders is not { } min || addresses.Count < min
             || addresses.Count > (grows ? MemberChanges.MaxNodes : min))
         {

@@ -2,6 +2,7 @@ using System.Text;
 using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Clients.Connections;
+using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 
@@ -17,9 +18,9 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
 
     /// <summary>Measures all nodes. Returns null if the client cannot, or if no node responds.</summary>
     public static async Task<Distance?> MeasureAsync(
-        ResolvedCluster cluster, ExternalSystem system, ExternalProbe probe, CancellationToken cancel)
+        ResolvedCluster cluster, SystemClient client, ExternalProbe probe, CancellationToken cancel)
     {
-        var kind = system.File.Client.Kind;
+        var kind = client.Kind!;
         var asked = await Task.WhenAll(cluster.AttachTo.Select(address =>
         {
             if (kind.OpenQueries is not null)
@@ -27,7 +28,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
                 return OrNullAsync(limit => AskAsync(probe.DriverAt(address), limit), cancel);
             }
 
-            var readsCheaply = kind == ClientKind.Http;
+            var readsCheaply = kind.HasDescribedRequests;
             return readsCheaply ? OrNullAsync(_ => ReadAsync(cluster, address), cancel) : Task.FromResult<Node?>(null);
         }));
         var nodes = asked.OfType<Node>().ToList();
@@ -36,7 +37,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
             return null;
         }
 
-        var usesAll = system.ReadsReplicas || nodes.TrueForAll(node => node.IsStandby);
+        var usesAll = client.ReadsReplicas || nodes.TrueForAll(node => node.IsStandby);
         var used = nodes.FindAll(node => usesAll || !node.IsStandby);
         return new Distance(
             used.Max(node => node.RoundTrip), nodes.Max(node => node.RoundTrip), used.Min(node => node.Free));
@@ -54,7 +55,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
     private static async Task<Node?> ReadAsync(ResolvedCluster cluster, string address)
     {
         var options = new KvClientOptions { Strategy = cluster.System.Name, Nodes = [address], Seed = 0 };
-        await using var client = cluster.System.Connect(options, cluster.Settings);
+        await using var client = cluster.System.Client.Connect(options, cluster.Settings);
         var key = Encoding.UTF8.GetBytes("testbed-round-trip");
         var roundTrip = await RoundTrips.MeasureAsync(async () =>
         {

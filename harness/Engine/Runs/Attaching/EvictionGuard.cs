@@ -40,10 +40,10 @@ internal sealed class EvictionGuard : IDisposable
     public static async Task<EvictionGuard> OpenAsync(RunOptions options, WritePlan plan, CancellationToken cancel)
     {
         var guard = new EvictionGuard(plan);
-        if (options is { Kind: ClusterKind.Attach, System: ExternalSystem system } && plan.AddsRecords
-            && system.File.Client.Kind == ClientKind.Resp && !options.AllowsEvictions)
+        if (options is { Kind: ClusterKind.Attach, System.File: { } file } && plan.AddsRecords
+            && file.Client.Kind.Server is { MayEvict: true } && !options.AllowsEvictions)
         {
-            await guard.AddAsync(system, options.AttachTo, cancel);
+            await guard.AddAsync(file, options.AttachTo, cancel);
         }
 
         return guard;
@@ -102,13 +102,13 @@ internal sealed class EvictionGuard : IDisposable
 
     public void Dispose() => _servers.ForEach(server => server.Queries.Dispose());
 
-    private async Task AddAsync(ExternalSystem system, IEnumerable<string> addresses, CancellationToken cancel)
+    private async Task AddAsync(SystemFile file, IEnumerable<string> addresses, CancellationToken cancel)
     {
         var pending = new Queue<string>(addresses);
         HashSet<string> seen = [.. pending];
         while (pending.TryDequeue(out var address))
         {
-            var queries = system.Values(NodePlace.Of([address])).OpenQueries();
+            var queries = file.Values(NodePlace.Of([address])).OpenQueries();
             var text = await TryAsync(queries, "INFO", cancel);
             if (text is null)
             {

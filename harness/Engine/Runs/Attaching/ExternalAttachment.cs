@@ -21,13 +21,13 @@ internal static class ExternalAttachment
         using var connections = probe as IDisposable;
         options = await MemberDiscovery.KeepReadyAsync(options, store, probe, cancel);
         var cluster = options.Cluster with { Level = options.Spec.Find(Flags.Level) };
-        if (options.System is not ExternalSystem system || probe is not ExternalProbe external)
+        if (options.System is not { File: { } file } system || probe is not ExternalProbe external)
         {
             return options.With(options.Context with { RunningCluster = cluster });
         }
 
         cluster = cluster with { Attached = FoundConfiguration.Of([], external.ProvenSecurity) };
-        if (system.File.Client.Kind.OpenQueries is not null)
+        if (file.Client.Kind.OpenQueries is not null)
         {
             var named = options.AttachTo;
             if (discovers)
@@ -40,14 +40,14 @@ internal static class ExternalAttachment
                 return await ResolveAsync(options, discovers: false, cancel);
             }
 
-            cluster = await SurveyAsync(cluster, options.Spec, system.File, external, cancel);
+            cluster = await SurveyAsync(cluster, options.Spec, file, external, cancel);
 
             // The survey replaces the notes on the configuration.
             var discovered = options.Context.RunningCluster?.Notes ?? [];
             cluster = cluster with { Notes = [.. discovered.Union(cluster.Notes)] };
         }
 
-        var distance = await Distance.MeasureAsync(cluster, system, external, cancel);
+        var distance = await Distance.MeasureAsync(cluster, system.Client, external, cancel);
         cluster = cluster with { System = system.WithRoundTrip(distance?.Farthest ?? TimeSpan.Zero) };
         return options.With(options.Context with { RunningCluster = cluster, Distance = distance });
     }

@@ -24,7 +24,7 @@ internal static class MemberDiscovery
     {
         // Faults refer to nodes by their position, and a user's own client may do so too.
         var needsAll = options.AwaitsContainers || options.System.FaultCommands.Count > 0
-            || options.System is not ExternalSystem { File.Client.Kind.OpenQueries: not null };
+            || options.System.Client.Kind?.OpenQueries is null;
         List<(string Address, string Why)> down = [];
 
         // The nodes are asked in turn, so that a wrong password is tried only once.

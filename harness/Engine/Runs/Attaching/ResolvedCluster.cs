@@ -43,7 +43,7 @@ internal sealed record ResolvedCluster(
     {
         var program = spec.Get(Flags.NodeProgram) ?? spec.Get(Flags.UpgradeFrom);
         var system = ImageChoice.SystemOf(spec).WithProgram(program).WithClient(spec.Get(Flags.ClientSetting));
-        PasswordFilter.Learn((system as ExternalSystem)?.File.Secrets.Certain ?? []);
+        PasswordFilter.Learn(system.File?.Secrets.Certain ?? []);
         var named = spec.Get(Flags.Nodes);
         var code = spec.Find(Flags.Code);
         var nodes = named?.Count ?? code?.Nodes ?? system.DefaultNodes;
@@ -61,7 +61,7 @@ internal sealed record ResolvedCluster(
             return cluster with { AttachTo = addresses };
         }
 
-        return system is ExternalSystem external ? cluster.Weakened(external.ClientCaveats(nodes), spec) : cluster;
+        return cluster.Weakened(system.File?.ClientCaveats(nodes) ?? [], spec);
     }
 
     /// <summary>Applies the caveats and explains them, unless the user chose the promises.</summary>

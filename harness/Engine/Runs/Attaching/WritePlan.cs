@@ -1,5 +1,4 @@
 using System.Numerics;
-using Testbed.Harness.Systems.External;
 using Testbed.Reports;
 using Testbed.Workloads;
 
@@ -46,13 +45,13 @@ internal sealed record WritePlan(WorkloadSpec Workload, long Records, bool IsOpe
     private static string PlaceOf(RunOptions options)
     {
         var servers = string.Join(", ", options.AttachTo);
-        if (options.System is not ExternalSystem system)
+        if (options.System.File is not { } file)
         {
             return servers;
         }
 
-        var client = system.File.Client;
-        var values = system.Values(Systems.NodePlace.Of(options.AttachTo));
+        var client = file.Client;
+        var values = file.Values(Systems.NodePlace.Of(options.AttachTo));
         string? Setting(string name) =>
             client.Expand(values, name).GetValueOrDefault(name) is [_, ..] text ? text : null;
         var place = client.Kind.Name switch

@@ -23,7 +23,7 @@ internal sealed class BudgetWatch(
     private const int KnownAfter = 40;
 
     // External stores do not report which data their nodes hold.
-    private readonly bool _isKnown = options.System.HasStorageMetrics;
+    private readonly bool _isKnown = options.System.UsesBundledNode;
     private readonly FaultBudget _shown = new(options.System, options.Layout, IsVolatile(options));
     private readonly FaultBudget _kept = new(options.System, options.Layout, IsVolatile(options));
     private readonly Queue<Sample> _waiting = [];

@@ -39,11 +39,11 @@ internal sealed class FaultBudget(SystemDescription system, ClusterLayout layout
         var leader = NodeStatus.Leader(statuses);
         var leading = leader is { } known ? statuses[known] : null;
         var isLed = !system.Facts.HasLeader
-            || (leading is not null && !nodes[leader!.Value].IsAway && system.Serves(leading));
+            || (leading is not null && !nodes[leader!.Value].IsAway && system.Admin.Serves(leading));
         _leaderless = isLed ? 0 : _leaderless + 1;
         var picture = ClusterHealth.Of(
             system, layout.DataElements, isVolatile, statuses, node => nodes[node].State != "down",
-            node => leading is not null && !system.Counts(leading, node));
+            node => leading is not null && !system.Admin.Counts(leading, node));
         var (holding, serving) = (0, 0);
         for (var node = 0; node < nodes.Count; node++)
         {
@@ -76,7 +76,7 @@ internal sealed class FaultBudget(SystemDescription system, ClusterLayout layout
     {
         var before = _serves[node];
         var isElecting = _leaderless is > 0 and <= LongestElection;
-        _serves[node] = seen.Status is { } status && (system.Serves(status) || (isElecting && before));
+        _serves[node] = seen.Status is { } status && (system.Admin.Serves(status) || (isElecting && before));
         return !seen.IsAway && seen.State is "up" or "unknown"
             && (_serves[node] || (seen.Status is null && before));
     }

@@ -123,7 +123,7 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
 
     private static Task<DataSetStore> ConnectAsync(RunOptions options, CancellationToken cancel)
     {
-        UsageException.ThrowIf(!options.System.CanDelete,
+        UsageException.ThrowIf(!options.System.Client.CanDelete,
             $"the {options.Strategy} client does not support deletes; add client.delete to the store description");
         return DataSetStore.ConnectAsync(options, cancel);
     }

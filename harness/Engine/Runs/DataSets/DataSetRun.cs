@@ -101,14 +101,14 @@ internal sealed class DataSetRun(RunOptions options, DataSet set, DataSetWriter 
         var remover = new DataSetRemover(store, set.KeysOf(writer), view);
 
         // Without a whole history, the last insert is unknown. The removal of the data set then searches for it.
-        if (isWhole && options.System.CanDelete)
+        if (isWhole && options.System.Client.CanDelete)
         {
             await remover.DeleteAsync(records, writes.InsertsEnd, CancellationToken.None);
             ended = ended with { InsertsFrom = null };
         }
 
         _latest = await store.SignOffAsync(set, ended);
-        if (WasRemoved && options.System.CanDelete)
+        if (WasRemoved && options.System.Client.CanDelete)
         {
             // The run's writes have recreated records that the removal had already deleted.
             await remover.DeleteAsync(0, records, CancellationToken.None);

@@ -4,7 +4,6 @@ using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Reports;
 
@@ -40,7 +39,7 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
 
     // A client program need not implement compare-and-set, and does not declare whether it does.
     private bool HasCompareAndSet =>
-        options.System is { CanCompareAndSet: true } and not ExternalSystem { File.Client.Kind.NeedsProgram: true };
+        options.System.Client is { CanCompareAndSet: true, Kind: not { NeedsProgram: true } };
 
     public static async Task<DataSetStore> ConnectAsync(RunOptions options, CancellationToken cancel)
     {
@@ -55,7 +54,8 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
         {
             MaxValueBytes = Flags.MaxValueBytes,
         };
-        return new DataSetStore(options, options.System.Connect(settings, options.Settings, cluster.FurtherAddresses));
+        var client = options.System.Client.Connect(settings, options.Settings, cluster.FurtherAddresses);
+        return new DataSetStore(options, client);
     }
 
     /// <summary>Returns the description, or null if the data set does not exist.</summary>

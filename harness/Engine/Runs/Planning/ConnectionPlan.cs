@@ -3,7 +3,6 @@ using Testbed.Clients;
 using Testbed.Clients.Connections;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Workloads;
 
@@ -63,7 +62,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
 
     public static ConnectionPlan Of(RunOptions options, WorkloadSpec workload)
     {
-        var client = (options.System as ExternalSystem)?.File.Client;
+        var client = options.System.File?.Client;
         var needs = NeedsOf(options, workload, client?.Settings.GetValueOrDefault(RoutingClient.PoolSetting));
         if (client?.Kind.Settings.Contains(RoutingClient.PoolSetting) == true)
         {

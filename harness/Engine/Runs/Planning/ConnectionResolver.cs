@@ -85,8 +85,8 @@ internal static class ConnectionResolver
         return spec.Derive(Flags.Strategy, KnownSystems.Of(url.Scheme.Store));
     }
 
-    private static bool Speaks(SystemDescription system, UrlScheme scheme) => system is ExternalSystem external
-        && external.File.Client.Kind == ExternalSystems.Find(scheme.Store)!.File.Client.Kind;
+    private static bool Speaks(SystemDescription system, UrlScheme scheme) =>
+        system.Client.Kind?.Server?.Scheme == scheme;
 
     /// <summary>Returns the YCSB binding whose properties apply to the store, or null if there is none.</summary>
     private static YcsbLogin? LoginOf(RunSpec spec, bool needsServer, string directory)
@@ -104,7 +104,7 @@ internal static class ConnectionResolver
 
     private static NodeChoice WithPorts(NodeChoice nodes, SystemDescription system)
     {
-        var port = (system as ExternalSystem)?.File.DefaultPort;
+        var port = system.File?.DefaultPort;
         if (nodes.Url is { } url)
         {
             port ??= ExternalSystems.Find(url.Scheme.Store)!.File.DefaultPort;
@@ -126,7 +126,7 @@ internal static class ConnectionResolver
         string directory)
     {
         var system = spec.Get(Flags.Strategy);
-        var client = (system as ExternalSystem)?.File.Client;
+        var client = system.File?.Client;
         var known = client?.Kind.Settings ?? [];
         var store = NodeChoice.InferredTitle(spec) ?? system.Name;
         Dictionary<string, string> settings = [];

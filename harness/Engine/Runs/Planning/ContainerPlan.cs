@@ -1,4 +1,3 @@
-using Testbed.Clients;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
@@ -9,10 +8,6 @@ namespace Testbed.Harness.Runs.Planning;
 /// <summary>Makes the user's containers the nodes of an attached run, and plans the faults for them.</summary>
 internal static class ContainerPlan
 {
-    // The bundled descriptions of MariaDB and Galera have no replicas, and therefore no leader probe.
-    private static readonly LeaderProbe MySqlPrimary =
-        new() { Query = "SHOW VARIABLES LIKE 'read_only'", Matches = new("OFF") };
-
     public static async Task<RunOptions> ResolveAsync(RunOptions run, CancellationToken cancel)
     {
         if (!run.AwaitsContainers)
@@ -22,10 +17,11 @@ internal static class ContainerPlan
 
         var platform = run.Context.UserContainers
             ?? throw new UsageException("--compose and --containers need Docker, which the library lacks; use the command line");
-        var system = (ExternalSystem)run.System;
-        if (system.File.Client.Kind == ClientKind.MySql && system.File.Leader is null)
+        var system = run.System;
+        if (system.File is { Leader: null, Client.Kind.Server.Primary: { } primary } file)
         {
-            system = new ExternalSystem(system.File with { Leader = MySqlPrimary }) { RoundTrip = system.RoundTrip };
+            var probed = file with { Leader = Probe.Of<LeaderProbe>(primary) };
+            system = new ExternalSystem(probed) { RoundTrip = system.RoundTrip };
         }
 
         var found = await platform.FindAsync(run.Containers!, run.ForCluster() with { System = system }, cancel);

@@ -57,7 +57,7 @@ internal static class FaultSupport
     /// <summary>Returns why the fault's arguments or trigger are unsupported, or null if they are supported.</summary>
     public static string? WhyNot(PlannedFault fault, RunOptions run)
     {
-        if (FaultKinds.FailsWrites(fault) && !run.System.HasInProcessFaults)
+        if (FaultKinds.FailsWrites(fault) && !run.System.UsesBundledNode)
         {
             return $"cannot inject write errors into {run.System.Name}, only fsync errors; use `syncs N`";
         }
@@ -95,14 +95,14 @@ internal static class FaultSupport
             _ when cluster == ClusterKind.Attach => WhyNoCommand(kind, system),
             { IsDescribed: true } => $"the custom fault '{kind}' applies only to nodes that are already running; add --cluster attach",
             _ when system.MaxNodes == 0 => $"the store description of {system.Name} has no \"start\", so there are no nodes to inject faults into",
-            _ when system.IsEmbedded && (kind.NeedsLinkProxy || kind.ActsOnPackets) =>
+            _ when system.Client.IsEmbedded && (kind.NeedsLinkProxy || kind.ActsOnPackets) =>
                 "an embedded store has no network; use kill, pause or power-off",
             _ when (kind.IsMembership && !system.UsesBundledNode)
-                || (kind == FaultKinds.Clock && !system.HasInProcessFaults) =>
+                || (kind == FaultKinds.Clock && !system.UsesBundledNode) =>
                 $"{kind} is supported only for the built-in stores; run 'harness doctor --system' to list a store's faults",
             _ when NeedsFilter(kind, system) && cluster == ClusterKind.Kubernetes =>
                 $"cannot intercept the fsync calls of {system.Name} in a Pod; use --cluster process or docker",
-            { IsMembership: true } when !system.ChangesMembers =>
+            { IsMembership: true } when !system.Admin.ChangesMembers =>
                 $"{system.Name} has fixed membership and no leader; use the 'replace' fault",
             _ when NeedsRedirect(kind, system) && cluster != ClusterKind.Process =>
                 $"network faults in containers require {{reach}} or {{peers}} in the store description of {system.Name}; "
@@ -131,7 +131,7 @@ internal static class FaultSupport
     [
         .. run.System.FaultCommands.Select(each => each.Value.KindOf(each.Key)).Where(kind =>
             kind.IsDescribed && (run.Kind == ClusterKind.Attach || FaultKinds.Find(kind.Name) is null)),
-        .. run.System.Actions.Keys.Select(FaultKinds.Action),
+        .. run.System.File?.Actions.Keys.Select(FaultKinds.Action) ?? [],
     ];
 
     /// <summary>Lists the durability levels that support the fault, for example <c>os or fsync</c>.</summary>
@@ -146,7 +146,7 @@ internal static class FaultSupport
         _ when MountsData(kind, run) && run.NodeDiskBytes is not null =>
             $"{kind} requires node data on the host's disk, so it cannot be combined with --node-disk or disk-full",
         _ when NeedsRedirect(kind, run.System) && run.Kind == ClusterKind.Process
-            && !ConnectRedirect.IsPossible(NodeUser.Of(run.System.User)) =>
+            && !ConnectRedirect.IsPossible(NodeUser.Of(run.System.Launcher.User)) =>
             $"cannot redirect connections on this machine, so {kind} needs {{reach}} or {{peers}} in the store description; "
             + "in a container or under Yama, add the capability SYS_PTRACE",
         _ when NeedsFilter(kind, run.System) => SyncFilter.Refusal,
@@ -173,10 +173,10 @@ internal static class FaultSupport
         : $"faults in an attached cluster require --compose, --containers, or commands under \"faults\" in the store description of {system.Name}";
 
     private static bool NeedsRedirect(FaultKind kind, SystemDescription system) =>
-        kind is { NeedsLinkProxy: true, Links.Clients: false } && !system.PeersUseProxy;
+        kind is { NeedsLinkProxy: true, Links.Clients: false } && !system.Launcher.PeersUseProxy;
 
     public static bool NeedsFilter(FaultKind kind, SystemDescription system) =>
-        OnSyncs.Contains(kind) && !system.HasInProcessFaults;
+        OnSyncs.Contains(kind) && !system.UsesBundledNode;
 
     /// <summary>
     /// Returns the lowest durability level that supports the fault. External stores may call fsync occasionally even

@@ -1,5 +1,4 @@
 using Testbed.Faults;
-using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Runs.Planning;
 
@@ -16,8 +15,8 @@ internal static class OsSupport
     public static string? WhyIncomplete(RunOptions run)
     {
         var os = run.Context.Os;
-        var mayHaveChildren = run.System is ExternalSystem external
-            && ((run.Kind == ClusterKind.Process && run.Nodes > 0) || external.File.Client.Program is not null);
+        var mayHaveChildren = run.System.File is { } file
+            && ((run.Kind == ClusterKind.Process && run.Nodes > 0) || file.Client.Program is not null);
         return mayHaveChildren && !os.Has(OsFeature.ChildProcesses)
             ? $"CPU time and memory are incomplete on {os.Name}, where child processes are not measured; {HostOs.Remedy}"
             : null;

@@ -39,7 +39,8 @@ internal sealed record PreparedRun(
             options = await Attachment.ResolveAsync(options, cancel);
             options = await ContainerPlan.ResolveAsync(options, cancel);
         }
-        else if ((options.NodeImage ?? options.System.Image) is null && options.System.Missing is { } missing)
+        else if ((options.NodeImage ?? options.System.Launcher.Image) is null
+            && options.System.Launcher.Missing is { } missing)
         {
             throw new Clusters.ClusterStartException(OfficialImages.Offer(options.System, missing));
         }
@@ -50,7 +51,7 @@ internal sealed record PreparedRun(
         var (workload, warnings) = WorkloadChoice.Resolve(
             WithOperationCount(options), Environment.CurrentDirectory);
         List<string> notes = [.. warnings, .. options.Notes, .. fitted.Notes];
-        if (options is { CleansUp: true, MayHoldOthersKeys: true, System.CanDelete: false })
+        if (options is { CleansUp: true, MayHoldOthersKeys: true, System.Client.CanDelete: false })
         {
             notes.Add($"--clean-up has no effect because the {options.Strategy} client does not support deletes; "
                 + "add client.delete to the store description");
@@ -74,7 +75,7 @@ internal sealed record PreparedRun(
         {
             // The data set still gives the store its size, so it must exist.
             await DataSetRun.FindAsync(options, cancel);
-            if (options.System.CanDelete)
+            if (options.System.Client.CanDelete)
             {
                 options = options.With(options.Spec.Derive(Flags.CleanUp, true));
             }

@@ -36,7 +36,7 @@ internal static class RandomFaults
         // store cannot re-add an empty node. After such a fault, no anomaly could be blamed on the store.
         var (kinds, why) = (new List<FaultKind>(), "");
         foreach (var kind in limits.Described.UnionBy(FaultKinds.All, kind => kind.Name).Where(kind =>
-            !kind.IsAction && !(options.Level < kind.SurvivedAt) && (!kind.Empties || options.System.CanRejoin)))
+            !kind.IsAction && !(options.Level < kind.SurvivedAt) && (!kind.Empties || options.System.UsesBundledNode)))
         {
             try
             {

@@ -133,7 +133,7 @@ internal static class RunResolver
         Default(Flags.Clients, TransactionClients, workload.HasTransactions);
 
         // Enable TLS by default on Kubernetes, where other workloads in the cluster can reach the nodes.
-        Default(Flags.Tls, true, isOnKubernetes && run.System.HasManagedTls);
+        Default(Flags.Tls, true, isOnKubernetes && run.System.UsesBundledNode);
         Default(Flags.Duration, LongestWatchNanos, run.UntilInterrupted);
         Default(Flags.Duration, UpgradeNanos, run.UpgradeTo is not null);
         Default(Flags.NodeProgram, spec.Get(Flags.UpgradeFrom), spec.Has(Flags.UpgradeFrom));

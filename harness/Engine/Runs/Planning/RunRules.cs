@@ -59,8 +59,8 @@ internal static class RunRules
                 option.Refusal, flag);
         }
 
-        var clientSettings = (system as Systems.External.ExternalSystem)?.File.Client.Kind.Settings ?? [];
-        var misplaced = run.NamedSettings.Keys.Except(system.NamedSettings.Keys)
+        var clientSettings = system.Client.Kind?.Settings ?? [];
+        var misplaced = run.NamedSettings.Keys.Except(system.Launcher.NamedSettings.Keys)
             .FirstOrDefault(clientSettings.Contains);
         ThrowIf(misplaced is not null, $"--setting {misplaced}: this is a setting of the client; use --client-setting", Flags.Setting);
         if (isAttached)
@@ -70,10 +70,10 @@ internal static class RunRules
             return;
         }
 
-        if (run.NamedSettings.Keys.Except(system.NamedSettings.Keys).FirstOrDefault() is { } setting)
+        if (run.NamedSettings.Keys.Except(system.Launcher.NamedSettings.Keys).FirstOrDefault() is { } setting)
         {
-            var known = system.NamedSettings.Count == 0 ? "none; add it to \"settings\" in the store description"
-                : string.Join(", ", system.NamedSettings.Keys);
+            var known = system.Launcher.NamedSettings.Count == 0 ? "none; add it to \"settings\" in the store description"
+                : string.Join(", ", system.Launcher.NamedSettings.Keys);
             throw new UsageException($"--setting {TableLayout.Printable(setting)}: unknown setting; {name} defines {known}", Flags.Setting);
         }
 
@@ -94,16 +94,16 @@ internal static class RunRules
     public static void CheckPlace(RunOptions run)
     {
         var (spec, system, name, kind) = (run.Spec, run.System, run.Strategy, run.Kind);
-        ThrowIf(system.IsEmbedded && kind != ClusterKind.Process,
+        ThrowIf(system.Client.IsEmbedded && kind != ClusterKind.Process,
             $"{name} is an embedded store, which runs as a local process; omit --cluster", Flags.Cluster);
-        if (system.IsEmbedded)
+        if (system.Client.IsEmbedded)
         {
             run.Context.Os.Require(OsFeature.EmbeddedStores);
         }
 
-        ThrowIf(run.Tls && !system.HasManagedTls,
+        ThrowIf(run.Tls && !system.UsesBundledNode,
             $"--tls applies only to the built-in stores; configure TLS for {name} in its store description", Flags.Tls);
-        ThrowIf(run.Certificates is not null && !system.HasManagedTls,
+        ThrowIf(run.Certificates is not null && !system.UsesBundledNode,
             $"--certificates applies only to the built-in stores; configure TLS for {name} in its store description",
             Flags.Certificates);
         ThrowIf(run.Certificates is not null && kind != ClusterKind.Attach,
@@ -123,22 +123,22 @@ internal static class RunRules
             Refuse(allowsAccess ? spec.Without(Flags.NodeAccess) : spec,
                 "applies only to containers; add --cluster docker",
                 Flags.NodeCpus, Flags.NodeMemory, Flags.NodeDisk, Flags.NodeImage, Flags.NodeAccess);
-            ThrowIf(kind == ClusterKind.Process && system is { MaxNodes: 0, NeedsNodes: true },
+            ThrowIf(kind == ClusterKind.Process && system is { MaxNodes: 0, Client.Kind: not { NeedsNodes: false } },
                 $"the store description of {name} has no start command: add \"start\", or connect to running nodes "
                 + "with --cluster attach --nodes host:port,...");
             return;
         }
 
-        var image = run.NodeImage ?? system.Image;
+        var image = run.NodeImage ?? system.Launcher.Image;
         ThrowIf(run.NodeCpus is < 0.01 or > 1024, "--node-cpus must be between 0.01 and 1024", Flags.NodeCpus);
         ThrowIf(system.MaxNodes == 0,
             $"the store description of {name} has no \"start\", so it cannot run in a container; omit --cluster", Flags.Cluster);
-        ThrowIf(!system.RunsInContainers && OfficialImages.Has(system),
+        ThrowIf(!system.Launcher.RunsInContainers && OfficialImages.Has(system),
             $"{name} is not supported on Kubernetes; use --cluster docker", Flags.Cluster);
-        ThrowIf(!system.RunsInContainers,
+        ThrowIf(!system.Launcher.RunsInContainers,
             $"the configuration of {name} accepts only loopback clients, so it cannot run in a container; omit --cluster",
             Flags.Cluster);
-        ThrowIf(kind == ClusterKind.Kubernetes && !system.IsOneProgram,
+        ThrowIf(kind == ClusterKind.Kubernetes && !system.Launcher.IsOneProgram,
             $"{name} needs several programs per node, which is not supported on Kubernetes; use --cluster docker", Flags.Cluster);
         if (!system.UsesBundledNode)
         {
@@ -157,8 +157,8 @@ internal static class RunRules
             ThrowIf(spec.Has(Flags.NodeProgram),
                 "--node-program is not supported on Kubernetes; build an image instead with: harness image "
                 + "--node-program PATH", Flags.NodeProgram);
-            ThrowIf(run.Generators > 0 && system.SourceFile is not null,
-                $"load generator Pods cannot access {system.SourceFile} or the files that it references; "
+            ThrowIf(run.Generators > 0 && system.File?.Path is not null,
+                $"load generator Pods cannot access {system.File?.Path} or the files that it references; "
                 + "omit --generators", Flags.Generators);
         }
     }
@@ -214,10 +214,10 @@ internal static class RunRules
             Flags.Generators);
         ThrowIf(run.RatePerSecond is null && run.Generators > run.Clients,
             $"--generators {run.Generators}: must not exceed the number of clients ({run.Clients})", Flags.Generators);
-        ThrowIf(workload.ScanProportion > 0 && !run.System.CanScan,
+        ThrowIf(workload.ScanProportion > 0 && !run.System.Client.CanScan,
             $"{workload.Name} has scans, which the client of {run.Strategy} does not support; use another --workload",
             Flags.Workload);
-        ThrowIf(workload.Weights[(int)OperationType.CompareAndSet] > 0 && !run.System.CanCompareAndSet,
+        ThrowIf(workload.Weights[(int)OperationType.CompareAndSet] > 0 && !run.System.Client.CanCompareAndSet,
             $"{run.Strategy} has no compare-and-set; to run {workload.Name} without it, add -p compareandsetproportion=0",
             Flags.Workload);
         ThrowIf(run.PinsClients && run.Nodes == 0,
@@ -268,7 +268,7 @@ internal static class RunRules
     {
         var said = run.Spec.Get(Flags.Promises);
         var unfit = said is null ? null : PromiseText.WhyUnfit(said, workload.HasTransactions, "--workload append");
-        ThrowIf(workload.HasTransactions && !run.System.CanTransact,
+        ThrowIf(workload.HasTransactions && !run.System.Client.CanTransact,
             $"{workload.Name} has transactions, which the client of {run.Strategy} does not support; use another --workload",
             Flags.Workload);
         ThrowIf(unfit is not null, "--promises: " + unfit, Flags.Promises, Flags.Workload);

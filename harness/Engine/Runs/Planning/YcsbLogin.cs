@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Testbed.Clients;
 using Testbed.Clients.Urls;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
@@ -15,12 +16,11 @@ internal sealed partial record YcsbLogin(
 
     private static readonly string[] OfServer = ["url", "addr", "host", "port"];
 
-    private static readonly (string Prefix, UrlScheme[] Schemes)[] Bindings =
-    [
-        ("db", [UrlScheme.Postgres, UrlScheme.MySql]), ("postgrenosql", [UrlScheme.Postgres]),
-        ("pg", [UrlScheme.Postgres]), ("mysql", [UrlScheme.MySql]),
-        ("mongodb", [UrlScheme.MongoDb]), ("redis", [UrlScheme.Redis]),
-    ];
+    private static readonly ILookup<string, UrlScheme> Bindings = ClientKind.BuiltIn
+        .Select(kind => kind.Server).OfType<KnownServer>()
+        .SelectMany(server => server.YcsbBindings, (server, prefix) => (Prefix: prefix, server.Scheme))
+        .OrderBy(binding => binding.Prefix, StringComparer.Ordinal)
+        .ToLookup(binding => binding.Prefix, binding => binding.Scheme);
 
     private static readonly Dictionary<string, string> SettingOf = new()
     {
@@ -43,7 +43,7 @@ internal sealed partial record YcsbLogin(
     private string? this[string name] => Properties.GetValueOrDefault($"{Prefix}.{name}") is [_, ..] text ? text : null;
 
     public static IEnumerable<YcsbLogin> AllIn(IReadOnlyDictionary<string, string> properties) => Bindings
-        .Select(binding => new YcsbLogin(binding.Prefix, binding.Schemes, properties))
+        .Select(binding => new YcsbLogin(binding.Key, [.. binding], properties))
         .Where(login => login.NamesServer || login.Settings.Any() || login[SslMode] is not null);
 
     public static bool HasPassword(IReadOnlyDictionary<string, string> properties) => AllIn(properties).Any(login =>

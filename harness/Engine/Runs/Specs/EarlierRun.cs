@@ -131,7 +131,7 @@ internal sealed class EarlierRun
         }
 
         var text = File.ReadAllText(kept);
-        return IsUnchanged(path, () => ExternalSystems.Load(path).SourceText == text) ? null
+        return IsUnchanged(path, () => ExternalSystems.Load(path).File?.Text == text) ? null
             : ExternalSystems.Restore(path, text);
     }
 

@@ -78,7 +78,7 @@ internal static class Forms
     public static ValueForm<SystemDescription> Store { get; } = new(
         "NAME|FILE",
         ReadStore,
-        system => [system.SourceFile ?? system.Name])
+        system => [system.File?.Path ?? system.Name])
     {
         Words = StoreNames,
     };

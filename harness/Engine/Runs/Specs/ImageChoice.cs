@@ -33,7 +33,7 @@ internal static partial class ImageChoice
 
         ThrowIf(!isDocker, "an image tag needs nodes that the harness starts in Docker; use --cluster docker", Flags.ImageTag);
         ThrowIf(spec.Has(Flags.NodeImage), "the image tag already chooses the image; omit --node-image", Flags.NodeImage);
-        if (system is not ExternalSystem store)
+        if (system.File is not { } store)
         {
             throw new UsageException($"{system.Name} has no published image; name a store, such as postgres", Flags.ImageTag);
         }
@@ -44,19 +44,19 @@ internal static partial class ImageChoice
             image = $"{ImageName.Split(store.Image!).Repository}:{image}";
         }
 
-        return new ExternalSystem(store.File with { Image = image, PullsImage = true });
+        return new ExternalSystem(store with { Image = image, PullsImage = true });
     }
 
     /// <summary>Returns false if the user's image, or one made of the installed program, can run the store.</summary>
     private static bool NeedsOfficialImage(SystemDescription system, RunSpec spec)
     {
-        if (spec.Has(Flags.ImageTag) || !system.RunsInContainers)
+        if (spec.Has(Flags.ImageTag) || !system.Launcher.RunsInContainers)
         {
             return true;
         }
 
         var isChosen = spec.Has(Flags.NodeImage) || spec.Has(Flags.NodeProgram);
-        return !isChosen && (!OperatingSystem.IsLinux() || system.Missing is not null);
+        return !isChosen && (!OperatingSystem.IsLinux() || system.Launcher.Missing is not null);
     }
 
     private static bool IsValid(string text) => Reference().IsMatch(text);

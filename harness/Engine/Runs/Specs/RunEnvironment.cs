@@ -36,7 +36,7 @@ internal static class RunEnvironment
     private static bool IsSecret(string name, string value, RunOptions options) => Secrets.IsSecretName(name)
         || (Placeholders.Variable + name).StartsWith(Placeholders.Secret, StringComparison.Ordinal)
         || value.Split('\n').Any(line => Passwords.Hide(line) != line)
-        || (options.System as ExternalSystem)?.File.Secrets.AreIn(value) == true;
+        || options.System.File?.Secrets.AreIn(value) == true;
 
     private static bool Matters(string name, RunOptions options) =>
         name == NodeProgramVariable

@@ -50,7 +50,7 @@ internal static class RunManifest
             OfferedRate = options.RatePerSecond,
             StoreCommit = options.System.UsesBundledNode ? null
                 : SourceCommit.OfStore(
-                    options.System.SourceFile, Environment.CurrentDirectory, options.Spec.Get(Flags.NodeProgram)),
+                    options.System.File?.Path, Environment.CurrentDirectory, options.Spec.Get(Flags.NodeProgram)),
             NodeBuild = options.NodeBuild
                 ?? (options.System.UsesBundledNode ? NodeBuild.Kind(options.NodeProgram) : ""),
             Commit = commit,
@@ -82,7 +82,7 @@ internal static class RunManifest
     private static Dictionary<string, string> OptionTexts(RunOptions o, string keyPrefix) => new()
     {
         ["strategy"] = o.Strategy,
-        ["system_file"] = o.System.SourceFile ?? "",
+        ["system_file"] = o.System.File?.Path ?? "",
         ["workload"] = WholeWorkload(o),
         ["nodes"] = Text(o.Nodes),
         ["data_elements"] = Text(o.DataElements),

@@ -2,7 +2,6 @@ using Testbed.Checker;
 using Testbed.Client;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Replicas;
-using Testbed.Harness.Systems.External;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
@@ -24,7 +23,7 @@ internal static class ReplicaCheck
     /// pinned clients or staleness guarantees is assumed to support multiple instances.
     /// </summary>
     public static bool MayChangeData(RunOptions options) =>
-        options is { System: ExternalSystem { File.Client.Kind.NeedsProgram: true }, PinsClients: false }
+        options is { System.Client.Kind.NeedsProgram: true, PinsClients: false }
         && options.Promises.All.All(promise =>
             promise is Promise.Linearizable or Promise.LinearizableScans or Promise.Cache or >= Promise.ReadCommitted);
 
@@ -37,7 +36,7 @@ internal static class ReplicaCheck
         RunOptions options, ICluster cluster, LoadSource load, RunClock clock, CancellationToken cancel)
     {
         var system = options.System;
-        if (cluster.Count < 2 || !system.ReadsSingleNodes)
+        if (cluster.Count < 2 || !system.Client.ReadsSingleNodes)
         {
             return ReplicaComparison.NotCompared(
                 cluster.Count == 1 ? "the run knows only one node" : "the client cannot query individual nodes");
@@ -60,7 +59,7 @@ internal static class ReplicaCheck
 
         var all = Enumerable.Range(0, cluster.Count).ToList();
         var samples = await Task.WhenAll(all.Select(node => cluster.SampleAsync(node, cancel)));
-        var statuses = system.ChangesMembers
+        var statuses = system.Admin.ChangesMembers
             ? await Task.WhenAll(all.Select(node => cluster.StatusAsync(node, cancel))) : [];
         var leader = NodeStatus.Leader(statuses) is { } leading ? statuses[leading] : null;
 
@@ -69,7 +68,7 @@ internal static class ReplicaCheck
         var settle = options.Faults.IsEmpty && options.UpgradeTo is null ? SettleNanos : SettleAfterFaultsNanos;
         settle = Math.Max(settle, options.Promises.MaxStalenessNanos ?? 0);
         List<NodeProbe> probes =
-            system.HasStatusApi ? [.. cluster.Addresses.Select(node => new NodeProbe(node, load.Certificates))] : [];
+            system.UsesBundledNode ? [.. cluster.Addresses.Select(node => new NodeProbe(node, load.Certificates))] : [];
 
         // The clients of the comparison have their own pools, and all pools together must fit the server.
         var takesTurns = options.Context.Distance?.FreeConnections is not null;
@@ -80,7 +79,7 @@ internal static class ReplicaCheck
 
         try
         {
-            var read = system.HasStatusApi ? ReplicaReaders.Peeking(probes) : ReplicaReaders.Through(load.Client.To);
+            var read = system.UsesBundledNode ? ReplicaReaders.Peeking(probes) : ReplicaReaders.Through(load.Client.To);
             if (options.Promises.AllowsMisses)
             {
                 read = WithoutMisses(read);

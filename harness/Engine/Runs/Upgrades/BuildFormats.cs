@@ -33,7 +33,7 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
         if (!options.System.UsesBundledNode)
         {
             // External stores do not report their formats, so check only that the new program exists.
-            var missing = options.System.WithProgram(next).Missing;
+            var missing = options.System.WithProgram(next).Launcher.Missing;
             UsageException.ThrowIf(missing is not null, $"--upgrade-to: {missing}");
             return;
         }

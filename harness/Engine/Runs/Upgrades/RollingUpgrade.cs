@@ -91,7 +91,7 @@ internal sealed class RollingUpgrade(
     /// Identifies a build by its commit for built-in stores, and otherwise by its version or program path.
     /// </summary>
     private async Task<string> BuildAsync(SystemDescription system, CancellationToken cancel) =>
-        system.Program is { } program ? await system.VersionAsync(cancel) ?? program
+        system.Launcher.Program is { } program ? await system.Launcher.VersionAsync(cancel) ?? program
             : await NodeBuild.SourceAsync(cluster, cancel);
 
     /// <summary>Restarts one node with the new build. Returns false on failure, which aborts the upgrade.</summary>

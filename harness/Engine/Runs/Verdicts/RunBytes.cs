@@ -11,7 +11,7 @@ internal static class RunBytes
     public static ByteMetrics Of(RunOptions options, RunFindings found, RunMetrics metrics)
     {
         var logical = found.FinalRead?.ReadBytes ?? 0;
-        var (payload, total) = options.System.HasStorageMetrics ? Stored(found) : ((long?)null, (long?)null);
+        var (payload, total) = options.System.UsesBundledNode ? Stored(found) : ((long?)null, (long?)null);
         var operations = metrics.Attempted;
         var usage = found.Usage.ToList();
         var sent = Sum(NodeMetric.Sent);
@@ -26,7 +26,7 @@ internal static class RunBytes
             operations == 0 || usage.Count == 0 ? null : cpuSeconds * 1e6 / operations);
 
         long? Sum(NodeMetric metric) =>
-            options.System.HasStorageMetrics || usage.Exists(u => u.Known(metric) is not null)
+            options.System.UsesBundledNode || usage.Exists(u => u.Known(metric) is not null)
             ? (long)usage.Sum(u => u[metric]) : null;
     }
 

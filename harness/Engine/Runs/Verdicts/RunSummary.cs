@@ -105,7 +105,7 @@ internal static class RunSummary
                 ? Downtime.WhileDown(summary, [.. rows.Where(TakesAway)], options.Nodes, () => times) : null,
         }, options.Thresholds.All);
 
-        bool TakesAway(FaultRow row) => !options.System.Actions.ContainsKey(row.Kind)
+        bool TakesAway(FaultRow row) => options.System.File?.Actions.ContainsKey(row.Kind) != true
             && options.System.FaultCommands.GetValueOrDefault(row.Kind)?.Away != false;
     }
 
@@ -118,7 +118,7 @@ internal static class RunSummary
     private static StoredSamples? Stored(
         RunOptions options, RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
     {
-        if (!options.System.HasStorageMetrics || found.MeasuredFromNanos is not { } from)
+        if (!options.System.UsesBundledNode || found.MeasuredFromNanos is not { } from)
         {
             return null;
         }
@@ -353,7 +353,7 @@ internal static class RunSummary
             return $"{clients} used up to {Units.Count(peak, "connection")} at once";
         }
 
-        var each = options.System.SharedConnections;
+        var each = options.System.Client.SharedConnections;
         var connections = Units.Count(each * options.Connections * Math.Max(1, options.Generators), "connection");
         return each > 0 ? $"{clients} used {connections} per node; --connections changes that" : null;
     }

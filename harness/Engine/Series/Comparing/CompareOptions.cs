@@ -116,7 +116,7 @@ internal sealed record CompareOptions
         SystemDescription SystemOf(Variant[] cell, Variant side) => StoreOf(spec, cell, side, context);
         List<SystemDescription> systems = [.. from cell in cells from side in sides select SystemOf(cell, side)];
         ThrowIf(spec.Has(Flags.NodeProgram) && !systems.Any(system => system.UsesBundledNode)
-            && systems.DistinctBy(system => system.Program).Count() > 1,
+            && systems.DistinctBy(system => system.Launcher.Program).Count() > 1,
             "--node-program names one program, and these stores have different ones; name both with "
             + "--node-programs", Flags.NodeProgram);
 
@@ -186,7 +186,7 @@ internal sealed record CompareOptions
             ThrowIf(variation.Option.Flag == Flags.Level && IsAttached(run),
                 "the harness cannot change the durability of a running store; vary a client setting, or let it start the nodes",
                 CompareFlags.Vary);
-            var isOfNodes = run.Get(Flags.Strategy).NamedSettings.ContainsKey(name);
+            var isOfNodes = run.Get(Flags.Strategy).Launcher.NamedSettings.ContainsKey(name);
             ThrowIf(variation.Option.Flag == Flags.ClientSetting && isOfNodes,
                 $"{name} may be a setting of the client or of the nodes; write client.{name}=A,B or setting={name}=A,{name}=B",
                 CompareFlags.Vary);

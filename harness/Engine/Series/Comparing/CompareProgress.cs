@@ -6,7 +6,6 @@ using Testbed.Faults;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems.External;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Comparing;
@@ -38,7 +37,7 @@ internal sealed partial class CompareProgress : IDisposable
     /// </summary>
     public static bool CanGoOn(CompareOptions options) => !options.Cells.SelectMany(cell => cell).Any(run =>
         run.Kind == ClusterKind.Kubernetes
-        || (run.Kind == ClusterKind.Docker && (run.NodeImage ?? run.System.Image) is not null));
+        || (run.Kind == ClusterKind.Docker && (run.NodeImage ?? run.System.Launcher.Image) is not null));
 
     /// <summary>Resumes the newest unfinished comparison with the same runs, or else begins a new one.</summary>
     public static CompareProgress Open(CompareOptions options, RunSeries series) =>
@@ -130,12 +129,12 @@ internal sealed partial class CompareProgress : IDisposable
     /// </summary>
     private static IEnumerable<string> Identity(RunOptions run)
     {
-        var here = Path.GetDirectoryName(run.System.SourceFile) ?? "";
+        var here = Path.GetDirectoryName(run.System.File?.Path) ?? "";
         var description = DescriptionOf(run);
         string?[] programs =
         [
             Path.Combine(AppContext.BaseDirectory, "Testbed.Engine.dll"), run.UpgradeTo,
-            run.System.Program ?? run.NodeProgram ?? Path.Combine(NodeProgram.DirectoryOf("node"), "testbed-node.dll"),
+            run.System.Launcher.Program ?? run.NodeProgram ?? Path.Combine(NodeProgram.DirectoryOf("node"), "testbed-node.dll"),
             .. Paths().Matches(description).Select(path => Path.Combine(here, path.Groups["path"].Value)),
         ];
         return
@@ -158,13 +157,13 @@ internal sealed partial class CompareProgress : IDisposable
     /// </summary>
     private static string DescriptionOf(RunOptions run)
     {
-        if (run.System is not ExternalSystem store)
+        if (run.System.File is not { } store)
         {
             return "";
         }
 
-        var text = new StringBuilder(store.SourceText);
-        foreach (var (name, value) in store.File.Variables)
+        var text = new StringBuilder(store.Text);
+        foreach (var (name, value) in store.Variables)
         {
             // Also append the value, because the variable may appear only in a store description that this one extends.
             text.Replace($"{{{name}}}", value).Append('\n').Append(value);

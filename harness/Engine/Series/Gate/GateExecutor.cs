@@ -1,6 +1,5 @@
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems.External;
 using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Reports;
@@ -23,7 +22,7 @@ internal static class GateExecutor
         using var series = new RunSeries("gate", options.Run.ResultsRoot, SeriesPurpose.Measuring, host);
         var view = host.View;
         var directory = series.DirectoryPath;
-        await using Builds builds = options.Run.System is ExternalSystem store
+        await using Builds builds = options.Run.System.File is { } store
             ? new StoreBuilds(store, Environment.CurrentDirectory, directory, view.Note)
             {
                 Force = options.Force, AreImages = options.ComparesImages,
@@ -83,7 +82,7 @@ internal static class GateExecutor
     /// </summary>
     private static IEnumerable<string> SharedParts(RunOptions run)
     {
-        if (run.System is not ExternalSystem store)
+        if (run.System.File is not { } store)
         {
             var encodes = run.System.Facts.Redundancy == Redundancy.ErasureCoding;
             return [$"the speed of each build's own client{(encodes ? ", which encodes the values" : "")} (both use the harness's)"];

@@ -38,7 +38,7 @@ internal static class GateFiles
     {
         // For a pull request, GitHub checks out a merge commit whose first parent is the base.
         var options = new Dictionary<string, string> { ["baseline"] = "git:HEAD^1", ["budget"] = "10m", ["allow"] = "runs=10%" };
-        var (url, store) = (spec.Get(Harness), spec.Get(Flags.Strategy) as ExternalSystem);
+        var (url, store) = (spec.Get(Harness), spec.Get(Flags.Strategy).File);
         if (store is null)
         {
             UsageException.ThrowIf(url is not null, "--harness is for external stores; add --system FILE");
@@ -49,9 +49,9 @@ internal static class GateFiles
                         + "of Testbed; for your own store add --system FILE");
         }
 
-        UsageException.ThrowIf(store.File.Build is null, GateOptions.NoBuild(store));
-        var tree = await SourceTree.OfStoreAsync([store.File.Here], cancel);
-        options["system"] = await SourceTree.PathOfAsync(store.SourceFile!, cancel);
+        UsageException.ThrowIf(store.Build is null, GateOptions.NoBuild(store));
+        var tree = await SourceTree.OfStoreAsync([store.Here], cancel);
+        options["system"] = await SourceTree.PathOfAsync(store.Path!, cancel);
         var files = new Dictionary<string, Action<Stream>>
         {
             [Options] = Text(Json(options)),
@@ -135,10 +135,10 @@ internal static class GateFiles
     /// Returns the step that runs the gate. GitHub expands a missing secret to an empty string, so a secret is exported
     /// only if it has a value. Otherwise the runner's own variable applies, or the harness reports it as unset.
     /// </summary>
-    private static string GateStep(ExternalSystem store)
+    private static string GateStep(SystemFile store)
     {
         const string command = $"harness gate --options {Options} --results \"$RUNNER_TEMP/gate\"";
-        var names = store.File.Variables.Keys.Select(name => name[Placeholders.Variable.Length..])
+        var names = store.Variables.Keys.Select(name => name[Placeholders.Variable.Length..])
             .Where(name => name is not ("HOME" or "PATH" or "USER")).ToList();
         if (names.Count == 0)
         {
@@ -156,7 +156,7 @@ internal static class GateFiles
         return string.Join("\n        ", lines);
     }
 
-    private static string WorkflowOf(ExternalSystem store, Uri? url)
+    private static string WorkflowOf(SystemFile store, Uri? url)
     {
         var source = url is null ? $"tar -xzf {Archive}"
             : $"curl -fsSL {ShellWord.ForPosix(url.AbsoluteUri)} | tar -xz";

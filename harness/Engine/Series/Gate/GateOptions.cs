@@ -3,7 +3,6 @@ using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Rounds;
-using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Reports;
 
@@ -75,9 +74,9 @@ internal sealed record GateOptions
         var system = spec.Get(Flags.Strategy);
         var baseline = spec.Get(GateFlags.Baseline)
             ?? throw new UsageException("gate needs --baseline, such as git:origin/main");
-        if (system is ExternalSystem store)
+        if (system.File is { } store)
         {
-            UsageException.ThrowIf(store.MaxNodes == 0,
+            UsageException.ThrowIf(store.Nodes.Max == 0,
                 $"gate compares two node programs, but the description of {store.Name} has no start command", Flags.Strategy);
             spec = WithSides(spec, store, baseline, context);
             var counter = spec.Get(GateFlags.Allow).Select(rise => rise.Name)
@@ -132,7 +131,7 @@ internal sealed record GateOptions
             IsGate = true, Soak = Soak, HasLeaderRounds = IsOn(GateChecks.LeaderStall), Connections = ManyConnections(),
         };
 
-    public static string NoBuild(SystemDescription store) =>
+    public static string NoBuild(SystemFile store) =>
         $"the description of {store.Name} does not say how it is built; add "
         + "\"build\": { \"command\": [\"make\"], \"program\": \"bin/mystore\" }";
 
@@ -141,17 +140,17 @@ internal sealed record GateOptions
     private int ManyConnections()
     {
         // All requests reach an embedded store through one pipe.
-        if (!IsOn(MetricOptions.Connections) || Run.System.IsEmbedded)
+        if (!IsOn(MetricOptions.Connections) || Run.System.Client.IsEmbedded)
         {
             return 1;
         }
 
         // An external client program needs a separate process for each connection.
-        return Run.System is ExternalSystem { File.Client.Program.Length: > 0 } ? 4 : 16;
+        return Run.System.File is { Client.Program.Length: > 0 } ? 4 : 16;
     }
 
     /// <summary>Validates the sides of an external store, and sets the option in which their runs differ.</summary>
-    private static RunSpec WithSides(RunSpec spec, ExternalSystem store, string baseline, RunContext context)
+    private static RunSpec WithSides(RunSpec spec, SystemFile store, string baseline, RunContext context)
     {
         var candidate = spec.Get(GateFlags.Candidate);
         UsageException.ThrowIf(IsImage(baseline, context) != IsImage(candidate, context),
@@ -171,9 +170,9 @@ internal sealed record GateOptions
     private static bool IsImage(string? side, RunContext context) => !Builds.IsToBeBuilt(side)
         && ImageChoice.IsTaggedName(side!) && !Path.Exists(Path.Combine(context.DirectoryPath, side!));
 
-    private static void CheckSide(ExternalSystem store, string? side, Flag flag, RunContext context)
+    private static void CheckSide(SystemFile store, string? side, Flag flag, RunContext context)
     {
-        UsageException.ThrowIf(Builds.IsToBeBuilt(side) && store.File.Build is null,
+        UsageException.ThrowIf(Builds.IsToBeBuilt(side) && store.Build is null,
             $"{NoBuild(store)}, or give {flag.Name} the path of a program", flag);
         _ = Builds.IsToBeBuilt(side) ? null : StoreBuilds.ProgramAt(store, side!, context.DirectoryPath);
     }

@@ -12,7 +12,7 @@ namespace Testbed.Harness.Series.Gate;
 /// <param name="directory">The base directory for relative paths.</param>
 /// <param name="gate">The gate's directory, where the build logs are written.</param>
 /// <param name="note">Receives progress messages.</param>
-internal sealed partial class StoreBuilds(ExternalSystem system, string directory, string gate, Action<string> note)
+internal sealed partial class StoreBuilds(SystemFile system, string directory, string gate, Action<string> note)
     : Builds
 {
     private readonly List<(SourceTree Tree, string Path)> _checkouts = [];
@@ -26,14 +26,14 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
     /// <summary>
     /// Returns the paths under <c>{here}</c> that are used to start the nodes, excluding the node program.
     /// </summary>
-    public static IEnumerable<string> SharedPaths(ExternalSystem system)
+    public static IEnumerable<string> SharedPaths(SystemFile system)
     {
-        var start = system.File.Start;
+        var start = system.Start;
         IEnumerable<string> texts =
         [
             .. start.Sections.SelectMany(section => section.Texts), start.Shell ?? "",
             .. start.Sidecars.Values.SelectMany(words => words),
-            .. system.File.Levels.Values.SelectMany(words => words),
+            .. system.Levels.Values.SelectMany(words => words),
         ];
         return texts.SelectMany(text => HerePath().Matches(text)).Select(match => match.Value).Distinct();
     }
@@ -41,14 +41,15 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
     /// <summary>
     /// Resolves a baseline or candidate path, which names either the program or a directory that contains it.
     /// </summary>
-    public static string ProgramAt(ExternalSystem system, string text, string directory)
+    public static string ProgramAt(SystemFile system, string text, string directory)
     {
         var path = Path.GetFullPath(text, directory);
         path = !Directory.Exists(path) ? path
-            : system.File.Build is { } build && File.Exists(Path.Combine(path, build.Program))
-                ? Path.Combine(path, build.Program) : Path.Combine(path, Path.GetFileName(system.File.Start.Program));
+            : system.Build is { } build && File.Exists(Path.Combine(path, build.Program))
+                ? Path.Combine(path, build.Program) : Path.Combine(path, Path.GetFileName(system.Start.Program));
         UsageException.ThrowIf(!File.Exists(path), $"there is no program {path}; give its path, or git:REF to build a commit");
-        return system.WithProgram(path).Missing is { } missing ? throw new UsageException(missing) : path;
+        return new ExternalSystem(system, path).Launcher.Missing is { } missing
+            ? throw new UsageException(missing) : path;
     }
 
     public override async ValueTask DisposeAsync()
@@ -62,7 +63,7 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
     }
 
     protected override Task<SourceTree> TreeAsync(CancellationToken cancel) =>
-        SourceTree.OfStoreAsync([system.File.Here, directory], cancel);
+        SourceTree.OfStoreAsync([system.Here, directory], cancel);
 
     protected override GateBuild Existing(string text) =>
         new(text, AreImages ? text : ProgramAt(system, text, directory), "");
@@ -88,10 +89,10 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
             var log = Path.Combine(gate, $"build-{commit[..7]}.log");
             if (await WhyNotBuiltAsync(checkout, log, cancel) is { } why)
             {
-                throw new UsageException(TableLayout.Printable(system.Redact($"{name} cannot be built: {why}")));
+                throw new UsageException(TableLayout.Printable(system.Secrets.Redact($"{name} cannot be built: {why}")));
             }
 
-            var program = ProgramAt(system, system.File.Build!.Program, checkout);
+            var program = ProgramAt(system, system.Build!.Program, checkout);
             built.Add(new GateBuild(name, program, "") { IsTemporary = true });
         }
 
@@ -106,11 +107,11 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
 
     private async Task RequireSameSharedFilesAsync(SourceTree tree, Source one, Source other, CancellationToken cancel)
     {
-        var program = Path.GetFullPath(system.File.Build!.Program, tree.Root);
+        var program = Path.GetFullPath(system.Build!.Program, tree.Root);
         foreach (var path in SharedPaths(system))
         {
             // Git treats the path as a pattern, so a wildcard covers the files of all nodes in {here}/{name}.conf.
-            var pattern = Path.GetFullPath(system.File.Here + Placeholder().Replace(path["{here}".Length..], "*"));
+            var pattern = Path.GetFullPath(system.Here + Placeholder().Replace(path["{here}".Length..], "*"));
 
             // The directory in which the store is built differs in every change that is worth a gate.
             var prefix = Path.TrimEndingDirectorySeparator(pattern) + Path.DirectorySeparatorChar;
@@ -124,7 +125,7 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
 
     private async Task<string?> WhyNotBuiltAsync(string checkout, string log, CancellationToken cancel)
     {
-        var (build, values) = (system.File.Build!, system.Values([]));
+        var (build, values) = (system.Build!, system.Values([]));
         Directory.CreateDirectory(gate);
         foreach (var words in build.Command.Select(values.Expand))
         {
@@ -135,8 +136,8 @@ internal sealed partial class StoreBuilds(ExternalSystem system, string director
 
             var result = await ProgramRun
                 .RunAsync([program, .. words.Skip(1)], checkout, null, cancel, mayLeaveHelpers: true);
-            var command = string.Join(' ', words.Select(system.Redact).Select(ShellWord.Quote));
-            await File.AppendAllTextAsync(log, $"$ {command}\n{system.Redact(result.Output + result.Errors)}", cancel);
+            var command = string.Join(' ', words.Select(system.Secrets.Redact).Select(ShellWord.Quote));
+            await File.AppendAllTextAsync(log, $"$ {command}\n{system.Secrets.Redact(result.Output + result.Errors)}", cancel);
             if (result.ExitCode != 0)
             {
                 var cause = (result.Errors + "\n" + result.Output).Split('\n')

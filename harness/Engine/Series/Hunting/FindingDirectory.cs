@@ -17,7 +17,7 @@ internal static partial class FindingDirectory
     public static Finding Write(
         string directory, HuntedRun found, FindingName name, Examination examination, ChartPainter? painter)
     {
-        var description = (found.Options.System as ExternalSystem)?.File;
+        var description = found.Options.System.File;
         var files = new StoreFiles(Path.Combine(directory, StoreFiles.Name), description);
         var arguments = Arguments(found.Options, description, files);
         var run = CopyOf(RunDirectory.Open(found.Result.DirectoryPath), Path.Combine(directory, "run"), description);

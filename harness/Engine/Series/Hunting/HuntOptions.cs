@@ -3,7 +3,6 @@ using Testbed.Harness.Doctor;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems.External;
 using Testbed.Harness.Workloads;
 using Testbed.Operations;
 using Testbed.Results;
@@ -84,10 +83,10 @@ internal sealed class HuntOptions
         NoteLimits();
         var clusters = Clusters(any);
         TrialRun = RunResolver.Resolve(any.Over(SpecOf(clusters[0].Limits.Nodes, clusters[0].Level)), context);
-        var actions = Run.System.Actions.Keys.Select(FaultKinds.Action);
+        var actions = (Run.System.File?.Actions.Keys ?? []).Select(FaultKinds.Action);
         Scope = new HuntScope(clusters, Workloads(clusters[0]))
         {
-            Settings = Run.System.NamedSettings.Where(each => !Run.NamedSettings.ContainsKey(each.Key))
+            Settings = Run.System.Launcher.NamedSettings.Where(each => !Run.NamedSettings.ContainsKey(each.Key))
                 .ToDictionary(each => each.Key, each => each.Value.Values),
             Actions = [.. actions.Where(kind => FaultSupport.WhyNot(kind, Run) is null)],
             Events = [.. Enum.GetValues<EventKind>().Where(kind => FaultSupport.WhyNot(kind, Run) is null)],
@@ -190,8 +189,8 @@ internal sealed class HuntOptions
 
     private void NoteLimits()
     {
-        LeaveOutIfLacked(OperationType.CompareAndSet, Run.System.CanCompareAndSet);
-        LeaveOutIfLacked(OperationType.Delete, Run.System.CanDelete);
+        LeaveOutIfLacked(OperationType.CompareAndSet, Run.System.Client.CanCompareAndSet);
+        LeaveOutIfLacked(OperationType.Delete, Run.System.Client.CanDelete);
         if (_limits.WhyOneWriter is { } oneWriter && !_spec.IsExplicit(Flags.Clients))
         {
             NoteRefusal("more than one client", oneWriter);
@@ -236,9 +235,9 @@ internal sealed class HuntOptions
                    WhyNot = kind => WhyNot(kind, whyNot),
                    HasLeader = run.FaultLimits.HasLeader && _limits.WhyNoLeader is null,
                }
-               select new HuntCluster(level, limits, system.CanRejoin)
+               select new HuntCluster(level, limits, system.UsesBundledNode)
                {
-                   NeedsOperator = system.NeedsBootstrap && nodes > 1,
+                   NeedsOperator = system.Launcher.NeedsBootstrap && nodes > 1,
                    MaxFailoverNanos = system.MaxFailoverNanos,
                },
         ];
@@ -262,7 +261,7 @@ internal sealed class HuntOptions
             return "excluded by --skip";
         }
 
-        var cannotTakeBack = kind.Empties && Run.System is ExternalSystem { File.Members: { Add: null, Join: null } };
+        var cannotTakeBack = kind.Empties && Run.System.File is { Members: { Add: null, Join: null } };
         return ofRun[kind] ?? _limits.Faults.GetValueOrDefault(kind)
             ?? (cannotTakeBack ? $"the store description of {Run.Strategy} needs 'members.add' or 'members.join' so that a wiped node can rejoin" : null);
     }

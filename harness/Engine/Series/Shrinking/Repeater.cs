@@ -110,7 +110,7 @@ internal sealed class Repeater(
     /// Returns true if the faults keep only a part of an outage of a store that must be bootstrapped. The survivors
     /// would wait for an operator, which looks like a failure of the store.
     /// </summary>
-    private bool SplitsOutage(IReadOnlyList<PlannedFault> faults) => run.System.NeedsBootstrap && Whole
+    private bool SplitsOutage(IReadOnlyList<PlannedFault> faults) => run.System.Launcher.NeedsBootstrap && Whole
         .Where(fault => fault.Kind.EndsNode)
         .GroupBy(fault => (fault.Phase, fault.AtNanos))
         .Where(together => together.Count() == run.Nodes)

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Testbed.Checker;
-using Testbed.Client;
 using Testbed.Results;
 using Testbed.Simulator;
 
@@ -46,16 +45,15 @@ internal sealed class EccSystem : OwnNodeSystem
 
     public override IReadOnlyList<SystemOption> Options { get; } = [Width, RebuildRate, Transport];
 
-    public override bool CanReset => true;
-
-    public override bool CanCompareAndSet => false;
-
     public override SimulatedStrategy? Simulated => SimulatedStrategy.Ecc;
 
-    public override IKvClient Connect(
-        KvClientOptions options, SystemSettings settings,
-        IReadOnlyDictionary<string, IReadOnlyList<string>>? further = null) =>
-        base.Connect(options with { FixedWidth = IsFixed(settings) }, settings);
+    public override NodeAdmin Admin { get; } = new EccAdmin();
+
+    public override SystemClient Client => new((options, settings, _) =>
+        base.Client.Connect(options with { FixedWidth = IsFixed(settings) }, settings))
+    {
+        CanCompareAndSet = false,
+    };
 
     /// <summary>Returns the number of nodes that can lose their data safely: f = min(n - k, (n - 1) / 2).</summary>
     public override int Survives(int nodes, int dataElements) =>
@@ -82,8 +80,13 @@ internal sealed class EccSystem : OwnNodeSystem
         return cluster.Nodes * (copied + ((1 - copied) / cluster.DataElements));
     }
 
+    private static bool IsFixed(SystemSettings settings) => settings[Width] == FixedWidth;
+}
+
+internal sealed class EccAdmin : NodeAdmin
+{
+    public override bool CanReset => true;
+
     public override bool Votes(IReadOnlyDictionary<string, string> status) =>
         status.GetValueOrDefault("standing") == "ready";
-
-    private static bool IsFixed(SystemSettings settings) => settings[Width] == FixedWidth;
 }

@@ -37,7 +37,10 @@ internal sealed class ClassClient : ExternalClient
 
     /// <summary>Returns a client kind that creates its clients with the given factory.</summary>
     public static ClientKind KindOf(Func<ExternalClientOptions, IStoreClient> connect) =>
-        new("class", options => new ClassClient(options, connect)) { IsInProcess = true };
+        new("class", options => new ClassClient(options, connect))
+        {
+            CanScan = false, CanTransact = false, Settings = [], OpenQueries = null, Server = null, IsInProcess = true,
+        };
 
     public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>();
 

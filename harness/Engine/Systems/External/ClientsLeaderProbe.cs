@@ -22,7 +22,7 @@ internal sealed class ClientsLeaderProbe : ILeaderProbe
         {
             Address = AddressOf(NodePlace.DirectName, node) ?? place.Address,
             Reach = AddressOf(NodePlace.ReachName, node) ?? place.Reach,
-            Ports = system.MorePorts.Where(port => AddressOf(port, node) is not null).ToDictionary(
+            Ports = system.Launcher.MorePorts.Where(port => AddressOf(port, node) is not null).ToDictionary(
                 port => port,
                 port => int.Parse(NodePlace.PortOf(AddressOf(port, node)!), CultureInfo.InvariantCulture)),
         })];

@@ -19,7 +19,7 @@ internal static class OfficialImages
     private static readonly ConcurrentDictionary<string, SystemFile> Files = new();
 
     public static bool Has(SystemDescription system) =>
-        system.SourceFile is null && ExternalSystems.ImageTextOf(system.Name) is not null;
+        system.File?.Path is null && ExternalSystems.ImageTextOf(system.Name) is not null;
 
     /// <summary>Returns the description of a store that <see cref="Has"/> an official image.</summary>
     public static SystemFile Of(string name) => Files.GetOrAdd(name, Read);
@@ -29,7 +29,7 @@ internal static class OfficialImages
     {
         var hasDocker = ProgramSearch.Find("docker", "/") is not null
             || Environment.GetEnvironmentVariable("DOCKER_HOST") is { Length: > 0 };
-        var isOffered = hasDocker && Has(system) && ExternalSystems.Find(system.Name)!.Missing == missing;
+        var isOffered = hasDocker && Has(system) && ExternalSystems.Find(system.Name)!.Launcher.Missing == missing;
         return isOffered ? $"{missing}; or add --cluster docker to run the image {Of(system.Name).Image}" : missing;
     }
 

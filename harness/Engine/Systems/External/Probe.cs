@@ -57,6 +57,13 @@ internal record Probe : JsonSection
     /// </summary>
     protected virtual bool MayAskAnyNode => false;
 
+    public static T Of<T>(ServerRequest request)
+        where T : Probe, new() => new()
+        {
+            Query = request.Query, Http = request.Http, Post = request.Post, Send = request.Send,
+            Matches = new Regex(request.Matches, RegexOptions.Multiline, TimeSpan.FromSeconds(10)),
+        };
+
     public IEnumerable<string> Texts => [Http ?? "", Post ?? "", Send ?? "", Query ?? "", Matches.ToString(), .. Command];
 
     /// <summary>True if the probe only checks that the node accepts connections.</summary>

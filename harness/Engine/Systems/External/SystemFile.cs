@@ -108,10 +108,10 @@ internal sealed record SystemFile : JsonSection
     [Key("A built-in store description, or a .json file in the same directory, to inherit from. This file overrides only the keys that it sets.")]
     public string? Like { get; init; }
 
-    /// <inheritdoc cref="SystemDescription.IsOfficialImage"/>
+    /// <inheritdoc cref="NodeLauncher.IsOfficialImage"/>
     public bool IsOfficialImage { get; init; }
 
-    /// <inheritdoc cref="SystemDescription.PullsImage"/>
+    /// <inheritdoc cref="NodeLauncher.PullsImage"/>
     public bool PullsImage { get; init; }
 
     /// <summary>The text of the file, with secrets redacted.</summary>
@@ -130,6 +130,20 @@ internal sealed record SystemFile : JsonSection
 
     /// <summary>The path of the file, or null for a built-in store description.</summary>
     public string? Path { get; init; }
+
+    /// <summary>The node program, resolved on the PATH. <see cref="ExternalSystem"/> sets it.</summary>
+    public string Program { get; init; } = "";
+
+    /// <summary>The durability levels, or only memory if the client does not wait for the disk.</summary>
+    public IReadOnlyDictionary<Durability, IReadOnlyList<string>> UsableLevels =>
+        !this.ClientCaveats(nodes: 1).Any(caveat => caveat.SkipsDisk) ? Levels
+        : new Dictionary<Durability, IReadOnlyList<string>> { [Durability.Memory] = Levels.Values.First() };
+
+    /// <summary>The fault commands. Without its own, a restart runs <c>stop</c> and immediately undoes it.</summary>
+    public Dictionary<string, FaultSection> FaultCommands => Faults.UnionBy(
+        Faults.Where(each => each.Key == FaultKinds.Stop.Name)
+            .Select(stop => KeyValuePair.Create(FaultKinds.Restart.Name, stop.Value)),
+        each => each.Key).ToDictionary();
 
     /// <summary>The base directory for relative paths, and the value of {here}.</summary>
     public string Here => System.IO.Path.GetDirectoryName(Path) ?? Environment.CurrentDirectory;
@@ -179,7 +193,7 @@ internal sealed record SystemFile : JsonSection
         }
 
         read.CheckNames(whole);
-        if (client is null && read.Client is { IsEmbedded: true })
+        if (client is null && read.Client is { Kind.IsEmbedded: true })
         {
             read = read.AsEmbedded(whole);
         }
@@ -209,6 +223,22 @@ internal sealed record SystemFile : JsonSection
         var literal = settings.ToDictionary(each => each.Key, each => Placeholders.Escape(each.Value));
         var merged = literal.UnionBy(Client.Settings, each => JsonPart.Plain(each.Key)).ToDictionary();
         return this with { Client = Client with { Settings = merged }, Secrets = Secrets.With(settings) };
+    }
+
+    public NodeValues Values(IReadOnlyList<NodePlace> places, int node = 0) => new(this, Program, places, node);
+
+    /// <summary>Saves <see cref="Text"/> with permissions no wider than those of the original files.</summary>
+    public void Save(string path)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows() && File.Exists(Path))
+        {
+            options.UnixCreateMode = IncludesFiles
+                ? UnixFileMode.UserRead | UnixFileMode.UserWrite : File.GetUnixFileMode(Path);
+        }
+
+        using var copy = new StreamWriter(path, options);
+        copy.Write(Text);
     }
 
     public override void Check(JsonPart part)

@@ -33,9 +33,14 @@ internal sealed class RaftSystem : OwnNodeSystem
 
     public override IReadOnlyList<SystemOption> Options { get; } = [Reads, Transport];
 
-    public override bool ChangesMembers => true;
-
     public override SimulatedStrategy? Simulated => SimulatedStrategy.Raft;
+
+    public override NodeAdmin Admin { get; } = new RaftAdmin();
+}
+
+internal sealed class RaftAdmin : NodeAdmin
+{
+    public override bool ChangesMembers => true;
 
     /// <summary>
     /// Returns true if the node is a voter in every active Raft configuration. While a wiped node is being replaced,

@@ -84,7 +84,7 @@ public sealed class CompareCommandTests
         using var cli = new CliRun();
         var (old, young) = (Program(cli, "old"), Program(cli, "new"));
         Assert.Equal(0, await cli.Run("compare", "--systems", "etcd", "--node-programs", $"{old},{young}"));
-        Assert.Equal([old, young], cli.Comparison!.Cells[0].Select(run => run.System.Program));
+        Assert.Equal([old, young], cli.Comparison!.Cells[0].Select(run => run.System.Launcher.Program));
         Assert.Equal(["--node-program", young], cli.Comparison.Cells[0][1].Arguments.TakeLast(2));
     }
 

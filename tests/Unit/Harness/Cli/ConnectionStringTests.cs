@@ -311,9 +311,9 @@ public sealed class ConnectionStringTests : IDisposable
                 foreach (var typed in (string[])[password, Uri.EscapeDataString(password)])
                 {
                     var url = $"redis://u:{typed}@h:1/0";
-                    var system = (ExternalSystem)ExternalSystems.Find("redis")!.WithClient(StoreUrl.Parse(url).Settings);
+                    var file = ExternalSystems.Find("redis")!.WithClient(StoreUrl.Parse(url).Settings).File!;
 
-                    Assert.Equal(password, system.File.Client.Expand(system.Values([]), "password")["password"]);
+                    Assert.Equal(password, file.Client.Expand(file.Values([]), "password")["password"]);
                     Assert.Equal("redis://u:{env:TESTBED_PASSWORD}@h:1/0", Passwords.Hide(url));
                 }
             },

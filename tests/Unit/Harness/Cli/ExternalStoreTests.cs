@@ -178,7 +178,8 @@ public sealed class ExternalStoreTests : IDisposable
             .. typeof(RunOptions).GetProperties()
                 .Where(p => p.Name is not ("Spec" or "Argv" or "Arguments" or "Notes" or "Settings"))
                 .Select(property => property.GetValue(run)),
-            run.System.Program, run.System.Image, run.CompilePlan().ToJson(), run.Thresholds.All, shown,
+            run.System.Launcher.Program, run.System.Launcher.Image, run.CompilePlan().ToJson(),
+            run.Thresholds.All, shown,
             subcommand == "compare" ? (_cli.Comparison!.Repeat, _cli.Comparison.Force, _cli.Comparison.FailOn.Count,
                 _cli.Comparison.Strategies.Count, _cli.Comparison.BudgetNanos, _cli.Comparison.Rounds?.Soak)
                 : null,

@@ -26,9 +26,9 @@ public sealed class ImageChoiceTests : IDisposable
         Assert.Equal((0, ""), (await _cli.Run($"run --system {options}".Split(' ')), _cli.Error));
 
         var store = Assert.IsType<ExternalSystem>(_cli.Captured!.System);
-        Assert.Equal((ClusterKind.Docker, image), (_cli.Captured.Kind, store.Image));
-        Assert.Matches("^[0-9a-f]{32}$", store.CommonClientSettings["password"]);
-        Assert.Equal("{generated_password}", store.Redact(store.CommonClientSettings["password"]));
+        Assert.Equal((ClusterKind.Docker, image), (_cli.Captured.Kind, store.Launcher.Image));
+        Assert.Matches("^[0-9a-f]{32}$", store.File.CommonClientSettings()["password"]);
+        Assert.Equal("{generated_password}", store.Redact(store.File.CommonClientSettings()["password"]));
     }
 
     [Theory]
@@ -40,7 +40,8 @@ public sealed class ImageChoiceTests : IDisposable
         File.WriteAllText(Path.Combine(_cli.DirectoryPath, "mine.json"), """{ "like": "postgres", "name": "postgres" }""");
 
         Assert.Equal(0, await _cli.Run(line.Split(' ')));
-        Assert.True(_cli.Captured!.System is { Image: null, PullsImage: false, HasSecrets: false });
+        Assert.True(
+            _cli.Captured!.System is { Launcher: { Image: null, PullsImage: false }, File.Secrets.Exist: false });
     }
 
     [Fact]
@@ -49,7 +50,7 @@ public sealed class ImageChoiceTests : IDisposable
         Assert.Equal(0, await _cli.Run("compare", "--systems", "postgres", "--image-tags", "16,postgres:17"));
 
         Assert.Equal(["postgres:16", "postgres:17"], _cli.Comparison!.Plan!.Sides);
-        Assert.Equal(["postgres:16", "postgres:17"], _cli.Comparison.Cells[0].Select(run => run.System.Image));
+        Assert.Equal(["postgres:16", "postgres:17"], _cli.Comparison.Cells[0].Select(run => run.System.Launcher.Image));
     }
 
     [Theory]

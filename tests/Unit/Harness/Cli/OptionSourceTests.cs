@@ -218,7 +218,7 @@ public sealed class OptionSourceTests
             (await RunAsync(cli, "run", "--options", "my.options")).NodeProgram);
         Assert.Equal(
             Path.GetFullPath("/file/node", cli.DirectoryPath),
-            (await RunAsync(cli, "run", "--options", "my.options", "--system", "etcd")).System.Program);
+            (await RunAsync(cli, "run", "--options", "my.options", "--system", "etcd")).System.Launcher.Program);
     }
 
     [Fact]

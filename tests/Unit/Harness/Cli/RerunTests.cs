@@ -146,7 +146,7 @@ public sealed class RerunTests
         var manifest = RunManifest.Build(first, "r", DateTimeOffset.UnixEpoch,
             WorkloadChoice.Resolve(first, cli.DirectoryPath).Spec, first.CompilePlan().ToJson());
         var run = Write(cli, [], _ => manifest with { Argv = ["words are not read"] });
-        await File.WriteAllTextAsync(run.In("system.json"), first.System.SourceText, Cancel);
+        await File.WriteAllTextAsync(run.In("system.json"), first.System.File?.Text, Cancel);
         Assert.DoesNotContain(await AsItWasAsync(), note => note.StartsWith("differences from", StringComparison.Ordinal));
 
         await File.WriteAllTextAsync(store, """{"like": "etcd", "title": "After"}""", Cancel);
@@ -164,7 +164,7 @@ public sealed class RerunTests
         {
             var again = await RerunAsync(cli, "rerun", run.FullPath);
             Assert.Equal(("Before", store, 1500, 1_500_000, "--x", first.Seed), (again.System.Facts.Title,
-                again.System.SourceFile, again.RatePerSecond, again.TimeoutNanos, again.Labels[0],
+                again.System.File?.Path, again.RatePerSecond, again.TimeoutNanos, again.Labels[0],
                 again.Seed));
             Assert.Equal(first.Thresholds.All, again.Thresholds.All);
             Assert.Equal(first.Faults.Faults, again.Faults.Faults);

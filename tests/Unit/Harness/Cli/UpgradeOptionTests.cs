@@ -37,7 +37,7 @@ public sealed class UpgradeOptionTests
     {
         using var cli = WithPrograms();
         Assert.Equal(0, await cli.Run("run", "--system", "etcd", "--upgrade-from", "old", "--upgrade-to", "next"));
-        Assert.Equal((In(cli, "old"), In(cli, "next")), (cli.Captured!.System.Program, cli.Captured.UpgradeTo));
+        Assert.Equal((In(cli, "old"), In(cli, "next")), (cli.Captured!.System.Launcher.Program, cli.Captured.UpgradeTo));
     }
 
     [Fact]

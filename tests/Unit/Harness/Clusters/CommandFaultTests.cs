@@ -154,6 +154,6 @@ public sealed class CommandFaultTests : IDisposable
             LogDirectory = Path.Combine(_here, "logs"), Warn = _warnings.Add, Seed = 1,
             Faults = [.. system.FaultCommands.Select(each => each.Value.KindOf(each.Key))],
         };
-        return new CommandFaults(system, options) { EffectTimeout = TimeSpan.FromSeconds(effectSeconds) };
+        return new CommandFaults(options) { EffectTimeout = TimeSpan.FromSeconds(effectSeconds) };
     }
 }

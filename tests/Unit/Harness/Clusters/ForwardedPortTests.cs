@@ -23,9 +23,9 @@ public sealed class ForwardedPortTests
         var outside = access.ViewOf("n0", inside);
 
         var tunnel = access.WayTo("n0", "service", inside.Ports["monitor"]);
-        Assert.Equal(tunnel, nats.Values([outside]).Expand("{host}:{monitor_port}"));
+        Assert.Equal(tunnel, nats.File.Values([outside]).Expand("{host}:{monitor_port}"));
         Assert.Equal(tunnel, outside.ClientAddressOf("monitor"));
-        Assert.Equal($"{inside.Reach} service:7000", nats.Values([outside]).Expand("{reach} {reach_client}"));
+        Assert.Equal($"{inside.Reach} service:7000", nats.File.Values([outside]).Expand("{reach} {reach_client}"));
     }
 
     [Theory]

@@ -98,7 +98,7 @@ public sealed class StoreGateTests : IDisposable
         Assert.Equal(0, await _cli.Run(
             "gate", "init", "--system", "bench/mine.json", "--harness", "https://example.org/a b.tar.gz", "--comment"));
         Assert.Equal(0, await _cli.Run("gate", "--options", "testbed.gate.json"));
-        Assert.Equal(In("bench/mine.json"), _cli.Gate!.Run.System.SourceFile);
+        Assert.Equal(In("bench/mine.json"), _cli.Gate!.Run.System.File?.Path);
         await Verify(_cli.Out + await File.ReadAllTextAsync(In(".github/workflows/gate.yml"), Cancel));
     }
 
@@ -178,7 +178,7 @@ public sealed class StoreGateTests : IDisposable
     }
 
     private StoreBuilds BuildsOf(ExternalSystem store) =>
-        new(store, _cli.DirectoryPath, In("results/gate-20260102T030405Z"), _ => { });
+        new(store.File, _cli.DirectoryPath, In("results/gate-20260102T030405Z"), _ => { });
 
     private async Task<ExternalSystem> RepositoryAsync()
     {

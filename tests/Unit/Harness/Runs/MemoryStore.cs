@@ -27,8 +27,6 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
 
     public bool MayForward { get; set; }
 
-    public override bool ReadsSingleNodes => ReplicaScript is not null;
-
     public Func<KvOperation, int> Millis { get; set; } = _ => 1;
 
     /// <summary>Carries out transactions.</summary>
@@ -41,9 +39,14 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
 
     public bool Bootstraps { get; set; }
 
-    public override bool NeedsBootstrap => Bootstraps;
+    public override NodeLauncher Launcher => new NoProgram(this);
 
-    public override bool CanDelete => !LacksDelete;
+    public override SystemClient Client =>
+        new((options, _, _) =>
+            options.PinnedNode is { } node && ReplicaScript is not null ? new Replica(this, node) : this)
+        {
+            CanDelete = !LacksDelete, ReadsSingleNodes = ReplicaScript is not null,
+        };
 
     public override int MaxNodes => OutlivesRuns ? 0 : base.MaxNodes;
 
@@ -55,16 +58,7 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
         ? new() { Title = "Memory", IsLinearizable = IsLinearizable, HasLeader = true }
         : new() { Title = "Memory", Promises = Promises, HasLeader = true };
 
-    public override string Program => "none";
-
-    public override IEnumerable<string> Arguments(NodeStart node) => [];
-
     public override INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null) => host;
-
-    public override IKvClient Connect(
-        KvClientOptions options, SystemSettings settings,
-        IReadOnlyDictionary<string, IReadOnlyList<string>>? further = null) =>
-        options.PinnedNode is { } node && ReadsSingleNodes ? new Replica(this, node) : this;
 
     public void Submit(KvOperation operation) => _ = AnswerAsync(operation);
 
@@ -87,6 +81,15 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
         {
             operation.CompleteAs(Outcome.Failed, reason: "n0 does not serve");
         }
+    }
+
+    private sealed class NoProgram(MemoryStore store) : NodeLauncher
+    {
+        public override string Program => "none";
+
+        public override bool NeedsBootstrap => store.Bootstraps;
+
+        public override IEnumerable<string> Arguments(NodeStart node) => [];
     }
 
     private sealed class Replica(MemoryStore store, int node) : IKvClient

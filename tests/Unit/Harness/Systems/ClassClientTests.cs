@@ -97,11 +97,11 @@ public sealed class ClassClientTests
         var system = new ExternalSystem(
             SystemFile.Read("mine", """{ "like": "etcd" }""", ClassClient.KindOf(_ => new WholeStore())));
         Assert.Equal(
-            (true, false, true), (system.HasInProcessClient, system.CanScan, system.Facts.HasLeader));
+            (true, false, true), (system.Client.Kind!.IsInProcess, system.Client.CanScan, system.Facts.HasLeader));
     }
 
     private static IKvClient Connect(Func<ExternalClientOptions, IStoreClient> connect) =>
-        ExternalSystems.OfClient("mine", connect).Connect(
+        ExternalSystems.OfClient("mine", connect).Client.Connect(
             new KvClientOptions { Strategy = "mine", Nodes = ["127.0.0.1:1"], Seed = 1 }, SystemSettings.None);
 
     private sealed class Scripted(Func<CancellationToken, Task<byte[]?>> answer) : IStoreClient

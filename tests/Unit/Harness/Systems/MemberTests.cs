@@ -13,8 +13,8 @@ public sealed class MemberTests
     public void A_node_that_joins_has_further_arguments_and_no_peer_that_was_removed()
     {
         var (etcd, start) = (ExternalSystems.Find("etcd")!, SystemFileTests.Start(1, "fsync"));
-        Assert.DoesNotContain("existing", etcd.Arguments(start));
-        string[] joining = [.. etcd.Arguments(start with
+        Assert.DoesNotContain("existing", etcd.Launcher.Arguments(start));
+        string[] joining = [.. etcd.Launcher.Arguments(start with
         {
             Joins = true, Places = [.. start.Places.Select(place => place with { IsRemoved = true })],
         })];
@@ -28,7 +28,7 @@ public sealed class MemberTests
     [InlineData("""{"ID":"7", "peerURLs":["http://n1:2380"]}""")]
     public void A_member_of_etcd_is_found_however_the_build_spaces_its_JSON(string answer)
     {
-        var find = ((ExternalSystem)ExternalSystems.Find("etcd")!).File.Members.Find!;
+        var find = ExternalSystems.Find("etcd")!.File.Members.Find!;
         var pattern = find.Matches.ToString().Replace("{member_reach}", "n1:2380", StringComparison.Ordinal);
 
         Assert.Equal("7", Regex.Match(answer, pattern).Groups[Placeholders.Found].Value);

@@ -41,7 +41,7 @@ public sealed class NamedPortTests : IDisposable
         {
             ["sentinel"] = ["127.0.0.1:2"], [NodePlace.ReachName] = ["127.0.0.1:3"],
         };
-        await using var client = store.Description.Connect(
+        await using var client = store.Description.Client.Connect(
             new KvClientOptions { Strategy = "mine", Nodes = ["127.0.0.1:1"], Seed = 1 }, SystemSettings.None, further);
         await client.GetAsync("k"u8.ToArray(), TimeSpan.FromSeconds(20));
     }

@@ -66,12 +66,13 @@ public sealed class OperatorStepTests : IDisposable
     public void The_saved_copy_of_a_description_includes_the_file_that_it_is_like_but_no_secret()
     {
         var parent = Write("base.json", "{ 'like': 'galera', 'title': 'Base', 'client': { 'settings': { 'password': 'hunter2' } } }");
-        Assert.DoesNotContain("hunter2", OptionsOf("{ 'like': 'base.json' }").System.SourceText, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", OptionsOf("{ 'like': 'base.json' }").System.File?.Text, StringComparison.Ordinal);
 
         var system = OptionsOf("{ 'like': 'base.json', 'nodes': { 'default': 5 }, 'client': { 'settings': null } }").System;
         File.Delete(parent);
-        var restored = ExternalSystems.Restore(system.SourceFile!, system.SourceText!);
-        Assert.Equal(("Base", 5, true), (restored.Facts.Title, restored.DefaultNodes, restored.NeedsBootstrap));
+        var restored = ExternalSystems.Restore(system.File?.Path!, system.File?.Text!);
+        Assert.Equal(
+            ("Base", 5, true), (restored.Facts.Title, restored.DefaultNodes, restored.Launcher.NeedsBootstrap));
     }
 
     [Theory]

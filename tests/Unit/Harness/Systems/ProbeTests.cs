@@ -58,7 +58,8 @@ public sealed class ProbeTests
         using var other = new HttpStandIn(_ => Answer(200));
         using var node = new HttpStandIn(_ => Answer(307, "", $"Location: http://{other.Address}/join"));
         using var transport = new ProbeTransport(null);
-        var values = Describe(AsksPage).Values(NodePlace.Of(isMember ? [node.Address, other.Address] : [node.Address]));
+        var values = Describe(AsksPage).File
+            .Values(NodePlace.Of(isMember ? [node.Address, other.Address] : [node.Address]));
         var probe = (isStep ? new ClusterStep() : new Probe()) with { Http = "/join", Post = "{}" };
 
         Assert.Equal(isFollowed, (await probe.AskAsync(transport, values, Cancel)).IsYes);
@@ -122,10 +123,10 @@ public sealed class ProbeTests
         using var node = new HttpStandIn(_ => Answer(400, refusal));
         using var transport = new ProbeTransport(null);
         var system = ExternalSystems.Find(store)!;
-        var values = system.Values(NodePlace.Of([node.Address]));
+        var values = system.File.Values(NodePlace.Of([node.Address]));
         var answer = await new Probe { Http = "/" }.AskAsync(transport, values, Cancel);
 
-        Assert.Equal(isDone, system.Actions[action][^1].IsAlreadyDone(answer, values));
+        Assert.Equal(isDone, system.File.Actions[action][^1].IsAlreadyDone(answer, values));
     }
 
     [Fact]
@@ -135,10 +136,10 @@ public sealed class ProbeTests
         Environment.SetEnvironmentVariable("PROBE_TEST_DATABASE", "other");
         var system = Describe("'start': { 'program': 'x', 'environment': { 'PROBE_TEST_*': null } },"
             + "'actions': { 'show': { 'command': 'printenv PROBE_TEST_DATABASE' } }");
-        var started = system.Values([new NodePlace { Address = "n0:1", Reach = "n0:1" }]);
-        var attached = system.Values(NodePlace.Of(["n0:1"]));
+        var started = system.File.Values([new NodePlace { Address = "n0:1", Reach = "n0:1" }]);
+        var attached = system.File.Values(NodePlace.Of(["n0:1"]));
         using var transport = new ProbeTransport(null);
-        var show = system.Actions["show"][0];
+        var show = system.File.Actions["show"][0];
 
         Assert.False((await show.AskAsync(transport, started, Cancel)).IsYes);
         Assert.True((await show.AskAsync(transport, attached, Cancel)).IsYes);

@@ -28,18 +28,18 @@ public sealed class RoleTests
     {
         var system = Read(Roles);
         Assert.Equal(expected, string.Join(' ', Enumerable.Range(0, nodes).Select(
-            node => $"{system.Arguments(Start(node, nodes)).ElementAt(1)}:{system.StageOf(node, nodes)}")));
+            node => $"{system.Launcher.Arguments(Start(node, nodes)).ElementAt(1)}:{system.Launcher.StageOf(node, nodes)}")));
     }
 
     [Fact]
     public void A_role_adds_to_what_is_said_of_all_nodes()
     {
         var system = Read(Roles);
-        Assert.Equal(["--as", "replica", "--follow", "h:7000"], system.Arguments(Start(2, 3)));
-        Assert.Equal(["A=all", "B=n2"], system.RecipeOf(Start(2, 3)).Environment.Select(v => $"{v.Key}={v.Value}").Order());
+        Assert.Equal(["--as", "replica", "--follow", "h:7000"], system.Launcher.Arguments(Start(2, 3)));
+        Assert.Equal(["A=all", "B=n2"], system.Launcher.RecipeOf(Start(2, 3)).Environment.Select(v => $"{v.Key}={v.Value}").Order());
         Assert.Equal(
             ["format /d/n0", "init", "init --again"],
-            system.RecipeOf(Start(0, 3)).Prepare
+            system.Launcher.RecipeOf(Start(0, 3)).Prepare
                 .Select(words => string.Join(' ', [Path.GetFileName(words[0]), .. words.Skip(1)])));
     }
 
@@ -53,7 +53,7 @@ public sealed class RoleTests
         expected.Split('|'),
         Read($$"""
             "arguments": "{{arguments}}", "peers": { "each": "{id}={reach}", "self": "me", "separator": ";" }
-            """).Arguments(Start(1, 3)));
+            """).Launcher.Arguments(Start(1, 3)));
 
     [Theory]
     [InlineData("null", "0 0 1 2")]
@@ -132,9 +132,9 @@ public sealed class RoleTests
 
         var file = Read($$""" "path": ["{{directory.In("*/bin")}}"], "prepare": "sh" """).File;
         var (newest, old) = (new ExternalSystem(file), new ExternalSystem(file, directory.In("9.6/bin/testbed-server")));
-        Assert.Equal(directory.In("16/bin/testbed-server"), newest.Program);
-        Assert.Equal([directory.In("16/bin/sh")], newest.RecipeOf(Start(0, 1)).Prepare[0]);
-        Assert.Equal([directory.In("9.6/bin/sh")], old.RecipeOf(Start(0, 1)).Prepare[0]);
+        Assert.Equal(directory.In("16/bin/testbed-server"), newest.Launcher.Program);
+        Assert.Equal([directory.In("16/bin/sh")], newest.Launcher.RecipeOf(Start(0, 1)).Prepare[0]);
+        Assert.Equal([directory.In("9.6/bin/sh")], old.Launcher.RecipeOf(Start(0, 1)).Prepare[0]);
     }
 
     private static ExternalSystem Read(string start, string more = "") => new(SystemFile.Read("mine", $$"""

@@ -26,7 +26,7 @@ public sealed class SecretsTests
     {
         var text = $$"""{ "promises": "nothing", "client": "resp", "start": { "program": "x", {{part}}, } }""";
         var system = Read(text.Replace("@@", secret, StringComparison.Ordinal));
-        Assert.Equal(text.Replace("@@", Hidden, StringComparison.Ordinal), system.SourceText);
+        Assert.Equal(text.Replace("@@", Hidden, StringComparison.Ordinal), system.File.Text);
         Assert.Equal($"bad line '{Hidden}'", system.Redact($"bad line '{secret}'"));
     }
 
@@ -37,7 +37,7 @@ public sealed class SecretsTests
     public void A_password_of_the_client_is_left_out_and_the_copy_names_the_variable_that_gives_it(string json)
     {
         const string text = """{ "like": "redis", "client": { "settings": { "Password": @@ } } }""";
-        var copy = Read(text.Replace("@@", json, StringComparison.Ordinal)).SourceText!;
+        var copy = Read(text.Replace("@@", json, StringComparison.Ordinal)).File.Text!;
         Assert.Equal(text.Replace("@@", $"\"{Hidden}\"", StringComparison.Ordinal), copy);
         Assert.Contains("TESTBED_SECRET_1", Assert.Throws<UsageException>(() => Read(copy)).Message, StringComparison.Ordinal);
     }
@@ -46,8 +46,8 @@ public sealed class SecretsTests
     [MemberData(nameof(SystemFileTests.Shipped), MemberType = typeof(SystemFileTests))]
     public void A_description_without_secrets_is_copied_as_it_is(string name)
     {
-        Assert.False(ExternalSystems.Find(name)!.HasSecrets);
-        Assert.Equal(ExternalSystems.TextOf(name), ExternalSystems.Find(name)!.SourceText);
+        Assert.False(ExternalSystems.Find(name)!.File.Secrets.Exist);
+        Assert.Equal(ExternalSystems.TextOf(name), ExternalSystems.Find(name)!.File.Text);
     }
 
     [Fact]
@@ -61,10 +61,10 @@ public sealed class SecretsTests
         using var directory = new ScratchDirectory();
         File.WriteAllText(directory.In("n0.log"), "started\nx -a 'it'\\''s {port}'\nit's {port} is wrong\n");
         var system = Read(text);
-        system.RedactLogs(directory.FullPath);
+        system.File.Secrets.RedactLogs(directory.FullPath);
 
-        Assert.Equal(["-a", "it's {port}", "{env:SECRETS_TEST}"], system.Arguments(SystemFileTests.Start(0, "memory")));
-        Assert.Equal(text, system.SourceText);
+        Assert.Equal(["-a", "it's {port}", "{env:SECRETS_TEST}"], system.Launcher.Arguments(SystemFileTests.Start(0, "memory")));
+        Assert.Equal(text, system.File.Text);
         Assert.Equal(
             ["started", "x -a '{env:SECRETS_TEST}'", "{env:SECRETS_TEST} is wrong"],
             File.ReadAllLines(directory.In("n0.log")));
@@ -109,7 +109,7 @@ public sealed class SecretsTests
         using var directory = new ScratchDirectory();
         File.WriteAllText(directory.In("mine.json"), """{ "like": "etcd" }""");
         File.SetUnixFileMode(directory.In("mine.json"), mine);
-        ExternalSystems.Load(directory.In("mine.json")).SaveSource(directory.In("copy.json"));
+        ExternalSystems.Load(directory.In("mine.json")).File.Save(directory.In("copy.json"));
         Assert.Equal(mine, File.GetUnixFileMode(directory.In("copy.json")));
     }
 

@@ -42,9 +42,9 @@ public sealed class SystemFileTests
         var system = new ExternalSystem(Read(Min));
         Assert.Equal(("mine", "mine", false), (system.Name, system.Facts.Title, system.Facts.IsLinearizable));
         Assert.Equal([Durability.Memory], system.DurabilityLevels);
-        Assert.Equal(["--port", "7001", "--dir", "/d/n1"], system.Arguments(Start(1, "memory")));
+        Assert.Equal(["--port", "7001", "--dir", "/d/n1"], system.Launcher.Arguments(Start(1, "memory")));
         Assert.False(system.Facts.HasLeader);
-        Assert.Empty(system.MorePorts);
+        Assert.Empty(system.Launcher.MorePorts);
     }
 
     [Theory]
@@ -88,7 +88,7 @@ public sealed class SystemFileTests
 
         var system = ExternalSystems.Load(path);
         Assert.Equal("mine", system.Name);
-        Assert.Equal(["--port", "7000", "--dir", "/d/n0"], system.Arguments(Start(0, "memory")));
+        Assert.Equal(["--port", "7000", "--dir", "/d/n0"], system.Launcher.Arguments(Start(0, "memory")));
     }
 
     [Theory]
@@ -116,9 +116,9 @@ public sealed class SystemFileTests
             { "like": "etcd", "title": "etcd, slow", "start": { "program": "/opt/etcd/etcd" }, "levels": { "os": "--unsafe-no-fsync --debug" } }
             """));
         Assert.Equal(("etcd, slow", true, "/opt/etcd/etcd"),
-            (system.Facts.Title, system.Facts.IsLinearizable, system.Program));
-        Assert.Contains("--initial-cluster", system.Arguments(Start(0, "os")));
-        Assert.Equal("--debug", system.Arguments(Start(0, "os")).Last());
+            (system.Facts.Title, system.Facts.IsLinearizable, system.Launcher.Program));
+        Assert.Contains("--initial-cluster", system.Launcher.Arguments(Start(0, "os")));
+        Assert.Equal("--debug", system.Launcher.Arguments(Start(0, "os")).Last());
     }
 
     [Theory]
@@ -127,12 +127,12 @@ public sealed class SystemFileTests
     {
         var system = Assert.IsType<ExternalSystem>(KnownSystems.Find(name));
         Assert.False(string.IsNullOrEmpty(system.Kind));
-        var ports = system.MorePorts.ToDictionary(port => port, _ => 7000);
+        var ports = system.Launcher.MorePorts.ToDictionary(port => port, _ => 7000);
         NodePlace[] places = [.. Places.Select(place => place with { Ports = ports })];
         foreach (var level in system.DurabilityLevels.Select(known => known.Word()))
         {
             Assert.DoesNotContain(
-                system.Arguments(Start(0, level) with { Places = places }),
+                system.Launcher.Arguments(Start(0, level) with { Places = places }),
                 word => word.Contains('{', StringComparison.Ordinal));
         }
     }
@@ -162,12 +162,12 @@ public sealed class SystemFileTests
     [Fact]
     public void Nodes_of_etcd_tell_each_other_one_address_each()
     {
-        var words = KnownSystems.Of("etcd").Arguments(Start(1, "fsync")).ToList();
+        var words = KnownSystems.Of("etcd").Launcher.Arguments(Start(1, "fsync")).ToList();
         Assert.Equal("n0=http://127.0.0.1:7100,n1=http://127.0.0.1:7101", words[words.IndexOf("--initial-cluster") + 1]);
         Assert.Equal("http://127.0.0.1:7201", words[words.IndexOf("--listen-peer-urls") + 1]);
         Assert.Equal("http://127.0.0.1:7101", words[words.IndexOf("--initial-advertise-peer-urls") + 1]);
         Assert.DoesNotContain("--unsafe-no-fsync", words);
-        Assert.Contains("--unsafe-no-fsync", KnownSystems.Of("etcd").Arguments(Start(1, "os")));
+        Assert.Contains("--unsafe-no-fsync", KnownSystems.Of("etcd").Launcher.Arguments(Start(1, "os")));
     }
 
     [Fact]
@@ -175,7 +175,7 @@ public sealed class SystemFileTests
     {
         var system = new ExternalSystem(Read(Min.Replace(
             "\"promises\"", "\"install\": \"make install\", \"promises\"", StringComparison.Ordinal)));
-        Wording.Hold(system.Missing);
+        Wording.Hold(system.Launcher.Missing);
     }
 
     [Theory]
@@ -195,10 +195,10 @@ public sealed class SystemFileTests
         File.WriteAllText(file, Min.Replace("\"mystore\"", $"\"{program}\"", StringComparison.Ordinal));
         var path = directory.In("mystore");
         File.WriteAllText(path, "#!/bin/sh\n");
-        Wording.Hold(ExternalSystems.Load(file).Missing);
+        Wording.Hold(ExternalSystems.Load(file).Launcher.Missing);
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        Assert.Null(ExternalSystems.Load(file).Missing);
-        Assert.Equal(path, ExternalSystems.Load(file).Program);
+        Assert.Null(ExternalSystems.Load(file).Launcher.Missing);
+        Assert.Equal(path, ExternalSystems.Load(file).Launcher.Program);
     }
 
     [Theory]
@@ -219,9 +219,9 @@ public sealed class SystemFileTests
             """);
         var path = directory.In("client.py");
         File.WriteAllText(path, "#!/usr/bin/env python3\n");
-        Wording.Hold(ExternalSystems.Load(file).Missing);
+        Wording.Hold(ExternalSystems.Load(file).Launcher.Missing);
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        Assert.Null(ExternalSystems.Load(file).Missing);
+        Assert.Null(ExternalSystems.Load(file).Launcher.Missing);
     }
 
     [Fact]
@@ -230,11 +230,11 @@ public sealed class SystemFileTests
         var file = SystemFile.Read("redis", ExternalSystems.TextOf("redis")!);
         var system = new ExternalSystem(file, "/none/valkey-server");
         var node = Start(0, "memory");
-        Assert.Equal("/none/valkey-server", system.Program);
-        Assert.Equal("/none/valkey-server", system.RecipeOf(node).Sidecars["sentinel"][0]);
-        Assert.Equal("/d/n0/redis.conf", system.Arguments(node).First());
-        Assert.EndsWith("exec \"$@\"", system.RecipeOf(node).Shell, StringComparison.Ordinal);
-        Wording.Hold(system.Missing);
+        Assert.Equal("/none/valkey-server", system.Launcher.Program);
+        Assert.Equal("/none/valkey-server", system.Launcher.RecipeOf(node).Sidecars["sentinel"][0]);
+        Assert.Equal("/d/n0/redis.conf", system.Launcher.Arguments(node).First());
+        Assert.EndsWith("exec \"$@\"", system.Launcher.RecipeOf(node).Shell, StringComparison.Ordinal);
+        Wording.Hold(system.Launcher.Missing);
     }
 
     [Fact]
@@ -243,7 +243,7 @@ public sealed class SystemFileTests
         var system = new ExternalSystem(Read("""
             { "promises": "nothing", "install": "make install", "client": { "kind": "exec", "program": "no-such-client" } }
             """));
-        Wording.Hold(system.Missing);
+        Wording.Hold(system.Launcher.Missing);
     }
 
     [Fact]

@@ -22,10 +22,6 @@ internal sealed record ClientSection : HttpSection
     [Key("For 'exec' and 'embedded' clients: whether the program supports scans.")]
     public bool Scans { get; init; }
 
-    public bool IsEmbedded => Kind == ClientKind.Embedded;
-
-    public bool IsHttp => Kind == ClientKind.Http;
-
     public bool ReadsReplicas => bool.TryParse(ReplicaReads, out var isOn) && isOn;
 
     private string? ReplicaReads => Settings
@@ -50,10 +46,10 @@ internal sealed record ClientSection : HttpSection
         part.Refuse(!bool.TryParse(ReplicaReads ?? "false", out _), "setting 'replica_reads' must be true or false");
         part["example"]?.Refuse(!Kind.NeedsProgram, "applies only to 'exec' clients");
         part["example"]?.Refuse(ExternalSystems.ExampleOf(Example!) is null, "must be one of " + string.Join(", ", ExternalSystems.Examples));
-        CheckRequests(part, IsHttp);
-        part.Refuse(IsHttp && ReadsReplicas && LocalRead is null, "requires 'local_read' when 'replica_reads' is true");
-        part["scans"]?.Refuse(!Kind.NeedsProgram && !IsEmbedded, "applies only to 'exec' and 'embedded' clients");
-        (part["program"] ?? part["arguments"])?.Refuse(IsEmbedded, "belongs in \"start\", because an embedded store has no separate client program");
+        CheckRequests(part, Kind.HasDescribedRequests);
+        part.Refuse(Kind.HasDescribedRequests && ReadsReplicas && LocalRead is null, "requires 'local_read' when 'replica_reads' is true");
+        part["scans"]?.Refuse(!Kind.NeedsProgram && !Kind.IsEmbedded, "applies only to 'exec' and 'embedded' clients");
+        (part["program"] ?? part["arguments"])?.Refuse(Kind.IsEmbedded, "belongs in \"start\", because an embedded store has no separate client program");
         part.Refuse(Kind.NeedsProgram && Program is null,
             "requires 'program', the client executable; see docs/guides/write-a-client.md");
     }

@@ -1,0 +1,31 @@
+using Testbed.Clients.Urls;
+
+namespace Testbed.Clients;
+
+/// <summary>Describes the servers that a kind of client connects to, for runs against a user's own.</summary>
+internal sealed record KnownServer
+{
+    public required UrlScheme Scheme { get; init; }
+
+    /// <summary>The prefixes of the server's properties in YCSB and go-ycsb, such as db in <c>db.url</c>.</summary>
+    public required string[] YcsbBindings { get; init; }
+
+    /// <summary>The names of the programs that may be a node.</summary>
+    public required string[] Programs { get; init; }
+
+    /// <summary>Captures a value that differs between any two servers.</summary>
+    public required ServerRequest Self { get; init; }
+
+    /// <summary>The first of these that matches captures a value that all nodes of one store share.</summary>
+    public required ServerRequest[] Groups { get; init; }
+
+    /// <summary>Matches only on the primary. Null if the bundled description has its own leader probe.</summary>
+    public required ServerRequest? Primary { get; init; }
+
+    /// <summary>True if a full server may evict other keys, and reports its memory in Redis's <c>INFO</c>.</summary>
+    public required bool MayEvict { get; init; }
+}
+
+/// <summary>A request to a server and a pattern for its response. The members are those of a probe.</summary>
+internal sealed record ServerRequest(
+    string? Query, string Matches, string? Http = null, string? Post = null, string? Send = null);
