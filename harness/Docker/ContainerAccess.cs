@@ -45,7 +45,8 @@ internal sealed class ContainerAccess(string? publishedHost) : IDisposable
         if (options.System.Launcher.IsOfficialImage && options.NodeAccess != "direct" && EngineAddress.Listen(host).Length == 0)
         {
             throw new ClusterStartException($"a remote Docker engine would publish {options.System.Name} on all its interfaces; "
-                + "run the harness on the engine's machine, or add --node-access direct if it can reach the containers");
+                + "run the harness on the engine's machine, or add --node-access direct if it can reach the containers' own "
+                + "addresses, which Docker 28 and later block by default");
         }
     }
 

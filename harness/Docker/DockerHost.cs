@@ -32,6 +32,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     private Cluster? _cluster;
     private ClusterContainers? _containers;
     private EngineEvents? _events;
+    private string? _pulledImage;
     private NodeImage? _image;
     private NodeImage? _idleImage;
     private DockerNetwork? _network;
@@ -139,7 +140,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             ContainerAccess.RequireLoopback(Engine.PublishedHost, options);
             if (Launcher.PullsImage)
             {
-                await new ImagePull(GivenImage!, options.Progress).EnsureAsync(Engine, cancel);
+                _pulledImage = await new ImagePull(GivenImage!, options.Progress).EnsureAsync(Engine, cancel);
             }
 
             _network = await DockerNetwork.CreateAsync(Engine, containers.Name, containers.Labels, cancel);
@@ -268,7 +269,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     }
 
     private Task<NodeImage> FindImageAsync(CancellationToken cancel) =>
-        GivenImage is { } given
+        (_pulledImage ?? GivenImage) is { } given
             ? NodeImage.GivenAsync(Engine, given)
             : NodeImage.EnsureAsync(
                 Engine, Files, options.System.UsesBundledNode ? NodeImage.Repository : "testbed-" + options.System.Name,

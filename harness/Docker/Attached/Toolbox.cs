@@ -67,8 +67,8 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
                 return await NodeImage.EnsureAsync(engine, FilesOf(program), "testbed-busybox", CancellationToken.None);
             }
 
-            await new ImagePull(PublicImage, progress).EnsureAsync(engine, CancellationToken.None);
-            return await NodeImage.GivenAsync(engine, PublicImage);
+            var pulled = await new ImagePull(PublicImage, progress).EnsureAsync(engine, CancellationToken.None);
+            return await NodeImage.GivenAsync(engine, pulled);
         }
         catch (ClusterStartException e)
         {

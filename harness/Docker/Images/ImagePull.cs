@@ -1,29 +1,37 @@
 using System.Diagnostics;
 using Docker.DotNet.Models;
 using Testbed.Harness.Clusters.Containers;
+using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Clusters.Docker.Images;
 
 /// <summary>Pulls an image, and reports the progress of all its layers together.</summary>
-internal sealed class ImagePull(string name, Action<string> progress) : IProgress<JSONMessage>
+internal sealed class ImagePull(string image, Action<string> progress) : IProgress<JSONMessage>
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
+    private readonly string _name = ImageMirror.NameOf(image);
     private readonly Dictionary<string, (long Received, long Total)> _layers = [];
     private readonly Stopwatch _sinceReport = new();
     private string? _error;
 
-    /// <summary>Pulls the image unless the engine has it. Throws <see cref="ClusterStartException"/>.</summary>
-    public async Task EnsureAsync(Engine engine, CancellationToken cancel)
+    /// <summary>
+    /// Pulls the image unless the engine has it, and returns its name there, which may begin with a mirror. Throws
+    /// <see cref="ClusterStartException"/>.
+    /// </summary>
+    public async Task<string> EnsureAsync(Engine engine, CancellationToken cancel)
     {
-        if (await NodeImage.FindAsync(engine, name) is not null)
+        foreach (var known in new[] { image, _name }.Distinct())
         {
-            return;
+            if (await NodeImage.FindAsync(engine, known) is not null)
+            {
+                return known;
+            }
         }
 
-        progress($"pulling {name}");
+        progress($"pulling {_name}");
         var elapsed = Stopwatch.StartNew();
-        var (repository, tag) = ImageName.Split(name);
+        var (repository, tag) = ImageName.Split(_name);
         try
         {
             // Without a tag, the engine would pull every tag of the repository.
@@ -39,10 +47,11 @@ internal sealed class ImagePull(string name, Action<string> progress) : IProgres
         if (_error is not null)
         {
             throw new ClusterStartException(
-                $"cannot pull {name}: {_error.ReplaceLineEndings(" ")}; check the tag and the network, or run 'docker pull' if the registry needs a login");
+                $"cannot pull {_name}: {_error.ReplaceLineEndings(" ")}; check the tag and the network, or run 'docker pull' if the registry needs a login");
         }
 
-        progress(FormattableString.Invariant($"pulled {name} in {elapsed.Elapsed.TotalSeconds:F1} s"));
+        progress(FormattableString.Invariant($"pulled {_name} in {elapsed.Elapsed.TotalSeconds:F1} s"));
+        return _name;
     }
 
     public void Report(JSONMessage value)
@@ -67,6 +76,6 @@ internal sealed class ImagePull(string name, Action<string> progress) : IProgres
         var receivedBytes = _layers.Values.Sum(each => each.Received);
         var totalBytes = _layers.Values.Sum(each => each.Total);
         var step = receivedBytes == totalBytes ? ", unpacking" : "";
-        progress(FormattableString.Invariant($"pulling {name}: {receivedBytes / 1e6:F0} of {totalBytes / 1e6:F0} MB{step}"));
+        progress(FormattableString.Invariant($"pulling {_name}: {receivedBytes / 1e6:F0} of {totalBytes / 1e6:F0} MB{step}"));
     }
 }

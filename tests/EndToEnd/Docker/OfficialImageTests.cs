@@ -65,7 +65,7 @@ public sealed class OfficialImageTests : IDisposable
         await DockerEngine.LinesAsync("rmi", image);
         string[] run = ["run", "--system", "nats", "--nodes", "1", "--warmup", "0s", "--duration", "1s", "--no-report", .. Load];
 
-        var pulled = await HarnessProcess.RunAsync([.. run, "--image-tag", "2", "--generators", "1"], registry.Variable);
+        var pulled = await HarnessProcess.RunAsync([.. run, "--image-tag", "nats:2", "--generators", "1"], registry.Variable);
         var missing = await HarnessProcess.RunAsync([.. run, "--image-tag", "3"], registry.Variable);
 
         Assert.True(pulled.ExitCode == 0, pulled.Out + pulled.Error);
@@ -95,8 +95,8 @@ public sealed class OfficialImageTests : IDisposable
     /// <summary>Returns the reason why the client is unusable, or null if it is usable.</summary>
     private static async Task<string?> WriteWithoutPasswordAsync(string system, string address)
     {
-        await using var client = ExternalSystems.Find(system)!
-            .Client.Connect(new KvClientOptions { Strategy = system, Nodes = [address], Seed = 1 }, SystemSettings.None);
+        await using var client = ExternalSystems.Find(system)!.Client
+            .Connect(new KvClientOptions { Strategy = system, Nodes = [address], Seed = 1 }, SystemSettings.None);
         for (var attempt = 0; attempt < 50 && client.Fault is null; attempt++)
         {
             await client.PutAsync("stranger"u8.ToArray(), "value"u8.ToArray(), TimeSpan.FromMilliseconds(300));

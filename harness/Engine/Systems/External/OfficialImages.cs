@@ -9,7 +9,6 @@ namespace Testbed.Harness.Systems.External;
 /// </summary>
 internal static class OfficialImages
 {
-    private const string RegistryVariable = "TESTBED_REGISTRY";
     private const string PasswordPlaceholder = "generated_password";
 
     /// <summary>One password serves all runs of a command, because each run resolves its options many times.</summary>
@@ -36,10 +35,9 @@ internal static class OfficialImages
     private static SystemFile Read(string name)
     {
         var file = SystemFile.Read(name, ExternalSystems.TextOf(name)!, overlay: OverlayOf(name), values: Login);
-        var registry = Environment.GetEnvironmentVariable(RegistryVariable)?.TrimEnd('/');
         return file with
         {
-            Image = string.IsNullOrEmpty(registry) ? file.Image : $"{registry}/{file.Image}",
+            Image = ImageMirror.NameOf(file.Image!),
             Containers = true,
             IsOfficialImage = true,
             PullsImage = true,
