@@ -13,10 +13,10 @@ public sealed class ImageChoiceTests : IDisposable
     public void Dispose() => _cli.Dispose();
 
     [Theory]
-    [InlineData("postgres --cluster docker", "postgres:17.9")]
+    [InlineData("postgres --cluster docker", "postgres:17.11")]
     [InlineData("mariadb --cluster docker", "mariadb:10.11.18")]
     [InlineData("galera --cluster docker", "mariadb:10.11.18")]
-    [InlineData("mongodb --cluster docker", "mongo:8.0.26")]
+    [InlineData("mongodb --cluster docker", "mongo:8.0.29")]
     [InlineData("redis --image-tag mine/redis:8", "mine/redis:8")]
     [InlineData("valkey --image-tag 9", "valkey/valkey:9")]
     [InlineData("etcd --image-tag v3.6.0", "quay.io/coreos/etcd:v3.6.0")]
@@ -81,6 +81,15 @@ public sealed class ImageChoiceTests : IDisposable
         ContainerAccess.RequireLoopback("elsewhere", cluster with { NodeAccess = "direct" });
         Assert.Throws<ClusterStartException>(() => ContainerAccess.RequireLoopback("elsewhere", cluster));
     }
+
+    [Theory]
+    [InlineData("postgres:16", "mirror.example/hub/postgres:16")]
+    [InlineData("docker.io/valkey/valkey:9", "mirror.example/hub/valkey/valkey:9")]
+    [InlineData("quay.io/coreos/etcd:v3", "mirror.example/hub/quay.io/coreos/etcd:v3")]
+    [InlineData("mirror.example/hub/redis:7", "mirror.example/hub/redis:7")]
+    [InlineData("localhost:5000/redis:7", "localhost:5000/redis:7")]
+    public void Every_image_comes_from_the_mirror_unless_its_registry_is_local(string image, string pulled) =>
+        Assert.Equal(pulled, ImageMirror.NameOf(image, "mirror.example/hub/"));
 
     [Theory]
     [InlineData("localhost:5000/redis", "localhost:5000/redis", null)]
