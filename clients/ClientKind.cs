@@ -22,7 +22,7 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
     public static ClientKind Etcd { get; } = new("etcd", options => new EtcdClient(options))
     {
         CanScan = true, CanTransact = true, NeedsNodes = true, SharedConnections = 1,
-        Settings = [.. ClientSecurity.Settings, ExternalClientOptions.ReplicaReadsSetting],
+        Settings = [.. ClientSecurity.Settings, ExternalClientOptions.ReplicaReadsSetting, EtcdKeys.PrefixSetting],
         OpenQueries = options => new EtcdQueries(options),
         Server = new()
         {

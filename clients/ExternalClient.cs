@@ -64,6 +64,9 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     /// <summary>True once the client is being disposed.</summary>
     protected bool IsClosed => Volatile.Read(ref _closed) != 0;
 
+    /// <summary>Tells the user what to do if the store denies an operation.</summary>
+    protected virtual string DenialAdvice => "check the client settings 'user' and 'password'";
+
     /// <summary>
     /// A one-line explanation of why the client is unusable, such as a wrong password or its program's last error. Null
     /// if there is no such problem. Safe to read at any time, even after disposal.
@@ -155,8 +158,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
             // A user who may not send batches may still write single records.
             if (answer.IsDenied && operation is not BatchWrite { Records.Count: > 1 })
             {
-                ReportFault($"the store denied a {(isRead ? "read" : "write")} ({reason}); "
-                    + "check the client settings 'user' and 'password'");
+                ReportFault($"the store denied a {(isRead ? "read" : "write")} ({reason}); {DenialAdvice}");
             }
             else if (answer.Outcome is not (Outcome.Failed or Outcome.Unknown))
             {

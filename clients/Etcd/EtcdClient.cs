@@ -23,6 +23,7 @@ internal sealed class EtcdClient : ExternalClient
     private readonly ByteCounters _network = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly EtcdMember[] _members;
+    private readonly EtcdKeys _keys;
     private readonly Task _tlsWatch;
     private TaskCompletionSource _reachable = NewSignal();
     private uint _turn;
@@ -43,12 +44,16 @@ internal sealed class EtcdClient : ExternalClient
             throw new ExternalClientException("an etcd password requires a user; add the client setting 'user'");
         }
 
+        _keys = new EtcdKeys(options.Settings.GetValueOrDefault(EtcdKeys.PrefixSetting, ""));
         _members =
             [.. options.OwnNodes.Select(
                 node => new EtcdMember(node, security, options.RoundTrip, _network, Reachable, _stop.Token))];
         _tlsWatch = WatchTlsAsync(security, options.OwnNodes, _stop.Token);
         _turn = (uint)(options.Seed % (ulong)_members.Length);
     }
+
+    protected override string DenialAdvice =>
+        $"{base.DenialAdvice}; if the user is limited to some keys, set '{EtcdKeys.PrefixSetting}' to their prefix";
 
     public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>
     {
@@ -80,11 +85,11 @@ internal sealed class EtcdClient : ExternalClient
     {
         var deadline = PendingCall.After(Math.Max(1, operation.TimeoutMicros / 1000));
         End(operation, await (operation.Kind == RequestKind.Transaction ? TransactAsync(operation, deadline)
-            : AnswerAsync(EtcdRequest.Of(operation), deadline)));
+            : AnswerAsync(EtcdRequest.Of(operation, _keys), deadline)));
     }
 
     private Task<ClientAnswer> TransactAsync(KvOperation operation, long deadline) =>
-        new EtcdTransaction(operation).RunAsync(request => AnswerAsync(request, deadline));
+        new EtcdTransaction(operation, _keys).RunAsync(request => AnswerAsync(request, deadline));
 
     private async Task<ClientAnswer> AnswerAsync(EtcdRequest request, long deadline)
     {
@@ -114,7 +119,7 @@ internal sealed class EtcdClient : ExternalClient
                 if (answer is not null)
                 {
                     member.Answered();
-                    return request.Read(answer) with { Node = NodeOf(member) };
+                    return request.Read(answer, _keys) with { Node = NodeOf(member) };
                 }
             }
 

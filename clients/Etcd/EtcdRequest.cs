@@ -7,9 +7,6 @@ namespace Testbed.Clients.Etcd;
 /// <summary>An operation translated into an etcd request.</summary>
 internal sealed class EtcdRequest
 {
-    // As the end of a range, a zero byte means no upper bound. As the start, it is the smallest possible key.
-    private static readonly ByteString Zero = ByteString.CopyFrom(0);
-
     private readonly RequestKind _kind;
     private readonly IMessage _message;
     private Func<TxnResponse, ClientAnswer>? _readTxn;
@@ -23,19 +20,16 @@ internal sealed class EtcdRequest
     /// <summary>True if the request changes nothing, so it is always safe to resend.</summary>
     public bool IsRead => _kind is RequestKind.Get or RequestKind.Scan;
 
-    public static EtcdRequest Of(KvOperation operation)
+    public static EtcdRequest Of(KvOperation operation, EtcdKeys keys)
     {
-        var key = ByteString.CopyFrom(operation.Key.Span);
+        var key = keys.Of(operation.Key.Span);
         return new EtcdRequest(operation.Kind, operation.Kind switch
         {
             RequestKind.Get => new RangeRequest { Key = key, Serializable = operation.ReadsReplica },
             RequestKind.Put => new PutRequest { Key = key, Value = Copy(operation.Value) },
             RequestKind.Delete => new DeleteRangeRequest { Key = key },
             RequestKind.CompareAndSet => Swap(operation, key),
-            _ => new RangeRequest
-            {
-                Key = key.IsEmpty ? Zero : key, RangeEnd = Zero, Limit = Math.Max(1, operation.ScanLimit),
-            },
+            _ => keys.From(key, Math.Max(1, operation.ScanLimit)),
         });
     }
 
@@ -45,9 +39,9 @@ internal sealed class EtcdRequest
 
     public IMessage Message => _message;
 
-    public ClientAnswer Read(IMessage answer) => answer switch
+    public ClientAnswer Read(IMessage answer, EtcdKeys keys) => answer switch
     {
-        RangeResponse range => Found(range),
+        RangeResponse range => Found(range, keys),
         TxnResponse txn when _readTxn is not null => _readTxn(txn),
         TxnResponse { Succeeded: false } => new ClientAnswer(Outcome.PreconditionFailed),
         _ => new ClientAnswer(Outcome.Ok),
@@ -73,10 +67,10 @@ internal sealed class EtcdRequest
         },
     };
 
-    private ClientAnswer Found(RangeResponse found) => _kind == RequestKind.Scan
+    private ClientAnswer Found(RangeResponse found, EtcdKeys keys) => _kind == RequestKind.Scan
         ? new ClientAnswer(Outcome.Ok)
         {
-            Entries = [.. found.Kvs.Select(entry => new KvEntry(entry.Key.Memory, entry.Value.Memory))],
+            Entries = [.. found.Kvs.Select(entry => new KvEntry(keys.WithoutPrefix(entry.Key), entry.Value.Memory))],
         }
         : found.Kvs.Count == 0 ? new ClientAnswer(Outcome.NotFound)
         : new ClientAnswer(Outcome.Ok) { Value = found.Kvs[0].Value.Memory };

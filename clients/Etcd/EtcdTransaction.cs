@@ -9,7 +9,7 @@ namespace Testbed.Clients.Etcd;
 /// one revision. The second writes the changed lists if none of the lists has been modified since. Otherwise the
 /// transaction aborts.
 /// </summary>
-internal sealed class EtcdTransaction(KvOperation operation)
+internal sealed class EtcdTransaction(KvOperation operation, EtcdKeys keys)
 {
     private readonly IReadOnlyList<ListStep> _steps = operation.Steps;
     private readonly string[] _names = [.. operation.Steps.Select(step => step.Name).Distinct()];
@@ -24,7 +24,7 @@ internal sealed class EtcdTransaction(KvOperation operation)
             {
                 _names.Select(name => new RequestOp
                 {
-                    RequestRange = new() { Key = ByteString.CopyFromUtf8(name), Serializable = operation.ReadsReplica },
+                    RequestRange = new() { Key = keys.Of(name), Serializable = operation.ReadsReplica },
                 }),
             },
         };
@@ -62,12 +62,12 @@ internal sealed class EtcdTransaction(KvOperation operation)
 
         _commit.Compare.Add(found.Select(each => new Compare
         {
-            Key = ByteString.CopyFromUtf8(each.Key), Target = Compare.Types.CompareTarget.Mod,
+            Key = keys.Of(each.Key), Target = Compare.Types.CompareTarget.Mod,
             ModRevision = each.Value.ModRevision,
         }));
         _commit.Success.Add(grown.Select(each => new RequestOp
         {
-            RequestPut = new() { Key = ByteString.CopyFromUtf8(each.Key), Value = ByteString.CopyFrom(each.Value) },
+            RequestPut = new() { Key = keys.Of(each.Key), Value = ByteString.CopyFrom(each.Value) },
         }));
         return new ClientAnswer(Outcome.Ok) { Steps = steps };
     }
