@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -10,6 +11,9 @@ namespace Testbed.Clients;
 /// <summary>The credentials and TLS configuration from a client's settings.</summary>
 public sealed class ClientSecurity
 {
+    /// <summary>The value of <c>tls_ca</c> that selects the operating system's authorities.</summary>
+    internal const string SystemAuthorities = "system";
+
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
 
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(3);
@@ -45,6 +49,7 @@ public sealed class ClientSecurity
         }
 
         UsesTls = isOn;
+        Versions = TlsVersions.Of(options.Settings);
         _ignored = (verify ?? (PrefersTls ? "none" : "full")) switch
         {
             "full" => SslPolicyErrors.None,
@@ -58,7 +63,8 @@ public sealed class ClientSecurity
             return;
         }
 
-        _authorities = authority is null ? null : Load("tls_ca", () => Certificates(authority));
+        var usesSystem = authority is null || Setting("tls_ca") == SystemAuthorities;
+        _authorities = usesSystem ? null : Load("tls_ca", () => Certificates(authority!));
         _identity = (certificate ?? key) is { } file ? Load("tls_cert and tls_key", () => Identity(file, key)) : null;
     }
 
@@ -77,8 +83,8 @@ public sealed class ClientSecurity
     /// <summary>True if connections are encrypted only if the server offers TLS.</summary>
     public bool PrefersTls { get; }
 
-    /// <summary>True if TLS is required, and both the server's name and its certificate chain are verified.</summary>
-    internal bool VerifiesFully => UsesTls && _ignored == SslPolicyErrors.None;
+    /// <summary>The permitted versions of TLS. None leaves the choice to the operating system.</summary>
+    internal SslProtocols Versions { get; }
 
     /// <summary>Says how much of the server's certificate is checked.</summary>
     internal string Verification => _ignored switch
@@ -94,6 +100,10 @@ public sealed class ClientSecurity
     /// <summary>The client's certificate, if it has one.</summary>
     internal X509Certificate[] ClientCertificates => _identity is null ? [] : [_identity.TargetCertificate];
 
+    /// <summary>Returns true if the settings say whether to use TLS, be it only by naming a file or a check.</summary>
+    internal static bool DecideTls(IReadOnlyDictionary<string, string> settings) => Settings.Any(
+        name => name.StartsWith("tls", StringComparison.Ordinal) && settings.GetValueOrDefault(name) is [_, ..]);
+
     /// <summary>Encodes credentials for HTTP basic authentication.</summary>
     internal static string BasicLogin(string? user, string? password) =>
         Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"));
@@ -105,15 +115,15 @@ public sealed class ClientSecurity
         return tls;
     }
 
-    /// <summary>Applies the TLS settings to existing options, such as those created by a client library.</summary>
+    /// <summary>
+    /// Applies the TLS settings to options that a client library created. The library's own check of the certificate is
+    /// removed, because it may trust further authorities.
+    /// </summary>
     internal void Configure(SslClientAuthenticationOptions tls)
     {
         tls.ClientCertificateContext = _identity;
-        if (PrefersTls || _ignored != SslPolicyErrors.None)
-        {
-            tls.RemoteCertificateValidationCallback = Trusts;
-        }
-
+        tls.EnabledSslProtocols = Versions;
+        tls.RemoteCertificateValidationCallback = PrefersTls || _ignored != SslPolicyErrors.None ? Trusts : Require;
         if (_authorities is not null)
         {
             tls.CertificateChainPolicy = new X509ChainPolicy
@@ -128,7 +138,7 @@ public sealed class ClientSecurity
     internal bool Trusts(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         HasSeenCertificate = true;
-        errors &= ~_ignored;
+        errors = (errors | AddressErrors(sender, certificate)) & ~_ignored;
         if (_ignored.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)
             || Tls().CertificateChainPolicy is not { } policy || certificate is not X509Certificate2 server)
         {
@@ -203,6 +213,36 @@ public sealed class ClientSecurity
                 _ => null,
             };
         }
+    }
+
+    /// <summary>Verifies a certificate fully. Throws instead of returning false, so that the cause is kept.</summary>
+    private static bool Require(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    {
+        errors |= AddressErrors(sender, certificate);
+        if (errors == SslPolicyErrors.None)
+        {
+            return true;
+        }
+
+        var causes = (chain?.ChainStatus ?? []).Select(status => $"{status.Status}").Prepend($"{errors}");
+        throw new AuthenticationException("the server's certificate is invalid: " + string.Join(", ", causes));
+    }
+
+    /// <summary>
+    /// Finds a certificate that lists only other IP addresses. .NET accepts it if its common name matches, but libpq
+    /// and Go do not.
+    /// </summary>
+    private static SslPolicyErrors AddressErrors(object sender, X509Certificate? certificate)
+    {
+        if (!IPAddress.TryParse((sender as SslStream)?.TargetHostName, out var address))
+        {
+            return SslPolicyErrors.None;
+        }
+
+        var listed = (certificate as X509Certificate2)?.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+            .SelectMany(names => names.EnumerateIPAddresses()).ToList();
+        var isOther = listed is [_, ..] && !listed.Contains(address);
+        return isOther ? SslPolicyErrors.RemoteCertificateNameMismatch : SslPolicyErrors.None;
     }
 
     /// <summary>

@@ -33,7 +33,7 @@ internal sealed partial class MySqlDialect : SqlDialect
     private const string Row = $"INTO testbed_kv VALUES (IF({Writable}, ?, NULL), ?)";
     private const string Upsert = $"INSERT {Row} ON DUPLICATE KEY UPDATE v = ";
 
-    public override IReadOnlyList<string> Settings => [SessionSetting];
+    public override IReadOnlyList<string> Settings => [SessionSetting, .. TlsVersions.Settings];
 
     public override bool IsMultiPrimary => true;
 
@@ -127,6 +127,7 @@ internal sealed partial class MySqlDialect : SqlDialect
                 { PrefersTls: true } => MySqlSslMode.Preferred,
                 _ => MySqlSslMode.Disabled,
             },
+            TlsVersion = security.Versions == default ? "" : security.Versions.ToString(),
 
             // MySQL 8 needs this for a login without TLS.
             AllowPublicKeyRetrieval = true,

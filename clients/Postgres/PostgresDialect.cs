@@ -8,11 +8,6 @@ namespace Testbed.Clients.Postgres;
 /// <summary>PostgreSQL, through Npgsql.</summary>
 internal sealed class PostgresDialect : SqlDialect
 {
-    public const string OptionsSetting = "options";
-
-    private const string SchemaSetting = "schema";
-    private const string ApplicationSetting = "application_name";
-    private const string BindingSetting = "channel_binding";
     private const string Insert = "INSERT INTO testbed_kv VALUES (?, ?) ON CONFLICT (k) DO ";
 
     // An ordinary user sees every session's user and database, but not its type. Background processes have no database.
@@ -27,8 +22,7 @@ internal sealed class PostgresDialect : SqlDialect
             FROM pg_database WHERE datname = current_database() AND datconnlimit >= 0))
         """;
 
-    public override IReadOnlyList<string> Settings =>
-        [OptionsSetting, SchemaSetting, ApplicationSetting, BindingSetting];
+    public override IReadOnlyList<string> Settings => PostgresLogin.Settings;
 
     public override bool IsMultiPrimary => false;
 
@@ -78,73 +72,10 @@ internal sealed class PostgresDialect : SqlDialect
         return process.Rows is [[long id]] && id == ((NpgsqlConnection)session.Connection).ProcessID;
     }
 
-    public override DbDataSource CreateSource(string node, ExternalClientOptions options, ClientSecurity security)
-    {
-        var binding = options.Settings.GetValueOrDefault(BindingSetting, "prefer") switch
-        {
-            "require" => ChannelBinding.Require,
-            "prefer" => ChannelBinding.Prefer,
-            "disable" => ChannelBinding.Disable,
-            var other => throw new ExternalClientException(
-                $"the client setting '{BindingSetting}' must be 'require', 'prefer' or 'disable'; got '{other}'"),
-        };
-        var builder = new NpgsqlSlimDataSourceBuilder(new NpgsqlConnectionStringBuilder
-        {
-            Host = node,
-            Username = security.User ?? "postgres",
-            Password = security.Password,
-            Database = options.Settings.GetValueOrDefault(RoutingClient.DatabaseSetting),
-            Options = SessionOptions(options),
-            SearchPath = options.Settings.GetValueOrDefault(SchemaSetting),
-            ApplicationName = options.Settings.GetValueOrDefault(ApplicationSetting),
-            SslMode = security.VerifiesFully ? SslMode.VerifyFull : SslMode.Require,
-            ChannelBinding = binding,
-
-            // Npgsql checks the binding only within SCRAM, so a false server could ask for the plain password instead.
-            RequireAuth = binding == ChannelBinding.Require ? "ScramSHA256" : null,
-            GssEncryptionMode = GssEncryptionMode.Disable,
-            Pooling = false,
-            Enlist = false,
-
-            // A command timeout would cancel the statement on the server; see SqlSession.
-            CommandTimeout = 0,
-            CancellationTimeout = -1,
-            TcpKeepAliveTime = 5,
-        }.ConnectionString);
-        var wasOffered = false;
-        builder.ConfigureTypeLoading(types => types.EnableTypeLoading(false));
-        builder.EnableTransportSecurity().UseSslClientAuthenticationOptionsCallback(tls =>
-        {
-            wasOffered = true;
-            security.Configure(tls);
-        });
-        if (security.UsesTls)
-        {
-            return builder.Build();
-        }
-
-        var encrypted = security.PrefersTls ? builder.Build() : null;
-        builder.ConnectionStringBuilder.SslMode = SslMode.Disable;
-        var plain = builder.Build();
-        return encrypted is null ? plain : new PreferredTlsSource(encrypted, plain, () => wasOffered);
-    }
+    public override DbDataSource CreateSource(string node, ExternalClientOptions options, ClientSecurity security) =>
+        PostgresLogin.CreateSource(node, options, security);
 
     /// <summary>Replaces the question marks with $1, $2 and so on.</summary>
     private static string NumberParameters(string sql) =>
         string.Concat(sql.Split('?').Select((text, number) => number == 0 ? text : $"${number}{text}"));
-
-    /// <summary>
-    /// Returns the session options. By default Npgsql uses PGOPTIONS, which is not meant for nodes that the harness
-    /// starts, so a harmless option overrides it. That option is sent only if PGOPTIONS is set, because connection
-    /// poolers may reject all options.
-    /// </summary>
-    private static string? SessionOptions(ExternalClientOptions options)
-    {
-        if (options.Settings.GetValueOrDefault(OptionsSetting) is { Length: > 0 } given)
-        {
-            return given;
-        }
-
-        return Environment.GetEnvironmentVariable("PGOPTIONS") is { Length: > 0 } ? "-c application_name=testbed" : null;
-    }
 }

@@ -16,7 +16,8 @@ internal static class PostgresFaults
         PostgresException error => Of(error),
 
         // Login errors raised by the library itself: a missing password, no TLS support, or a bad certificate.
-        NpgsqlException { InnerException: null or AuthenticationException } => StoreFault.OfLogin(exception),
+        NpgsqlException { InnerException: null or AuthenticationException or UnauthorizedAccessException } =>
+            StoreFault.OfLogin(exception),
         _ => StoreFault.OfConnection(exception),
     };
 

@@ -82,6 +82,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
     [
         WaitSetting, SentinelsSetting, ServiceSetting, SentinelUserSetting, SentinelPasswordSetting,
         RoutingClient.DatabaseSetting, ExternalClientOptions.ReplicaReadsSetting, .. ClientSecurity.Settings,
+        .. TlsVersions.Settings,
     ];
 
     /// <summary>Redis Cluster refuses commands whose keys are in different slots.</summary>

@@ -21,7 +21,8 @@ internal static class AdoNetSyntax
 
         return pairs.Find(pair => pair.Is("port"))?.Value switch
         {
-            "5432" => UrlScheme.Postgres,
+            // The poolers PgBouncer and Supavisor listen on the other two ports.
+            "5432" or "6432" or "6543" => UrlScheme.Postgres,
             "3306" => UrlScheme.MySql,
             _ => null,
         };

@@ -18,15 +18,19 @@ internal enum ConnectionForm
 
     /// <summary><c>h:6379,password=p</c></summary>
     StackExchange,
+
+    /// <summary><c>pgsql:host=h;user=u</c></summary>
+    Pdo,
 }
 
 internal static partial class ConnectionForms
 {
     /// <summary>Recognizes a form by its beginning, because a password may contain any separator.</summary>
-    public static ConnectionForm? Of(string text) => text.Trim() switch
+    public static ConnectionForm? Of(string text) => Unwrap(text) switch
     {
         var each when Url().IsMatch(each) => ConnectionForm.Url,
         var each when GoMySql().IsMatch(each) => ConnectionForm.GoMySql,
+        var each when Pdo().IsMatch(each) => ConnectionForm.Pdo,
         var each when StackExchange().IsMatch(each) => ConnectionForm.StackExchange,
         var each when AdoNet().IsMatch(each) => ConnectionForm.AdoNet,
         var each when Libpq().IsMatch(each) => ConnectionForm.Libpq,
@@ -34,8 +38,20 @@ internal static partial class ConnectionForms
         _ => null,
     };
 
-    [GeneratedRegex(@"^(?:(?:r2dbc:)?[\w+]+://|jdbc:)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    /// <summary>Returns the URL in a line such as <c>DATABASE_URL="postgres://h"</c>, or else the text.</summary>
+    public static string Unwrap(string text) =>
+        Assignment().Match(text.Trim()) is { Success: true } line ? line.Groups["url"].Value : text.Trim();
+
+    [GeneratedRegex(
+        @"^(?:export\s+)?[\w.]*(?:url|uri|dsn)\w*(?:\s*=\s*|:\s+)(?<quote>[""']?)(?<url>[\w+:-]+://.*?)\k<quote>?$",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Assignment();
+
+    [GeneratedRegex(@"^(?:[\w+-]+://|jdbc:|r2dbc:)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Url();
+
+    [GeneratedRegex(@"^(?:pgsql|mysql):\s*\w+\s*=")]
+    private static partial Regex Pdo();
 
     [GeneratedRegex(@"^(?:[^:=\s]*(?::.*)?@)?(?:tcp[46]?|unix)\(", RegexOptions.Singleline)]
     private static partial Regex GoMySql();

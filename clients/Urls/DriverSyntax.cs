@@ -15,7 +15,28 @@ internal static partial class DriverSyntax
 
         var options = groups["name"].Captures.Zip(
             groups["value"].Captures, (name, value) => new UrlOption(name.Value, Escape().Replace(value.Value, "$1")));
-        return StoreUrl.Of(UrlScheme.Postgres, new UrlLocation([], "", [.. options.Where(each => each.Value.Length > 0)]));
+
+        // An empty sslrootcert selects the default file, whatever PGSSLROOTCERT says.
+        options = options.Where(each => each.Value.Length > 0 || each.Is("sslrootcert"));
+        return StoreUrl.Of(UrlScheme.Postgres, new UrlLocation([], "", [.. options]));
+    }
+
+    /// <summary>Reads the data source name of PHP's PDO, in which semicolons separate the pairs.</summary>
+    public static StoreUrl ParsePdo(string text)
+    {
+        var parts = text.Split(':', 2);
+        var pairs = parts[1].Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            .Select(pair => pair.Split('=', StringSplitOptions.TrimEntries)).ToList();
+
+        // PHP also accepts libpq's spaces and quotes, which would be misread as parts of a value.
+        if (!pairs.TrueForAll(pair => pair is [_, not ['\'', ..]]))
+        {
+            throw new FormatException(
+                $"write PDO's form as {parts[0]}:host=HOST;dbname=NAME; a value with a quote, '=' or ';' needs a URL");
+        }
+
+        var options = UrlOption.InOrder(pairs.ConvertAll(pair => new UrlOption(pair[0], pair[1])));
+        return StoreUrl.Of(UrlScheme.Find(parts[0])!, new UrlLocation([], "", options));
     }
 
     /// <summary>Reads the data source name of go-sql-driver/mysql, which does not decode the login.</summary>

@@ -6,7 +6,7 @@ internal sealed class LibpqVariables(Func<string, string?> lookUp)
 {
     /// <summary>
     /// The option that each variable stands for (PostgreSQL's manual, "Environment Variables"). Npgsql itself honours
-    /// PGPASSFILE and PGREQUIREAUTH.
+    /// PGPASSFILE and PGSSLNEGOTIATION.
     /// </summary>
     private static readonly (string Variable, string Option)[] Options =
     [
@@ -16,7 +16,8 @@ internal sealed class LibpqVariables(Func<string, string?> lookUp)
         ("PGCHANNELBINDING", "channel_binding"), ("PGTARGETSESSIONATTRS", "target_session_attrs"),
         ("PGLOADBALANCEHOSTS", "load_balance_hosts"), ("PGGSSENCMODE", "gssencmode"), ("PGSSLCRL", "sslcrl"),
         ("PGSSLCRLDIR", "sslcrldir"), ("PGSSLMINPROTOCOLVERSION", "ssl_min_protocol_version"),
-        ("PGHOSTADDR", "hostaddr"), ("PGSERVICE", "service"),
+        ("PGSSLMAXPROTOCOLVERSION", "ssl_max_protocol_version"), ("PGSSLCERTMODE", "sslcertmode"),
+        ("PGSSLSNI", "sslsni"), ("PGREQUIREAUTH", "require_auth"), ("PGHOSTADDR", "hostaddr"), ("PGSERVICE", "service"),
     ];
 
     private readonly List<string> _used = [];
@@ -28,6 +29,10 @@ internal sealed class LibpqVariables(Func<string, string?> lookUp)
     /// <summary>Names the variables that have been used so far. Null if there are none.</summary>
     public string? Note => _used.Count == 0 ? null : "taken from the environment: " + string.Join(", ", _used);
 
+    /// <summary>The directory of libpq's default certificates, or null if the user has no home directory.</summary>
+    public string? Directory => Find(OperatingSystem.IsWindows() ? "APPDATA" : "HOME") is { } home
+        ? Path.Combine(home, OperatingSystem.IsWindows() ? "postgresql" : ".postgresql") : null;
+
     /// <summary>Fills in a missing host and missing ports.</summary>
     public IReadOnlyList<string> Complete(IReadOnlyList<string> hosts)
     {
@@ -37,7 +42,7 @@ internal sealed class LibpqVariables(Func<string, string?> lookUp)
             hosts = StoreUrl.WithPorts(named.Split(','), hosts is [var port] ? port[1..] : null);
         }
 
-        if (hosts.Any(host => host.LastIndexOf(':') <= host.LastIndexOf(']')) && Find("PGPORT") is { } ports)
+        if (hosts.Any(host => !StoreUrl.HasPort(host)) && Find("PGPORT") is { } ports)
         {
             _used.Add("PGPORT");
             return StoreUrl.WithPorts(hosts, ports);
@@ -50,36 +55,38 @@ internal sealed class LibpqVariables(Func<string, string?> lookUp)
     /// Returns the client settings that the variables add. Throws <see cref="FormatException"/> if one cannot be
     /// honoured.
     /// </summary>
-    /// <param name="given">The names of the settings that the user gave in another way.</param>
-    /// <param name="verify">The check of the certificate that the user chose in another way, or null.</param>
-    public Dictionary<string, string> SettingsBeside(IReadOnlyCollection<string> given, string? verify = null)
+    /// <param name="given">The settings that the user gave in another way.</param>
+    public Dictionary<string, string> SettingsBeside(IReadOnlyDictionary<string, string> given)
     {
-        var weakensCheck = verify is "none" or "ca" && !given.Contains("tls_ca");
+        var weakensCheck = given.GetValueOrDefault("tls_verify") is "none" or "ca"
+            || given.GetValueOrDefault("tls") is "false" or "prefer";
         List<UrlOption> options = [];
         foreach (var (variable, name) in Options)
         {
-            var isOverridden = name is "sslmode" or "requiressl" && given.Contains("tls");
+            var isOverridden = (name is "sslmode" or "requiressl" && given.ContainsKey("tls"))
+                || (name == "sslrootcert" && given.ContainsKey("tls_ca"));
             if (isOverridden || Find(variable) is not { } value)
             {
                 continue;
             }
 
             var option = new UrlOption(name, value) { Label = variable };
-            if (option is { Name: "sslrootcert", Value: "system" } && weakensCheck)
+            if (option is { Name: "sslrootcert", Value: ClientSecurity.SystemAuthorities } && weakensCheck)
             {
                 // libpq refuses this too, instead of connecting without the check that the variable asks for.
                 throw new FormatException($"{variable}=system needs sslmode=verify-full; use that mode");
             }
 
-            if (UrlScheme.Postgres.Options.Translate([option]).Keys.Except(given).Any())
+            if (UrlScheme.Postgres.Options.Translate([option]).Keys.Except(given.Keys).Any())
             {
                 _used.Add(variable);
                 options.Add(option);
             }
         }
 
-        var settings = UrlScheme.Postgres.Options.Translate(options).ExceptBy(given, each => each.Key).ToDictionary();
-        if (settings.Keys.Any(IsOfTls) && !given.Any(IsOfTls))
+        var settings = UrlScheme.Postgres.Options.Translate(options)
+            .ExceptBy(given.Keys, each => each.Key).ToDictionary();
+        if (ClientSecurity.DecideTls(settings) && !ClientSecurity.DecideTls(given))
         {
             // Files alone do not change libpq's default mode.
             settings.TryAdd("tls", "prefer");
@@ -87,8 +94,6 @@ internal sealed class LibpqVariables(Func<string, string?> lookUp)
 
         return settings;
     }
-
-    private static bool IsOfTls(string setting) => setting.StartsWith("tls", StringComparison.Ordinal);
 
     private string? Find(string variable) => lookUp(variable) is [_, ..] value ? value : null;
 }

@@ -17,6 +17,9 @@ internal sealed partial record OptionRules
     /// </summary>
     public Dictionary<string, string> Fixed { get; init; } = [];
 
+    /// <summary>Maps an option to a function that returns its settings, for values that are too many to list.</summary>
+    public Dictionary<string, Func<UrlOption, string>> Converted { get; init; } = [];
+
     /// <summary>The options that are ignored, separated by spaces.</summary>
     public string Ignored { get; init; } = "";
 
@@ -38,7 +41,8 @@ internal sealed partial record OptionRules
         List<UrlOption> refused = [];
         foreach (var option in options.Where(option => !Ignores(option)))
         {
-            if (Find(Fixed, $"{option.Name}={option.Value}") is { } pairs)
+            var pairs = Find(Fixed, $"{option.Name}={option.Value}") ?? Find(Converted, option.Name)?.Invoke(option);
+            if (pairs is not null)
             {
                 foreach (var pair in pairs.Split(' ', StringSplitOptions.RemoveEmptyEntries))
                 {
@@ -85,7 +89,7 @@ internal sealed partial record OptionRules
     public OptionRules With(Dictionary<string, string> meanings) =>
         this with { Fixed = meanings.UnionBy(Fixed, each => each.Key).ToDictionary() };
 
-    private static string? Find(Dictionary<string, string> table, string text) =>
+    private static T? Find<T>(Dictionary<string, T> table, string text) =>
         table.FirstOrDefault(each => Plain(each.Key) == Plain(text)).Value;
 
     private FormatException Refusal(List<UrlOption> refused)
@@ -98,7 +102,7 @@ internal sealed partial record OptionRules
 
         // The value of an unknown option may be a secret.
         var names = refused.Select(each => ValuesOf(each).Count > 0 ? $"'{each.Label}={each.Value}'" : $"'{each.Label}'");
-        var advice = "docs/reference/connection-strings.md lists the options that are honoured or ignored";
+        var advice = "leave an option out only if you know that it protects nothing";
         if (refused.Find(option => AboutTls().IsMatch(option.Name)) is { } secure)
         {
             advice = $"for TLS with a verified certificate, replace '{secure.Label}' with {Verifying}; {advice}";

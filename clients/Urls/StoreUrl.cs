@@ -25,18 +25,20 @@ internal sealed record StoreUrl(
     /// <param name="store">The store that the user named, which matters only if the string does not name one.</param>
     public static StoreUrl Parse(string text, UrlScheme? store = null)
     {
-        text = text.Trim();
+        text = ConnectionForms.Unwrap(text);
         var url = ConnectionForms.Of(text) switch
         {
             ConnectionForm.AdoNet => AdoNetSyntax.Parse(text, store),
             ConnectionForm.Libpq => DriverSyntax.ParseLibpq(text),
             ConnectionForm.GoMySql => DriverSyntax.ParseGoMySql(text),
             ConnectionForm.StackExchange => DriverSyntax.ParseStackExchange(text),
+            ConnectionForm.Pdo => DriverSyntax.ParsePdo(text),
             _ => UrlSyntax.Parse(text),
         };
 
         // After a wrong separator the password is part of a name, which the server would log and quote in its error.
-        var names = url.Settings.Where(each => each.Key != "password").Select(each => each.Value).Concat(url.Hosts);
+        var names = url.Settings.Where(each => !each.Key.EndsWith("password", StringComparison.Ordinal))
+            .Select(each => each.Value).Concat(url.Hosts);
         if (names.Any(value => value.Contains("password=", StringComparison.OrdinalIgnoreCase)))
         {
             throw new FormatException("the password is misplaced; check the separators, as in ?name=value&name=value");
@@ -53,33 +55,32 @@ internal sealed record StoreUrl(
         var hosts = location.Hosts;
         if (scheme.PrefersTls)
         {
-            hosts = WithPorts(Take("host")?.Split(',') ?? hosts, Take("port"));
+            hosts = SqlHosts.Of(hosts, options, scheme);
+            options.RemoveAll(option => option.Is("host") || option.Is("port"));
         }
 
         var settings = rules.Translate(options);
         var url = new StoreUrl(scheme, hosts, settings) { Notes = [.. NotesOn(options, rules)] };
-        return url.WithDefault("database", location.Database);
-
-        string? Take(string name)
+        if (scheme == UrlScheme.Etcd && location.Database.Length > 0)
         {
-            var value = options.FindLast(option => option.Is(name))?.Value;
-            options.RemoveAll(option => option.Is(name));
-            return value;
+            return url.WithDefault("prefix", "/" + location.Database);
         }
+
+        return url.WithDefault("database", location.Database);
     }
 
     /// <summary>Adds a port, or one for each host, to the hosts that have none. An empty host keeps its port.</summary>
     public static IReadOnlyList<string> WithPorts(IReadOnlyList<string> hosts, string? ports)
     {
         var each = ports?.Split(',', StringSplitOptions.TrimEntries) ?? [""];
-        if (each.Length > 1 && each.Length != hosts.Count)
-        {
-            throw new FormatException("give one port, or one for each host");
-        }
-
         if (hosts.Count == 0 && ports is not null)
         {
             return [":" + ports];
+        }
+
+        if (each.Length > 1 && each.Length != hosts.Count)
+        {
+            throw new FormatException("give one port, or one for each host");
         }
 
         return [.. hosts.Select((host, index) => WithPort(host.Trim(), each[index % each.Length]))];
@@ -89,6 +90,9 @@ internal sealed record StoreUrl(
     public StoreUrl WithDefault(string setting, string value) => value.Length == 0 || Settings.ContainsKey(setting)
         ? this : this with { Settings = new Dictionary<string, string>(Settings) { [setting] = value } };
 
+    /// <summary>Returns true if a port follows the host. An IPv6 address must be in brackets.</summary>
+    public static bool HasPort(string host) => host.LastIndexOf(':') > host.LastIndexOf(']');
+
     private static string WithPort(string host, string port)
     {
         if (host.Count(c => c == ':') > 1 && !host.StartsWith('['))
@@ -96,8 +100,7 @@ internal sealed record StoreUrl(
             host = $"[{host}]";
         }
 
-        var hasPort = host.LastIndexOf(':') > host.LastIndexOf(']');
-        return hasPort || port.Length == 0 ? host : $"{host}:{port}";
+        return HasPort(host) || port.Length == 0 ? host : $"{host}:{port}";
     }
 
     private static IEnumerable<string> NotesOn(List<UrlOption> options, OptionRules rules)

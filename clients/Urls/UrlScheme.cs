@@ -18,7 +18,8 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
         + "pooling max_connections connection_limit pool_timeout max_overflow pool_recycle pool_pre_ping "
         + "checkout_timeout reaping_frequency idle_timeout connection_lifetime timeout connect_timeout "
         + "connection_timeout socket_timeout read_timeout write_timeout command_timeout cancellation_timeout keepalive "
-        + "tcp_keepalive encoding charset timezone reconnect persist_security_info statement_cache_size ";
+        + "tcp_keepalive encoding charset timezone reconnect persist_security_info statement_cache_size "
+        + "initialSize maxSize maxIdleTime maxLifeTime wrapperDialect x-migrations-table ";
 
     public static UrlScheme Redis { get; } = new("redis", "Redis", new()
     {
@@ -26,7 +27,9 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
         Renamed = new()
         {
             ["db"] = "database", ["defaultDatabase"] = "database", ["username"] = "user", ["user"] = "user",
-            ["password"] = "password", ["serviceName"] = "service",
+            ["password"] = "password", ["serviceName"] = "service", ["sentinelMasterId"] = "service",
+            ["database"] = "database", ["sentinelUser"] = "sentinel_user", ["sentinel_username"] = "sentinel_user",
+            ["sentinelPassword"] = "sentinel_password",
             ["ssl_ca_certs"] = "tls_ca", ["ssl_certfile"] = "tls_cert", ["ssl_keyfile"] = "tls_key",
         },
         Fixed = new()
@@ -35,11 +38,15 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
             ["ssl_cert_reqs=none"] = AnyCertificate, ["ssl_cert_reqs=CERT_NONE"] = AnyCertificate,
             ["ssl_cert_reqs=required"] = Tls, ["ssl_cert_reqs=CERT_REQUIRED"] = Tls,
             ["ssl_check_hostname=true"] = Verified, ["ssl_check_hostname=false"] = "tls=true ?tls_verify=ca",
+            ["verifyPeer=FULL"] = "tls_verify=full", ["verifyPeer=CA"] = "tls_verify=ca",
+            ["verifyPeer=NONE"] = "tls_verify=none", ["checkCertificateRevocation=false"] = "",
         },
+        Converted = new() { ["sslProtocols"] = VersionOptions.List },
         Ignored = Tuning + "protocol family client_name name socket_connect_timeout socket_keepalive dial_timeout "
             + "health_check_interval decode_responses retry_on_timeout max_retries min_idle_conns abortConnect "
             + "allowAdmin connectRetry syncTimeout asyncTimeout responseTimeout configCheckSeconds resolveDns "
-            + "channelPrefix",
+            + "channelPrefix tiebreaker configChannel writeBuffer libraryName libraryVersion max_idle_conns "
+            + "conn_max_idle_time conn_max_lifetime min_retry_backoff max_retry_backoff",
     });
 
     public static UrlScheme MongoDb { get; } = new("mongodb", "MongoDB", new()
@@ -80,20 +87,23 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
             ["database"] = "database", ["options"] = "options", ["currentSchema"] = "schema", ["schema"] = "schema",
             ["search_path"] = "schema", ["application_name"] = "application_name",
             ["sslrootcert"] = "tls_ca", ["Root Certificate"] = "tls_ca", ["sslcert"] = "tls_cert",
-            ["SSL Certificate"] = "tls_cert", ["sslkey"] = "tls_key",
+            ["SSL Certificate"] = "tls_cert", ["sslkey"] = "tls_key", ["require_auth"] = "require_auth",
         },
         Fixed = new()
         {
             ["sslmode=disable"] = NoTls, ["sslmode=prefer"] = TlsIfOffered, ["sslmode=require"] = Encrypted,
             ["sslmode=no-verify"] = AnyCertificate, ["sslmode=verify-ca"] = AnyHostName,
-            ["sslmode=verify-full"] = Verified, ["sslrootcert=system"] = Verified,
+            ["sslmode=verify-full"] = Verified, ["sslrootcert=system"] = Verified + " tls_ca=system",
             ["ssl=true"] = Encrypted, ["ssl=false"] = NoTls, ["ssl=disable"] = NoTls, ["ssl=prefer"] = TlsIfOffered,
             ["ssl=require"] = Encrypted, ["ssl=verify-ca"] = AnyHostName, ["ssl=verify-full"] = Verified,
             ["requiressl=1"] = Encrypted, ["requiressl=0"] = "",
             ["sslaccept=strict"] = Verified, ["sslaccept=accept_invalid_certs"] = "?tls=prefer tls_verify=none",
             ["sslfactory=org.postgresql.ssl.NonValidatingFactory"] = "?tls=prefer tls_verify=none",
-            ["sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory"] = Verified,
+            ["sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory"] = Verified + " ?tls_ca=system",
             ["sslnegotiation=postgres"] = "", ["gssencmode=disable"] = "", ["GSS Encryption Mode=Disable"] = "",
+            ["gssencmode=prefer"] = "", ["sslcertmode=allow"] = "", ["sslsni=1"] = "", ["sslcompression=0"] = "",
+            ["Check Certificate Revocation=false"] = "",
+            ["default_query_exec_mode=simple_protocol"] = "prepare=false", ["default_query_exec_mode=exec"] = "prepare=false",
             ["channel_binding=require"] = "channel_binding=require", ["channel_binding=prefer"] = "channel_binding=prefer",
             ["channel_binding=disable"] = "channel_binding=disable",
             ["prepareThreshold=0"] = "prepare=false", ["pgbouncer=true"] = "prepare=false", ["pgbouncer=false"] = "",
@@ -104,6 +114,10 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
             ["targetServerType=any"] = "", ["targetServerType=primary"] = "", ["targetServerType=master"] = "",
             ["load_balance_hosts=disable"] = "", ["loadBalanceHosts=false"] = "",
         },
+        Converted = new()
+        {
+            ["ssl_min_protocol_version"] = VersionOptions.Min, ["ssl_max_protocol_version"] = VersionOptions.Max,
+        },
 
         // Npgsql itself has ignored Trust Server Certificate since version 8.
         Ignored = Tuning + "client_encoding fallback_application_name keepalives keepalives_idle keepalives_interval "
@@ -111,7 +125,10 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
             + "assumeMinServerVersion preparedStatementCacheQueries prepared_statement_cache_size binary_parameters "
             + "pool_max_conns pool_min_conns supa uselibpqcompat serverVersion TrustServerCertificate "
             + "IncludeErrorDetail ConnectionIdleLifetime ConnectionPruningInterval MaxAutoPrepare NoResetOnClose "
-            + "Multiplexing Enlist",
+            + "Multiplexing Enlist loggerLevel loggerFile logUnclosedConnections logServerErrorDetail binaryTransfer "
+            + "hostRecheckSeconds cancelSignalTimeout preparedStatementCacheSizeMiB pool_max_conn_lifetime "
+            + "pool_max_conn_lifetime_jitter pool_max_conn_idle_time pool_min_idle_conns pool_health_check_period "
+            + "statement_cache_capacity description_cache_capacity",
     })
     { PrefersTls = true };
 
@@ -121,7 +138,7 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
         Renamed = new()
         {
             ["user"] = "user", ["User ID"] = "user", ["password"] = "password", ["database"] = "database",
-            ["sessionVariables"] = "session",
+            ["dbname"] = "database", ["sessionVariables"] = "session",
             ["ssl-ca"] = "tls_ca", ["serverSslCert"] = "tls_ca", ["ssl-cert"] = "tls_cert", ["ssl-key"] = "tls_key",
         },
         Fixed = new()
@@ -141,6 +158,11 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
             ["ssl_disabled=true"] = NoTls, ["allowPublicKeyRetrieval=true"] = "", ["allowNativePasswords=true"] = "",
             ["autocommit=true"] = "",
         },
+        Converted = new()
+        {
+            ["enabledTLSProtocols"] = VersionOptions.List, ["enabledSslProtocolSuites"] = VersionOptions.List,
+            ["tlsVersions"] = VersionOptions.List, ["tls-version"] = VersionOptions.List,
+        },
         Ignored = Tuning + "autoReconnect serverTimezone connectionTimeZone useLegacyDatetimeCode "
             + "useJDBCCompliantTimezoneShift useUnicode characterEncoding characterSetResults CharacterSet collation "
             + "connectionCollation zeroDateTimeBehavior tinyInt1isBit rewriteBatchedStatements cachePrepStmts "
@@ -148,11 +170,15 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
             + "allowMultiQueries multiStatements multipleStatements parseTime loc interpolateParams maxAllowedPacket "
             + "serverVersion permitMysqlScheme useCompression ApplicationName DefaultCommandTimeout ConnectionReset "
             + "ConnectionIdleTimeout AllowUserVariables AllowZeroDateTime ConvertZeroDateTime TreatTinyAsBoolean "
-            + "UseAffectedRows GuidFormat OldGuids",
+            + "UseAffectedRows GuidFormat OldGuids createDatabaseIfNotExist nullCatalogMeansCurrent "
+            + "nullDatabaseMeansCurrent useLocalSessionState cacheResultSetMetadata cacheServerConfiguration "
+            + "elideSetAutoCommits maintainTimeStats useInformationSchema maxReconnects logger profileSQL "
+            + "clientFoundRows columnsWithAlias dateStrings supportBigNumbers",
     })
     { Store = "mariadb", PrefersTls = true };
 
-    public static UrlScheme Etcd { get; } = new("etcd", "etcd", WithoutOptions);
+    public static UrlScheme Etcd { get; } =
+        new("etcd", "etcd", WithoutOptions with { Renamed = new() { ["prefix"] = "prefix" } });
 
     public static UrlScheme Nats { get; } = new("nats", "NATS", WithoutOptions);
 
@@ -167,7 +193,7 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
     /// <summary>Returns the scheme with this lowercase name, or null if there is none.</summary>
     public static UrlScheme? Find(string name) => name switch
     {
-        "redis" or "rediss" or "valkey" or "valkeys" => Redis,
+        "redis" or "rediss" or "valkey" or "valkeys" or "redis-sentinel" or "rediss-sentinel" => Redis,
         "mongodb" or "mongodb+srv" => MongoDb,
         "etcd" => Etcd,
         "nats" => Nats,
@@ -176,7 +202,7 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
         _ when name.Split('+') is [_, "srv" or "unix" or "ssh" or "tls" or "ssl"] => null,
         _ => name.Split('+')[0] switch
         {
-            "postgres" or "postgresql" or "postgis" or "pgsql" => Postgres,
+            "postgres" or "postgresql" or "postgis" or "pgsql" or "pgx" or "pgx5" => Postgres,
             "mysql" or "mysql2" or "trilogy" or "mariadb" => MySql,
             _ => null,
         },
@@ -185,10 +211,13 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
     /// <summary>Returns the rules for a JDBC URL, whose drivers read some options differently.</summary>
     public OptionRules OptionsOfJdbc(string name) => name switch
     {
-        "postgresql" or "postgres" => Options.With(new() { ["ssl=true"] = Tls }),
+        "postgresql" or "postgres" => Options.With(new() { ["ssl=true"] = Tls, ["ssl=false"] = "" }),
 
         // Connector/J translates these options into its sslMode, where only verifyServerCertificate verifies.
         "mysql" => Options.With(new() { ["useSSL=true"] = "?tls=prefer", ["requireSSL=true"] = Encrypted }),
         _ => Options,
     };
+
+    /// <summary>Returns the rules for an R2DBC URL. Its drivers verify the server unless a mode is given.</summary>
+    public OptionRules OptionsOfR2dbc() => Options.With(new() { ["ssl=true"] = Tls });
 }

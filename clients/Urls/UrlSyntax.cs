@@ -37,12 +37,14 @@ internal static partial class UrlSyntax
 
     private static StoreUrl ParseOne(string text)
     {
-        var parts = Syntax().Match(text).Groups;
+        // Lettuce names the Sentinels' service after a '#'.
+        var parts = Syntax().Match(LettuceService().Replace(text, AsOption)).Groups;
         var name = parts["scheme"].Value.ToLowerInvariant();
         var scheme = UrlScheme.Find(name) ?? throw new FormatException(
-            "this kind of URL is not supported; use redis://, mongodb://, postgres://, mysql://, etcd://, nats:// or a form in "
-            + "docs/reference/connection-strings.md, or name the store with --system NAME --cluster attach --nodes host:port");
+            "this kind of URL is not supported; use redis://, mongodb://, postgres://, mysql://, etcd:// or nats://, "
+            + "or name the store with --system NAME --cluster attach --nodes host:port");
         var rules = parts["jdbc"].Success ? scheme.OptionsOfJdbc(name) : scheme.Options;
+        rules = parts["r2dbc"].Success ? scheme.OptionsOfR2dbc() : rules;
         RefuseSplitPassword(scheme, rules, parts);
         var location = LocationOf(parts, parts["query"].Value);
         if (scheme == UrlScheme.MongoDb)
@@ -66,12 +68,21 @@ internal static partial class UrlSyntax
             url = url.WithDefault("auth_database", location.Database);
         }
 
-        if (name is "rediss" or "valkeys" && url.Settings.GetValueOrDefault("tls") == "false")
+        if (name.EndsWith("-sentinel", StringComparison.Ordinal))
+        {
+            url = url with { Hosts = StoreUrl.WithPorts(url.Hosts, "26379") };
+        }
+
+        var isSecure = name is "rediss" or "valkeys" or "rediss-sentinel";
+        if (isSecure && url.Settings.GetValueOrDefault("tls") == "false")
         {
             throw new FormatException($"'ssl=false' contradicts {name}://; keep the stricter one");
         }
 
-        return name is "rediss" or "valkeys" or "mongodb+srv" ? url.WithDefault("tls", "true") : url;
+        return isSecure || name == "mongodb+srv" ? url.WithDefault("tls", "true") : url;
+
+        static string AsOption(Match service) =>
+            $"{service.Groups["url"]}{(service.Groups["query"].Success ? '&' : '?')}sentinelMasterId={service.Groups["name"]}";
     }
 
     /// <summary>
@@ -108,7 +119,9 @@ internal static partial class UrlSyntax
             options = options.ConvertAll(option => option.Is("sslcert") ? option with { Name = authority } : option);
         }
 
-        var hosts = parts["hosts"].Length == 0 ? [] : parts["hosts"].Value.Split(',');
+        // golang-migrate puts Go's form of an address into a URL.
+        var listed = GoAddress().Replace(parts["hosts"].Value, "$1");
+        var hosts = listed.Length == 0 ? [] : listed.Split(',');
         return new UrlLocation(hosts, Decode(parts["path"].Value), options);
 
         string Decode(string value)
@@ -124,11 +137,19 @@ internal static partial class UrlSyntax
         }
     }
 
+    // The wrappers and modes around the scheme add tracing, a pool or a failover to the next host.
     [GeneratedRegex(
-        @"^(?:(?<jdbc>jdbc:)|r2dbc:)?(?<scheme>[\w+]+)://(?:(?<login>" + LoginCharacter
+        @"^(?:(?:(?<jdbc>jdbc:)|(?<r2dbc>r2dbc:))(?:(?:aws-wrapper|p6spy|log4jdbc|otel|pool):)?)?"
+        + @"(?<scheme>[\w+-]+)(?::sequential)?://(?:(?<login>" + LoginCharacter
         + @"*)@)?(?<hosts>[^/?]*)(?<slash>/)?(?<path>[^?]*)(?<query>.*)$",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Syntax();
+
+    [GeneratedRegex(@"^(?<url>rediss?-sentinel://.*?(?<query>\?[^@]*)?)#(?<name>[^@#]+)$")]
+    private static partial Regex LettuceService();
+
+    [GeneratedRegex(@"^tcp[46]?\((.*)\)$")]
+    private static partial Regex GoAddress();
 
     [GeneratedRegex(@"\s*[,;]\s*(?=(?:jdbc:)?[a-z+]+://)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex NextUrl();

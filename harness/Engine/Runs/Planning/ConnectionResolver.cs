@@ -1,3 +1,4 @@
+using Testbed.Clients;
 using Testbed.Clients.Urls;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
@@ -119,7 +120,7 @@ internal static class ConnectionResolver
 
     /// <summary>
     /// Merges the settings: the URL overrides YCSB's login, and the option overrides both. libpq's variables fill in
-    /// what neither these nor the description give.
+    /// what neither these nor the description give, and then its default files do.
     /// </summary>
     private static RunSpec WithSettings(
         RunSpec spec, IEnumerable<KeyValuePair<string, string>> login, StoreUrl? url, LibpqVariables? variables,
@@ -139,38 +140,56 @@ internal static class ConnectionResolver
             settings[setting!] = value;
         }
 
-        var described = known.Where(
-            name => client!.Settings.Keys.Any(key => JsonPart.Plain(key) == JsonPart.Plain(name)));
-        var verify = settings.GetValueOrDefault("tls_verify");
-        foreach (var (name, value) in variables?.SettingsBeside([.. settings.Keys, .. described], verify) ?? [])
+        Dictionary<string, string> described = [];
+        foreach (var (name, value) in client?.Settings.AsEnumerable() ?? [])
+        {
+            described[known.FirstOrDefault(each => JsonPart.Plain(each) == JsonPart.Plain(name)) ?? name] = value;
+        }
+
+        foreach (var (name, value) in variables?.SettingsBeside(Over(described, settings)) ?? [])
         {
             settings[name] = value;
         }
 
         settings = settings.ToDictionary(each => each.Key, each => ValueOf(each.Key, each.Value, directory));
-        if (url is { Scheme.PrefersTls: true }
-            && !settings.Keys.Concat(client!.Settings.Keys).Any(name => name.StartsWith("tls", StringComparison.OrdinalIgnoreCase)))
+        if (url is { Scheme.PrefersTls: true } && !ClientSecurity.DecideTls(Over(described, settings)))
         {
             settings["tls"] = "prefer";
         }
 
+        if (variables is not null)
+        {
+            var files = new LibpqFiles(variables.Directory, IsOwn).SettingsBeside(Over(described, settings));
+            settings = Over(settings, files);
+            string[] notes = files.Count == 0 ? [] : ["libpq's default files apply: " + string.Join(", ", files.Values)];
+            spec = spec.WithNotes([.. spec.Notes.Union(notes)]);
+        }
+
         // libpq and MySQL's tools check the issuer whenever they are given an authority.
-        var choosesCheck = spec.Said.Get(Flags.ClientSetting).Any(each => JsonPart.Plain(each.Key) == "tlsverify");
-        if ((url is { Scheme.PrefersTls: true } || variables is not null) && !choosesCheck
-            && settings.GetValueOrDefault("tls_ca") is [_, ..] && settings.GetValueOrDefault("tls_verify") == "none")
+        var checksNothing = settings.TryGetValue("tls_verify", out var verify)
+            ? verify == "none" : settings.GetValueOrDefault("tls") == "prefer";
+        if ((url is { Scheme.PrefersTls: true } || variables is not null) && checksNothing && !IsOwn("tls_verify")
+            && settings.GetValueOrDefault("tls_ca") is [_, ..])
         {
             settings["tls_verify"] = "ca";
         }
 
         return settings.Count == 0 ? spec : spec.Derive(Flags.ClientSetting, settings);
+
+        bool IsOwn(string name) => (described.ContainsKey(name) && !settings.ContainsKey(name))
+            || spec.Said.Get(Flags.ClientSetting).Any(each => JsonPart.Plain(each.Key) == JsonPart.Plain(name));
     }
+
+    private static Dictionary<string, string> Over(
+        Dictionary<string, string> below, Dictionary<string, string> above) =>
+        above.UnionBy(below, each => each.Key).ToDictionary();
 
     private static string ValueOf(string setting, string text, string directory)
     {
         var value = Passwords.Expand(text);
-        ThrowIf(setting == Clients.ExternalClientOptions.ReplicaReadsSetting && !bool.TryParse(value, out _),
+        ThrowIf(setting == ExternalClientOptions.ReplicaReadsSetting && !bool.TryParse(value, out _),
             $"the client setting '{setting}' must be true or false", Flags.ClientSetting);
-        var isFile = setting is "tls_ca" or "tls_cert" or "tls_key" && value.Length > 0;
+        var isFile = setting is "tls_ca" or "tls_cert" or "tls_key" && value is not ("" or ClientSecurity.SystemAuthorities);
         return isFile ? Path.Combine(directory, value) : value;
     }
 

@@ -60,6 +60,7 @@ internal static partial class Passwords
         {
             ConnectionForm.GoMySql => InGoForm(),
             ConnectionForm.StackExchange => InList(),
+            ConnectionForm.Pdo when text.Contains(';', StringComparison.Ordinal) => InAdoNetForm(),
 
             // A single pair is a setting or a property, whose value may contain any separator.
             ConnectionForm.AdoNet when Server().IsMatch(text) => InAdoNetForm(),
@@ -82,7 +83,7 @@ internal static partial class Passwords
     private static partial Regex InList();
 
     [GeneratedRegex(
-        @"(?<=(?:^|[;=])\s*[\w ]*" + Keyword + @"\s*=\s*)(?![\s;])"
+        @"(?<=(?:^|[;=:])\s*[\w ]*" + Keyword + @"\s*=\s*)(?![\s;])"
         + @"(?:""(?:[^""]|"""")*""|'(?:[^']|'')*'|(?:(?!\s*;\s*(?:[\w ]+=|$)).)+)",
         Options)]
     private static partial Regex InAdoNetForm();
@@ -100,7 +101,7 @@ internal static partial class Passwords
     [GeneratedRegex(
         @"(?<=://[^:/?\[]*:)" + UrlSyntax.LoginCharacter + "+(?=@)"
         + @"|(?<=://[^:/?\[]*:)(?!\d+[/?,])(?:(?!://).)+(?=@)"
-        + @"|(?<=(?:rediss?|valkeys?|nats)://)(?:(?!:)" + UrlSyntax.LoginCharacter + ")+(?=@(?!" + UrlSyntax.LoginCharacter + "*@))"
+        + @"|(?<=(?:rediss?|valkeys?|nats|-sentinel)://)(?:(?!:)" + UrlSyntax.LoginCharacter + ")+(?=@(?!" + UrlSyntax.LoginCharacter + "*@))"
         + @"|(?<=[?&][\w.-]*" + Secrets.Name + "=)[^&]+"
         + @"|(?<=[\s;,][\w.=-]*" + Secrets.Name + @"=)(?:(?!\s+[\w.-]+=).)+"
         + @"|(?<=^(?!pass=)\s*[\w.:=-]*" + Secrets.Name + @"\s*=).+",

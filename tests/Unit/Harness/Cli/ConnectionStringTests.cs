@@ -27,7 +27,7 @@ public sealed class ConnectionStringTests : IDisposable
     [InlineData("postgres://u:a@b/c#d@h,i:1/app", "postgres h:5432,i:1 database=app password=a@b/c#d tls=prefer user=u")]
     [InlineData("postgresql://h:1?user=u@x&sslmode=require", "postgres h:1 tls=true tls_verify=none user=u@x")]
     [InlineData("postgres://h?sslmode=require&sslrootcert=/ca", "postgres h:5432 tls=true tls_ca=/ca tls_verify=ca")]
-    [InlineData("jdbc:postgresql://h/d?password=a+b&ssl=false", "postgres h:5432 database=d password=a b tls=false")]
+    [InlineData("jdbc:postgresql://h/d?password=a+b&ssl=false", "postgres h:5432 database=d password=a b tls=prefer")]
     [InlineData("postgres://h?sslmode=require --client-setting tls_ca=/ca",
         "postgres h:5432 tls=true tls_ca=/ca tls_verify=ca")]
     [InlineData("mysql://h?ssl-mode=REQUIRED&ssl-ca=/ca --client-setting tls_verify=none",
@@ -69,6 +69,27 @@ public sealed class ConnectionStringTests : IDisposable
     [InlineData("Server=h;Uid=u;SslMode=Required", "mariadb h:3306 tls=true tls_verify=none user=u")]
     [InlineData("server=h;port=3306;uid=u", "mariadb h:3306 tls=prefer user=u")]
     [InlineData("Server=h;Port=5432;Database=d --system mariadb", "mariadb h:5432 database=d tls=prefer")]
+    [InlineData("postgres://h:1/d?port=2", "postgres h:2 database=d tls=prefer")]
+    [InlineData("postgres://h:1?host=g", "postgres g:1 tls=prefer")]
+    [InlineData("postgresql+psycopg2://u@/d?host=a:1&host=b:2", "postgres a:1,b:2 database=d tls=prefer user=u")]
+    [InlineData("r2dbc:pool:postgresql://h?ssl=true&maxSize=9", "postgres h:5432 tls=true")]
+    [InlineData("jdbc:aws-wrapper:postgresql://h?loggerLevel=OFF&ssl=true", "postgres h:5432 tls=true")]
+    [InlineData("pgx5://h?pool_max_conn_lifetime=1h&ssl_min_protocol_version=TLSv1.3", "postgres h:5432 tls=prefer tls_min_version=1.3")]
+    [InlineData("postgres://h?sslrootcert=system", "postgres h:5432 tls=true tls_ca=system tls_verify=full")]
+    [InlineData("pgsql:host=h;port=1;dbname=d;password=p", "postgres h:1 database=d password=p tls=prefer")]
+    [InlineData("mysql:host=h;dbname=d;charset=utf8mb4", "mariadb h:3306 database=d tls=prefer")]
+    [InlineData("DATABASE_URL=postgres://u:p@h/d", "postgres h:5432 database=d password=p tls=prefer user=u")]
+    [InlineData("REDIS_URL=\"redis://h/1\"", "redis h:6379 database=1")]
+    [InlineData("Server=h;Port=6543;Uid=u", "postgres h:6543 tls=prefer user=u")]
+    [InlineData("mysql://u:p@tcp(h:1)/d", "mariadb h:1 database=d password=p tls=prefer user=u")]
+    [InlineData("jdbc:mariadb:sequential://h,i?createDatabaseIfNotExist=true", "mariadb h:3306,i:3306 tls=prefer")]
+    [InlineData("jdbc:mysql://h?sslMode=VERIFY_IDENTITY&enabledTLSProtocols=TLSv1.2,TLSv1.3",
+        "mariadb h:3306 tls=true tls_max_version=1.3 tls_min_version=1.2 tls_verify=full")]
+    [InlineData("h,ssl=True,sslProtocols=Tls11|Tls12", "redis h:6380 tls=true tls_max_version=1.2 tls_min_version=1.2")]
+    [InlineData("redis-sentinel://p#w@h,i:1/2#m", "redis h:26379,i:1 database=2 password=p#w service=m")]
+    [InlineData("rediss-sentinel://h?timeout=1s#m", "redis h:26379 service=m tls=true")]
+    [InlineData("etcd://h/bench/", "etcd h:2379 prefix=/bench/")]
+    [InlineData("etcd://h?prefix=bench-", "etcd h:2379 prefix=bench-")]
     public async Task The_nodes_give_the_store_its_addresses_and_the_clients_settings(string nodes, string expected)
     {
         Assert.Equal(expected, await ConnectionOfAsync("run --nodes " + nodes));
@@ -93,6 +114,10 @@ public sealed class ConnectionStringTests : IDisposable
     [InlineData("host=h", "PGSSLROOTCERT=/ca", "h tls=prefer tls_ca=/ca")]
     [InlineData("host=h", "PGSERVICE=s", null)]
     [InlineData("host=h sslmode=require", "PGSSLROOTCERT=system", null)]
+    [InlineData("host=h sslmode=prefer", "PGSSLROOTCERT=system", null)]
+    [InlineData("host=h", "PGSSLCERTMODE=require", null)]
+    [InlineData("host=h", "PGSSLMAXPROTOCOLVERSION=TLSv1.1", null)]
+    [InlineData("postgres://h,i", "PGPORT=1", "h:5432,i:5432")]
     [InlineData("host=h", "PGGSSENCMODE=require", null)]
     public void Libpqs_variables_fill_in_only_what_is_left_out(string given, string environment, string? added)
     {
@@ -103,13 +128,12 @@ public sealed class ConnectionStringTests : IDisposable
 
         if (added is null)
         {
-            var refusal = Assert.Throws<FormatException>(
-                () => variables.SettingsBeside([.. url.Settings.Keys], url.Settings.GetValueOrDefault("tls_verify")));
+            var refusal = Assert.Throws<FormatException>(() => variables.SettingsBeside(url.Settings));
             Assert.Contains(values.Keys.Single(), refusal.Message, StringComparison.Ordinal);
             return;
         }
 
-        var settings = variables.SettingsBeside([.. url.Settings.Keys]).Select(each => $"{each.Key}={each.Value}");
+        var settings = variables.SettingsBeside(url.Settings).Select(each => $"{each.Key}={each.Value}");
         var hosts = string.Join(',', variables.Complete(url.Hosts));
         Assert.Equal(added, string.Join(' ', [hosts, .. settings.Order(StringComparer.Ordinal)]));
     }
@@ -249,6 +273,10 @@ public sealed class ConnectionStringTests : IDisposable
     [InlineData("run redis://:example-Pw@h", "unexpected argument")]
     [InlineData("run --cluster attach -p redis.host=h -p mongodb.url=mongodb://h", "choose a store")]
     [InlineData("gate --baseline git:main --nodes redis://:example-Pw@h", "starts its own nodes")]
+    [InlineData("run --nodes postgres://h?sslmode=verify-ca", "add sslrootcert")]
+    [InlineData("run --nodes postgres:///d?host=a&host=b", "repeated 'host'")]
+    [InlineData("run --nodes h:1,ssl=True,sslProtocols=Tls11", "neither TLS 1.2 nor")]
+    [InlineData("run --nodes pgsql:host=h;password=a;example-Pw", "needs a URL")]
     public async Task A_refusal_names_the_cause_and_no_password(string line, string cause)
     {
         Assert.Equal(64, await _cli.Run(line.Split(' ')));
@@ -264,6 +292,11 @@ public sealed class ConnectionStringTests : IDisposable
     [InlineData("--nodes jdbc:mysql://h?password=example-Pw&user=u")]
     [InlineData("--system redis --client-setting=password=a&example-Pw --client-setting sentinel_password=example-Pw")]
     [InlineData("-p db.passwd=example-Pw -p mongodb.url=mongodb://u:example-Pw@h -p s3.secretKey=example-Pw")]
+    [InlineData("--nodes pgsql:host=127.0.0.1;password=example-Pw;dbname=d")]
+    [InlineData("--nodes=mysql:password=example-Pw;host=h")]
+    [InlineData("--nodes DATABASE_URL='postgres://u:example-Pw@h'")]
+    [InlineData("--nodes mysql://u:example-Pw@tcp(h)/d")]
+    [InlineData("--nodes redis-sentinel://example-Pw@h?sentinelPassword=example-Pw#m")]
     public async Task The_manifest_holds_no_password_wherever_it_was_given(string options)
     {
         _ = await ConnectionOfAsync("run " + options);
