@@ -7,16 +7,15 @@ namespace Testbed.Harness.Clusters.Docker.Attached;
 /// Finds a store's nodes among the user's containers. Their processes show which containers may be nodes, and only
 /// those are contacted.
 /// </summary>
-internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions options)
+internal sealed class NodeSearch(ClusterOptions options)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     private IReadOnlyList<string> Programs => options.System.Client.ServerPrograms;
 
-    public async Task<FoundContainers> FindAsync(ContainerChoice choice, CancellationToken cancel)
+    public async Task<FoundContainers> FindAsync(IReadOnlyList<NamedContainer> all, CancellationToken cancel)
     {
-        var all = await NamedContainer.ListAsync(engine, choice);
-        var areChosen = choice.Names.Count > 0;
+        var areChosen = all.Any(each => each.IsChosen);
         var servers = all.Where(each => (each.IsChosen || !areChosen) && MayBeNode(each)).ToList();
         UsageException.ThrowIf(servers.Count == 0,
             $"none of the containers runs a known server of {options.System.Facts.Title}; name the nodes with --containers NAME:PORT,...");
@@ -38,11 +37,11 @@ internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions 
         // Nodes keep the numbers that their addresses have without containers.
         var nodes = members.Select(each => each.Node)
             .OrderBy(node => options.AttachTo.TakeWhile(address => address != node.Address).Count()).ToList();
-        var others = all.Where(each => !nodes.Exists(node => node.Id == each.Container.Id)).ToList();
+        var others = all.Where(each => !nodes.Exists(node => node.Id == each.Id)).ToList();
         return new FoundContainers(
             nodes, leaders is [var only] ? nodes.IndexOf(only.Node) : null,
-            [.. others.Where(each => each.IsCoordinator).Select(each => each.Container.Id)],
-            [.. others.Select(each => each.Container.Name)]);
+            [.. others.Where(each => each.IsCoordinator).Select(each => each.Id)],
+            [.. others.Select(each => each.Name)]);
     }
 
     private bool MayBeNode(NamedContainer named) =>
@@ -50,23 +49,21 @@ internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions 
 
     private FoundNode NodeOf(NamedContainer named)
     {
-        var container = named.Container;
-        int? PortBehind(string address) => container.PortBehind(address, engine.PublishedHost);
-        var port = named.GivenPort ?? named.ConfiguredPort(Programs) ?? options.AttachTo.Min(PortBehind)
+        var port = named.GivenPort ?? named.ConfiguredPort(Programs) ?? options.AttachTo.Min(named.PortBehind)
             ?? options.System.File?.DefaultPort
-            ?? throw new UsageException($"the port of {container.Name} is unknown; use --containers {container.Name}:PORT");
-        var own = options.AttachTo.FirstOrDefault(address => PortBehind(address) == port);
-        return new FoundNode(container.Id, container.Name, port, own);
+            ?? throw new UsageException($"the port of {named.Name} is unknown; use --containers {named.Name}:PORT");
+        var own = options.AttachTo.FirstOrDefault(address => named.PortBehind(address) == port);
+        return new FoundNode(named.Id, named.Name, port, own);
     }
 
     private async Task<Candidate> AskAsync(NamedContainer named, CancellationToken cancel)
     {
         var node = NodeOf(named);
-        await using var tunnel = new NodeTunnel(engine, toolbox, options, node, () => named.Container);
+        await using var tunnel = named.TunnelTo(node);
         await tunnel.PrepareAsync();
         var probe = options.System.CreateProbe(NodePlace.Of([tunnel.Address]));
         using var connections = probe as IDisposable;
-        var isReady = await TimeProvider.System
+        var isReady = await options.Time
             .WithinAsync(Timeout, token => probe.IsServingAsync(tunnel.Address, token), cancel);
         if (!isReady)
         {
@@ -75,7 +72,7 @@ internal sealed class NodeSearch(Engine engine, Toolbox toolbox, ClusterOptions 
         }
 
         var identity = await ServerIdentity.AskAsync(options.System.File!, tunnel.Address, cancel);
-        var status = await NodeStatus.AskAsync(probe, tunnel.Address, Timeout, TimeProvider.System, cancel);
+        var status = await NodeStatus.AskAsync(probe, tunnel.Address, Timeout, options.Time, cancel);
         return new Candidate(node, identity, status is { IsLeader: true });
     }
 }

@@ -11,7 +11,7 @@ namespace Testbed.Harness.Clusters.Docker.Attached;
 /// </summary>
 internal sealed class NodeTunnel(
     Engine engine, Toolbox toolbox, ClusterOptions options, FoundNode node, Func<UserContainer> current)
-    : IAsyncDisposable
+    : INodeTunnel
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _end = new();

@@ -8,7 +8,8 @@ internal sealed class UserContainers : IUserContainers
     {
         using var engine = await Engine.ConnectAsync("or omit --compose and --containers", cancel);
         await using var toolbox = new Toolbox(engine, options);
-        return await new NodeSearch(engine, toolbox, options).FindAsync(choice, cancel);
+        var named = await ContainerListing.ListAsync(engine, toolbox, options, choice);
+        return await new NodeSearch(options).FindAsync(named, cancel);
     }
 
     public async Task CheckAsync(ClusterOptions options, CancellationToken cancel)
@@ -18,11 +19,11 @@ internal sealed class UserContainers : IUserContainers
         await HarmRules.CheckAsync(engine, options);
     }
 
-    public async Task<ICluster> AttachAsync(ClusterOptions options, CancellationToken cancel)
+    public async Task<IUserNodes> AttachAsync(ClusterOptions options, CancellationToken cancel)
     {
         try
         {
-            return await ContainerCluster.AttachAsync(options, cancel);
+            return await DockerNodes.AttachAsync(options, cancel);
         }
         catch (EngineException e)
         {

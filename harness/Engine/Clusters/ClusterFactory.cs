@@ -18,7 +18,7 @@ internal static class ClusterFactory
 
         if (options.Containers is not null)
         {
-            return await options.UserContainers!.AttachAsync(options, cancel);
+            return new ContainerCluster(options, await options.UserContainers!.AttachAsync(options, cancel));
         }
 
         return await WireCheck.MismatchAsync(

@@ -1,3 +1,6 @@
+using Testbed.Faults;
+using Testbed.Injectors;
+
 namespace Testbed.Harness.Clusters;
 
 /// <summary>A platform that can inject faults into containers that the harness did not create.</summary>
@@ -9,5 +12,33 @@ internal interface IUserContainers
     /// <summary>Throws <see cref="UsageException"/> if a planned fault could not be undone.</summary>
     Task CheckAsync(ClusterOptions options, CancellationToken cancel);
 
-    Task<ICluster> AttachAsync(ClusterOptions options, CancellationToken cancel);
+    Task<IUserNodes> AttachAsync(ClusterOptions options, CancellationToken cancel);
+}
+
+/// <summary>The containers of an attached store during a run. Disposing them undoes the active faults.</summary>
+internal interface IUserNodes : IAsyncDisposable
+{
+    /// <summary>The addresses at which probes reach the nodes, even after a restart.</summary>
+    IReadOnlyList<string> ProbeAddresses { get; }
+
+    /// <summary>The time that the way to <see cref="ProbeAddresses"/> adds to a round trip.</summary>
+    TimeSpan ProbeDelay { get; }
+
+    IReadOnlyDictionary<string, string> Facts { get; }
+
+    IReadOnlyList<string> Notes { get; }
+
+    /// <summary>Returns "down" or "paused" if the node was so at its last sample or fault, otherwise null.</summary>
+    string? HaltedState(int node);
+
+    /// <summary>Reads the state of a node's container, and returns its resource usage.</summary>
+    Task<NodeUse> SampleAsync(int node);
+
+    /// <summary>Returns the command that prints a node's log.</summary>
+    string LogCommand(int node);
+
+    Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel);
+
+    /// <summary>Undoes a fault, without waiting for the store's server.</summary>
+    Task<FaultEvidence> HealAsync(PlannedFault fault, int node);
 }

@@ -37,7 +37,7 @@ public sealed class UserContainerTests
     [InlineData("node app.js --database postgres --port 80", false, null)]
     public void Only_a_server_process_makes_a_container_a_candidate(string command, bool isServer, int? port)
     {
-        var named = new NamedContainer(Container(new()), [command], IsChosen: false, GivenPort: null);
+        var named = new NamedContainer("id", "db", [command]) { PortBehind = _ => null, TunnelTo = _ => null! };
         string[] programs = ["postgres", "redis-server"];
         Assert.Equal((isServer, port), (named.Runs(programs), named.ConfiguredPort(programs)));
     }
