@@ -1,5 +1,4 @@
 using Testbed.Faults;
-using Testbed.Harness.Clusters.Providers;
 using Testbed.Harness.Systems;
 using Testbed.Injectors;
 using Testbed.Results;

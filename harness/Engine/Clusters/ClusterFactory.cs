@@ -1,6 +1,5 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Clusters.Providers;
 
 namespace Testbed.Harness.Clusters;
 

@@ -29,9 +29,6 @@ internal sealed record SystemClient(ClientFactory Connect)
 
     public bool CanTransact => Kind is { CanTransact: true };
 
-    /// <inheritdoc cref="KnownServer.Programs"/>
-    public IReadOnlyList<string> ServerPrograms => Kind?.Server?.Programs ?? [];
-
     /// <inheritdoc cref="ClientKind.IsEmbedded"/>
     public bool IsEmbedded => Kind is { IsEmbedded: true };
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Providers;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Systems.External;
 using Testbed.Injectors;

@@ -1,7 +1,7 @@
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Clusters;
 
 /// <summary>
 /// Finds a store's nodes among the user's containers. Their processes show which containers may be nodes, and only
@@ -11,7 +11,7 @@ internal sealed class NodeSearch(ClusterOptions options)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    private IReadOnlyList<string> Programs => options.System.Client.ServerPrograms;
+    private IReadOnlyList<string> Programs => options.System.Client.Kind?.Server?.Programs ?? [];
 
     public async Task<FoundContainers> FindAsync(IReadOnlyList<NamedContainer> all, CancellationToken cancel)
     {

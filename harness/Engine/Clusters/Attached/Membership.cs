@@ -1,7 +1,7 @@
 using Testbed.Harness.Systems.External;
 using static Testbed.Harness.UsageException;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Clusters;
 
 /// <summary>A container that may be a node, with the response of its server.</summary>
 /// <param name="Failure">The reason why the server is not ready for the client, or null if it is.</param>

@@ -3,7 +3,7 @@ using Testbed.Injectors;
 using Testbed.Results;
 using static System.FormattableString;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Clusters;
 
 /// <summary>
 /// An attached store whose nodes are a user's containers. Clients keep the user's addresses, which may be a single

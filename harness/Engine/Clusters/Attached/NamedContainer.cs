@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Clusters;
 
 /// <summary>Lets probes reach a node. The address is valid once the tunnel has been prepared.</summary>
 internal interface INodeTunnel : IAsyncDisposable

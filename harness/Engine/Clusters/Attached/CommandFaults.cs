@@ -10,7 +10,7 @@ using Testbed.Injectors;
 using Testbed.Reports;
 using static System.FormattableString;
 
-namespace Testbed.Harness.Clusters.Providers;
+namespace Testbed.Harness.Clusters;
 
 /// <summary>Evidence from a probe that a command took effect, with the time since the command started.</summary>
 /// <param name="ByReadiness">True if the readiness probe was used instead of the fault's own probe.</param>
