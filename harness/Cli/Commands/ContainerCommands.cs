@@ -5,6 +5,8 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Docker;
 using Testbed.Harness.Clusters.Docker.Attached;
 using Testbed.Harness.Clusters.Docker.Images;
+using Testbed.Injectors;
+using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Commands;
 
@@ -19,37 +21,55 @@ internal static class ContainerCommands
         var kube = new KubeOptions();
         return new CliCommand(
             "prune",
-            "Removes what a killed harness left in Docker or Kubernetes, and undoes its faults in your own containers.",
+            "Removes what a killed harness left in Docker or Kubernetes, and undoes its faults in your own store.",
             "harness cluster prune",
             "harness cluster prune --all --images",
             "harness cluster prune --cluster kubernetes").With(all, images)
             .With("Kubernetes", [kube.Cluster, .. kube.OfPlace]).Does(async (parse, cancel) =>
             {
-                if (kube.IsChosen(parse))
-                {
-                    return await KubeChecks.PruneAsync(context, kube.Read(parse), parse.GetValue(all), cancel);
-                }
-
-                using var engine = await Engine.ConnectAsync(cancel);
-                var faults = await UndoLog.PruneAsync(engine, parse.GetValue(all), context.Out.WriteLine);
-                var removed = await Removal.LeftoversAsync(engine, parse.GetValue(all));
-                var nothing = faults == default ? "nothing was left behind" : "nothing else was left behind";
-                var text = removed is { Clusters: 0 } ? nothing : string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"removed {removed.Clusters} clusters: {removed.Containers} containers, {removed.Networks} networks, {removed.Volumes} volumes");
-                context.Out.WriteLine(text);
-                if (parse.GetValue(images))
-                {
-                    var count = await Removal.ImagesAsync(engine);
-                    context.Out.WriteLine(
-                        string.Create(CultureInfo.InvariantCulture, $"removed {count} images"));
-                }
-
-                var left = removed.Left + faults.Left;
-                return left == 0 ? ExitCodes.Ok : throw new EngineException(string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"Docker failed to remove {left} objects; try again"));
+                var place = kube.IsChosen(parse) ? kube.Read(parse) : null;
+                var isAll = parse.GetValue(all);
+                var commands = await CommandUndo.PruneAsync(
+                    CommandUndo.DefaultDirectory, isAll, context.Out.WriteLine, TimeProvider.System);
+                var exitCode = place is not null ? await KubeChecks.PruneAsync(context, place, isAll, cancel)
+                    : await PruneDockerAsync(context, isAll, parse.GetValue(images), commands != default, cancel);
+                return commands.Left == 0 ? exitCode
+                    : throw new NodeControlException($"{Units.Count(commands.Left, "fault")} could not be undone");
             });
+    }
+
+    /// <param name="hadCommands">True if faults by commands were left behind, whose user may have no Docker.</param>
+    private static async Task<int> PruneDockerAsync(
+        CliContext context, bool all, bool images, bool hadCommands, CancellationToken cancel)
+    {
+        Engine connected;
+        try
+        {
+            connected = await Engine.ConnectAsync(cancel);
+        }
+        catch (EngineException) when (hadCommands && !images)
+        {
+            context.Out.WriteLine("did not look for containers, because Docker is not available");
+            return ExitCodes.Ok;
+        }
+
+        using var engine = connected;
+        var faults = await ContainerUndo.PruneAsync(engine, all, context.Out.WriteLine);
+        var removed = await Removal.LeftoversAsync(engine, all);
+        var nothing = faults == default && !hadCommands ? "nothing was left behind" : "nothing else was left behind";
+        var text = removed is { Clusters: 0 } ? nothing : string.Create(
+            CultureInfo.InvariantCulture,
+            $"removed {removed.Clusters} clusters: {removed.Containers} containers, {removed.Networks} networks, {removed.Volumes} volumes");
+        context.Out.WriteLine(text);
+        if (images)
+        {
+            var count = await Removal.ImagesAsync(engine);
+            context.Out.WriteLine(string.Create(CultureInfo.InvariantCulture, $"removed {count} images"));
+        }
+
+        var left = removed.Left + faults.Left;
+        return left == 0 ? ExitCodes.Ok : throw new EngineException(string.Create(
+            CultureInfo.InvariantCulture, $"Docker failed to remove {left} objects; try again"));
     }
 
     public static CliCommand Image(CliContext context)

@@ -14,8 +14,8 @@ internal sealed class AttachedFaults(
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly UndoLog _log = new(engine, toolbox, options.Owner);
-    private readonly ConcurrentDictionary<UndoEntry, int> _faultOf = new();
+    private readonly ContainerUndo _steps = new(engine, toolbox, options.Owner);
+    private readonly UndoLog _log = new(options.Warn) { Tell = options.Warn };
     private readonly ConcurrentDictionary<int, Func<Task<FaultEvidence>>> _heals = new();
 
     public async Task<FaultEvidence> InjectAsync(PlannedFault fault, int index, CancellationToken cancel)
@@ -45,7 +45,7 @@ internal sealed class AttachedFaults(
         catch (NodeControlException)
         {
             // If this fails too, the entries stay until the end of the run.
-            await UndoAsync(fault).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _log.UndoAsync(fault.Id).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (fault.Kind.EndsNode)
             {
                 nodes[index].IsHeldDown = false;
@@ -57,7 +57,7 @@ internal sealed class AttachedFaults(
 
     public Task<FaultEvidence> HealAsync(PlannedFault fault) => _heals[fault.Id]();
 
-    public async ValueTask DisposeAsync() => await _log.UndoAllAsync(_faultOf.Keys, options.Warn);
+    public async ValueTask DisposeAsync() => await _log.TryUndoAsync();
 
     /// <summary>Kills or stops a container. Docker then suspends its restart policy until the next start.</summary>
     private async Task<FaultEvidence> EndAsync(PlannedFault fault, AttachedNode node, CancellationToken cancel)
@@ -86,7 +86,7 @@ internal sealed class AttachedFaults(
     {
         var before = await node.RefreshAsync();
         var endedEarly = before.IsRunning && node.IsHeldDown && !fault.Kind.EndsAtOnce;
-        await UndoAsync(fault);
+        await _log.UndoAsync(fault.Id);
         await node.RefreshAsync();
         node.IsHeldDown = false;
         if (endedEarly)
@@ -103,7 +103,7 @@ internal sealed class AttachedFaults(
         _heals[fault.Id] = async () =>
         {
             var before = await node.RefreshAsync();
-            await UndoAsync(fault);
+            await _log.UndoAsync(fault.Id);
             await node.RefreshAsync();
             return before.State.Paused ? (FaultEvidence)"container state running"
                 : new Refuted($"another program resumed {before.Name} before the fault was over");
@@ -139,10 +139,10 @@ internal sealed class AttachedFaults(
         await RecordAsync(fault, node.Container, step, former);
         _heals[fault.Id] = async () =>
         {
-            await UndoAsync(fault);
+            await _log.UndoAsync(fault.Id);
             return Invariant($"former limit restored; throttled in {running.ThrottledPeriods() - before} periods");
         };
-        await _log.ApplyAsync(node.Container, step, limit);
+        await _steps.ApplyAsync(node.Container, step, limit);
         return await ContainerFaults.AwaitThrottlingAsync(running, node.First.Name, fault, cpus, before, cancel);
     }
 
@@ -176,7 +176,7 @@ internal sealed class AttachedFaults(
         var cuts = await Task.WhenAll(cutting);
         _heals[fault.Id] = async () =>
         {
-            var dropped = (await Task.WhenAll(cuts.Select(ReconnectAsync))).Sum();
+            var dropped = (await Task.WhenAll(cuts.Select(cut => ReconnectAsync(fault, cut)))).Sum();
             return dropped > 0 ? (FaultEvidence)Invariant($"routes removed; the kernel had discarded {dropped} packets")
                 : new Refuted("no packet met the partition; the nodes were idle, or reach each other through other addresses");
         };
@@ -193,33 +193,23 @@ internal sealed class AttachedFaults(
     }
 
     /// <summary>Returns the number of packets that the cut discarded.</summary>
-    private async Task<long> ReconnectAsync(Cut cut)
+    private async Task<long> ReconnectAsync(PlannedFault fault, Cut cut)
     {
         var container = await cut.Node.RefreshAsync();
         var unrouted = container.State.Pid != cut.Pid ? cut.UnroutedBefore
-            : await Blackholes.RemoveAsync(toolbox, container, cut.Entry.Value);
+            : await Blackholes.RemoveAsync(toolbox, container, fault.Id);
         await _log.ForgetAsync(cut.Entry);
-        _faultOf.TryRemove(cut.Entry, out _);
         return unrouted - cut.UnroutedBefore;
     }
 
-    private async Task<UndoEntry> RecordAsync(PlannedFault fault, UserContainer target, UndoStep step, long value = 0)
+    private async Task<IUndoEntry> RecordAsync(PlannedFault fault, UserContainer target, UndoStep step, long value = 0)
     {
-        var entry = await _log.AddAsync(target, step, value);
-        _faultOf[entry] = fault.Id;
+        var entry = await _steps.AddAsync(target, step, value);
+        _log.Add(entry, fault.Id);
         return entry;
     }
 
-    private async Task UndoAsync(PlannedFault fault)
-    {
-        foreach (var (entry, _) in _faultOf.Where(each => each.Value == fault.Id))
-        {
-            await _log.UndoAsync(entry);
-            _faultOf.TryRemove(entry, out _);
-        }
-    }
-
-    private sealed record Cut(AttachedNode Node, long Pid, UndoEntry Entry, long UnroutedBefore);
+    private sealed record Cut(AttachedNode Node, long Pid, IUndoEntry Entry, long UnroutedBefore);
 
     private sealed record Refuted(string Why) : FaultEvidence
     {

@@ -19,7 +19,7 @@ internal static class ContainerListing
         var listed = await Engine.CallAsync(c => engine.Client.Containers.ListContainersAsync(new() { All = true }, c));
         var meant = listed.Where(each =>
             IsInProject(each) || choice.Names.Any(name => IsCalled(each, name.Split(':')[0])));
-        await UndoLog.RequireNoneAsync(engine, [.. meant.Select(each => each.ID)]);
+        await new ContainerUndo(engine, toolbox, "").RequireNoneAsync([.. meant.Select(each => each.ID)]);
         var running = listed.Where(each => each.State is "running" or "paused").ToList();
         var project = running.FindAll(IsInProject);
         if (choice.Project is not null && project.Count == 0)

@@ -16,25 +16,20 @@ internal enum UndoStep
     RemoveRoutes,
 }
 
-/// <param name="Value">The limit to restore, or the fault whose routes to remove.</param>
-/// <param name="Addresses">The addresses at which to start the container again.</param>
-internal sealed record UndoEntry(
-    string Volume, string Container, string Name, UndoStep Step, long Value, string Addresses);
-
 /// <summary>
-/// Records how to undo each fault before it is injected. An entry is an empty volume with labels, so it outlives a
-/// killed harness and is found wherever <c>cluster prune</c> runs. Methods throw <see cref="EngineException"/>.
+/// Stores how to undo the faults in a user's containers. An entry is an empty volume with labels, so it is found
+/// wherever <c>cluster prune</c> runs. Methods throw <see cref="EngineException"/>.
 /// </summary>
-internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
+internal sealed class ContainerUndo(Engine engine, Toolbox toolbox, string run)
 {
     private const string Label = "io.testbed.undo";
 
     private readonly AddressKeeper _addresses = new(engine, toolbox);
 
-    /// <summary>Refuses containers under another run's fault, which would pass for their normal state.</summary>
-    public static async Task RequireNoneAsync(Engine engine, IReadOnlyList<string> containers)
+    /// <summary>Refuses containers under another run's fault. This run would restore that fault's state.</summary>
+    public async Task RequireNoneAsync(IReadOnlyList<string> containers)
     {
-        var entries = await ReadAsync(engine, _ => true);
+        var entries = await ReadAsync(_ => true);
         if (entries.Find(each => containers.Contains(each.Container)) is { } entry)
         {
             throw new UsageException(
@@ -46,19 +41,20 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
     public static async Task<(int Undone, int Left)> PruneAsync(Engine engine, bool all, Action<string> tell)
     {
         var isOrphan = await Removal.OrphanTestAsync(engine);
-        var entries = await ReadAsync(engine, labels => all || isOrphan(labels));
         await using var toolbox = new Toolbox(engine, new ClusterOptions
         {
             Strategy = "", LogDirectory = "", DataDirectory = "", Seed = 0, Faults = [FaultKinds.Partition], Warn = tell,
         });
-        var left = await new UndoLog(engine, toolbox, "").UndoAllAsync(entries, tell);
-        return (entries.Count - left, left);
+        var entries = await new ContainerUndo(engine, toolbox, "").ReadAsync(labels => all || isOrphan(labels));
+        var log = new UndoLog(tell) { Tell = tell };
+        entries.ForEach(entry => log.Add(entry));
+        return await log.TryUndoAsync();
     }
 
-    public async Task<UndoEntry> AddAsync(UserContainer container, UndoStep step, long value = 0)
+    public async Task<IUndoEntry> AddAsync(UserContainer container, UndoStep step, long value = 0)
     {
         var addresses = AddressKeeper.AddressesOf(container);
-        var entry = new UndoEntry($"testbed-undo-{Guid.NewGuid():N}", container.Id, container.Name, step, value, addresses);
+        var entry = new Entry(this, $"testbed-undo-{Guid.NewGuid():N}", container.Id, container.Name, step, value, addresses);
         var labels = new Dictionary<string, string>
         {
             [Label] = FormattableString.Invariant($"{container.Id} {container.Name} {step} {value} {addresses}"),
@@ -70,49 +66,6 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
         await Engine.CallAsync(c => engine.Client.Volumes.CreateAsync(volume, c));
         return entry;
     }
-
-    /// <summary>Undoes a fault if it is still active, and deletes its entry.</summary>
-    public async Task UndoAsync(UndoEntry entry)
-    {
-        UserContainer container;
-        try
-        {
-            container = await UserContainer.InspectAsync(engine, entry.Container);
-        }
-        catch (EngineException e) when (e.Status == HttpStatusCode.NotFound)
-        {
-            // The user has removed the container.
-            await ForgetAsync(entry);
-            return;
-        }
-
-        await ApplyAsync(container, entry.Step, entry.Value, entry.Addresses);
-        await ForgetAsync(entry);
-    }
-
-    /// <summary>Tries every entry, and returns the number of failures.</summary>
-    public async Task<int> UndoAllAsync(IEnumerable<UndoEntry> entries, Action<string> tell)
-    {
-        var left = 0;
-        foreach (var entry in entries)
-        {
-            try
-            {
-                await UndoAsync(entry);
-                tell($"undid a fault of {entry.Name}");
-            }
-            catch (EngineException e)
-            {
-                left++;
-                tell($"{entry.Name} may still be under a fault: {e.Message}; to try again: harness cluster prune");
-            }
-        }
-
-        return left;
-    }
-
-    public Task ForgetAsync(UndoEntry entry) =>
-        Engine.CallAsync(c => engine.Client.Volumes.RemoveAsync(entry.Volume, force: true, c));
 
     public Task ApplyAsync(UserContainer container, UndoStep step, long value, string addresses = "")
     {
@@ -132,21 +85,53 @@ internal sealed class UndoLog(Engine engine, Toolbox toolbox, string run)
             Engine.CallAsync(c => api.UpdateContainerAsync(container.Id, limit, c));
     }
 
-    private static async Task<List<UndoEntry>> ReadAsync(Engine engine, Func<IDictionary<string, string>, bool> matches)
+    private async Task ApplyAsync(Entry entry)
+    {
+        UserContainer container;
+        try
+        {
+            container = await UserContainer.InspectAsync(engine, entry.Container);
+        }
+        catch (EngineException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            // The user has removed the container.
+            return;
+        }
+
+        await ApplyAsync(container, entry.Step, entry.Value, entry.Addresses);
+    }
+
+    private Task ForgetAsync(Entry entry) =>
+        Engine.CallAsync(c => engine.Client.Volumes.RemoveAsync(entry.Volume, force: true, c));
+
+    private async Task<List<Entry>> ReadAsync(Func<IDictionary<string, string>, bool> matches)
     {
         var listed = await Engine.CallAsync(c =>
             engine.Client.Volumes.ListAsync(new() { Filters = Engine.Filter(Label) }, c));
-        List<UndoEntry> entries = [];
+        List<Entry> entries = [];
         foreach (var volume in (listed.Volumes ?? []).Where(volume => matches(volume.Labels)))
         {
             if (volume.Labels[Label].Split(' ', 5) is [var id, var name, var word, var number, var addresses]
                 && Enum.TryParse<UndoStep>(word, out var step)
                 && long.TryParse(number, CultureInfo.InvariantCulture, out var value))
             {
-                entries.Add(new UndoEntry(volume.Name, id, name, step, value, addresses));
+                entries.Add(new Entry(this, volume.Name, id, name, step, value, addresses));
             }
         }
 
         return entries;
+    }
+
+    /// <param name="Value">The limit to restore, or the fault whose routes to remove.</param>
+    /// <param name="Addresses">The addresses at which to start the container again.</param>
+    private sealed record Entry(
+        ContainerUndo Store, string Volume, string Container, string Name, UndoStep Step, long Value, string Addresses)
+        : IUndoEntry
+    {
+        public string Condition => "under a fault";
+
+        public Task ApplyAsync() => Store.ApplyAsync(this);
+
+        public Task ForgetAsync() => Store.ForgetAsync(this);
     }
 }

@@ -57,7 +57,7 @@ internal static class DirectoryOwner
     }
 
     [DllImport("libc", EntryPoint = "getuid")]
-    private static extern uint GetUser();
+    public static extern uint GetUser();
 
     [DllImport("libc", EntryPoint = "statx", SetLastError = true)]
     private static extern int Look(int from, byte[] path, int flags, uint mask, byte[] facts);

@@ -3,6 +3,19 @@ namespace Testbed.Harness;
 /// <summary>The per-user directories of the harness.</summary>
 internal static class UserDirectories
 {
+    /// <summary>The directory for records that must outlive the harness. It may not exist yet.</summary>
+    public static string State
+    {
+        get
+        {
+            var root = Environment.GetEnvironmentVariable("XDG_STATE_HOME") is { Length: > 0 } named ? named
+                : OperatingSystem.IsWindows()
+                    ? Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData)
+                : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".local", "state");
+            return Path.Combine(root, "testbed");
+        }
+    }
+
     /// <summary>The cache directory for files that can be recreated. It may not exist yet.</summary>
     public static string Cache
     {

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 using System.Diagnostics;
 using Testbed.Faults;
+using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Systems;
@@ -35,10 +35,11 @@ internal sealed class CommandFaults : IAsyncDisposable
     private static readonly TimeSpan GlanceTimeout = TimeSpan.FromMilliseconds(200);
 
     private readonly SystemDescription _system;
+    private readonly SystemFile _file;
     private readonly ClusterOptions _options;
     private readonly ProbeTransport _transport;
     private readonly NodeValues[] _nodes;
-    private readonly ConcurrentDictionary<int, (PlannedFault Fault, int Node)> _toUndo = new();
+    private readonly UndoLog _undo;
     private readonly ConcurrentDictionary<int, string> _flaws = new();
 
     /// <summary>
@@ -48,23 +49,19 @@ internal sealed class CommandFaults : IAsyncDisposable
     public CommandFaults(ClusterOptions options)
     {
         var system = options.System;
-        (_system, _options) = (system, options);
-        var (places, names) = (NodePlace.Of(options.AttachTo), system.File!.Names);
+        (_system, _file, _options) = (system, system.File!, options);
+        _undo = new UndoLog(options.Warn) { IsParallel = true };
+        var (places, names) = (NodePlace.Of(options.AttachTo), _file.Names);
         Require(names.Count == 0 || names.Count == places.Count,
             Invariant($"the store description lists {names.Count} node names, but --nodes has {places.Count} addresses"));
-        _nodes = [.. places.Select((_, node) => system.File!.Values(places, node))];
-        foreach (var (node, name) in names.Index())
-        {
-            _nodes[node]["name"] = name;
-        }
-
+        _nodes = [.. places.Select((_, node) => ValuesOf(node))];
         foreach (var (kind, section) in options.Faults.Select(kind => (kind, system.FaultCommands[kind.Name])))
         {
             Require(_nodes[0].Covers([.. section.Inject, .. section.Undo, .. section.Evidence?.Texts ?? []]),
                 $"fault '{kind}' uses a placeholder that is not available for attached nodes, such as an additional port; use a literal value");
             foreach (var program in _nodes[0].Expand(section.Inject.Take(1).Concat(section.Undo.Take(1))))
             {
-                Require(system.File!.Find(program) is not null, $"cannot find the program '{program}' for fault '{kind}'");
+                Require(_file.Find(program) is not null, $"cannot find the program '{program}' for fault '{kind}'");
             }
 
             // ssh joins its arguments and passes them to a remote shell.
@@ -76,7 +73,7 @@ internal sealed class CommandFaults : IAsyncDisposable
                 $"{kind} passes a value to a shell through ssh; its argument may contain only letters, digits and _-./:@=,");
         }
 
-        _transport = new ProbeTransport(system.File!.Security());
+        _transport = new ProbeTransport(_file.Security());
 
         static void Require(bool condition, string otherwise) =>
             _ = condition ? true : throw new ClusterStartException(otherwise);
@@ -84,6 +81,8 @@ internal sealed class CommandFaults : IAsyncDisposable
 
     /// <summary>How long to wait for a fault to take effect after its command finishes.</summary>
     public TimeSpan EffectTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    public string UndoDirectory { get; init; } = CommandUndo.DefaultDirectory;
 
     /// <summary>See <see cref="ICluster.Flaws"/>.</summary>
     public IReadOnlyList<string> Flaws => [.. _flaws.OrderBy(flaw => flaw.Key).Select(flaw => flaw.Value)];
@@ -101,7 +100,8 @@ internal sealed class CommandFaults : IAsyncDisposable
         }
 
         // Register the undo first, because even a failed command may have had an effect.
-        _toUndo[fault.Id] = (fault, node);
+        var stored = StoredUndo(fault, node);
+        _undo.Add(CommandUndo.Add(UndoDirectory, stored, () => RunAsync(section.Undo, node), _options.Warn), fault.Id);
         try
         {
             // Probe while the command runs, because a restart command may only return once the node is back.
@@ -115,7 +115,7 @@ internal sealed class CommandFaults : IAsyncDisposable
         }
         catch (NodeControlException)
         {
-            await UndoOrWarnAsync(fault, node);
+            await _undo.TryUndoAsync(fault.Id);
             throw;
         }
     }
@@ -123,7 +123,7 @@ internal sealed class CommandFaults : IAsyncDisposable
     public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var (section, name) = (_system.FaultCommands[fault.Kind.Name], LinkPlan.NodeName(node));
-        if (fault.Kind is { Fate: NodeFate.Ends or NodeFate.Silent, EndsAtOnce: false } && _toUndo.ContainsKey(fault.Id)
+        if (fault.Kind is { Fate: NodeFate.Ends or NodeFate.Silent, EndsAtOnce: false } && _undo.Has(fault.Id)
             && await ShowsAsync(section, node, GlanceTimeout, cancel) is false)
         {
             _flaws[-fault.Id] = Invariant($"fault {fault.Id} ({fault.Kind}) ended early: {name} recovered before the undo command ran; ")
@@ -132,7 +132,7 @@ internal sealed class CommandFaults : IAsyncDisposable
 
         try
         {
-            var running = UndoAsync(fault, node);
+            var running = _undo.UndoAsync(fault.Id);
             var seen = SeenAsync(section, node, isInForce: false, running, _system.Launcher.StartTimeout, cancel);
             await Task.WhenAll(running, seen);
             var took = await seen ?? throw new NodeControlException(
@@ -149,34 +149,30 @@ internal sealed class CommandFaults : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_toUndo.Values.Select(each => UndoOrWarnAsync(each.Fault, each.Node)));
+        await _undo.TryUndoAsync();
         _transport.Dispose();
     }
 
-    /// <summary>
-    /// Runs the undo command unless it has already succeeded. Some undo commands, such as unpause, fail if they are run
-    /// twice.
-    /// </summary>
-    private async Task UndoAsync(PlannedFault fault, int node)
+    private NodeValues ValuesOf(int node)
     {
-        if (_toUndo.ContainsKey(fault.Id))
-        {
-            await RunAsync(_system.FaultCommands[fault.Kind.Name].Undo, node);
-            _toUndo.TryRemove(fault.Id, out _);
-        }
+        var values = _file.Values(NodePlace.Of(_options.AttachTo), node);
+        values["name"] = _file.Names.ElementAtOrDefault(node) ?? values["name"];
+        return values;
     }
 
-    private async Task UndoOrWarnAsync(PlannedFault fault, int node)
+    private StoredCommand StoredUndo(PlannedFault fault, int node)
     {
-        try
+        // Keep the placeholders of variables. Redaction alone would miss a short password in a word such as -pabc.
+        var values = ValuesOf(node);
+        foreach (var variable in _file.Variables.Keys)
         {
-            await UndoAsync(fault, node);
+            values[variable] = $"{{{variable}}}";
         }
-        catch (NodeControlException e)
-        {
-            _toUndo.TryRemove(fault.Id, out _);
-            _options.Warn($"{LinkPlan.NodeName(node)} may still be {fault.Kind.Word}: {e.Message}");
-        }
+
+        var words = values.Command(_system.FaultCommands[fault.Kind.Name].Undo).Select(_system.Redact);
+        return new StoredCommand(
+            CommandUndo.Schema, ContainerLabels.Me(), LinkPlan.NodeName(node), fault.Kind.Word, [.. words], _file.Here,
+            (int)Math.Ceiling(_system.Launcher.StartTimeout.TotalSeconds));
     }
 
     /// <summary>
@@ -188,7 +184,7 @@ internal sealed class CommandFaults : IAsyncDisposable
     {
         var begun = Stopwatch.GetTimestamp();
         var (ended, wasSilent) = (begun, false);
-        var limit = (section.Evidence ?? _system.File!.Start.Ready).Command.Count > 0 ? ProgramTimeout : ProbeTimeout;
+        var limit = (section.Evidence ?? _file.Start.Ready).Command.Count > 0 ? ProgramTimeout : ProbeTimeout;
         while (!command.IsFaulted && Stopwatch.GetElapsedTime(ended) < timeout)
         {
             // A busy node may miss one probe, so it takes two timeouts in a row to confirm a fault. Timeouts do not
@@ -219,46 +215,18 @@ internal sealed class CommandFaults : IAsyncDisposable
     /// process.
     /// </summary>
     private Task<bool> IsReadyAsync(int node, CancellationToken cancel) =>
-        _system.File!.Start.Ready is var ready && ready.Texts.Any(text => text.Length > 0)
+        _file.Start.Ready is var ready && ready.Texts.Any(text => text.Length > 0)
             ? SucceedsAsync(ready, node, cancel) : Ports.AnswersAsync(_options.AttachTo[node], cancel);
 
     private async Task<bool> SucceedsAsync(Probe probe, int node, CancellationToken cancel) =>
         (await probe.AskAsync(_transport, _nodes[node], cancel)).IsYes;
 
-    /// <summary>
-    /// Runs a command through the shell wrapper used for nodes, so that Ctrl-C does not interrupt it and any server
-    /// that it starts does not inherit the harness's pipes.
-    /// </summary>
-    private async Task RunAsync(IReadOnlyList<string> words, int node)
+    private Task RunAsync(IReadOnlyList<string> words, int node)
     {
-        if (words.Count == 0)
-        {
-            return;
-        }
-
-        var log = Path.Combine(
-            Directory.CreateDirectory(_options.LogDirectory).FullName, $"{LinkPlan.NodeName(node)}-faults.log");
-        await File.AppendAllTextAsync(log, $"$ {Text(words, node)}\n");
-        var info = NodeProgram.StartInfo(_nodes[node].Command(words), log, tied: false);
-        info.WorkingDirectory = _system.File!.Here;
-        try
-        {
-            using var process = Process.Start(info)!;
-            await process.WaitForExitAsync().WaitAsync(_system.Launcher.StartTimeout)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var failure = !process.HasExited ? Invariant($"did not finish within {_system.Launcher.StartTimeout.TotalSeconds} s")
-                : process.ExitCode != 0 ? Invariant($"failed with exit code {process.ExitCode}") : null;
-            if (failure is not null)
-            {
-                process.Kill(entireProcessTree: true);
-                throw new NodeControlException(_system.Redact(
-                    $"{Text(words, node)} {failure}; {Path.GetFileName(log)} ends with: {LogTail.LastLine(log)}"));
-            }
-        }
-        catch (Win32Exception e)
-        {
-            throw new NodeControlException($"{Text(words, node)} could not be started: {e.Message}");
-        }
+        var log = Path.GetFullPath(Path.Combine(_options.LogDirectory, $"{LinkPlan.NodeName(node)}-faults.log"));
+        var timeout = _system.Launcher.StartTimeout;
+        return new DescribedCommand(_nodes[node].Command(words), Text(words, node), _file.Here, timeout)
+            .RunAsync(log, _system.Redact, _options.Time);
     }
 
     private string Text(IReadOnlyList<string> words, int node) =>

@@ -175,16 +175,7 @@ internal sealed record ClusterState
     public string LogOf(int node) => Path.Combine(LogDirectory, $"n{node}.log");
 
     /// <summary>Returns the default path of the state file.</summary>
-    public static string DefaultPath()
-    {
-        var root = Environment.GetEnvironmentVariable("XDG_STATE_HOME");
-        root = !string.IsNullOrEmpty(root) ? root
-            : OperatingSystem.IsWindows()
-            ? Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData)
-            : Path.Combine(
-                Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".local", "state");
-        return Path.Combine(root, "testbed", "cluster.json");
-    }
+    public static string DefaultPath() => Path.Combine(UserDirectories.State, "cluster.json");
 
     /// <summary>
     /// Reads a state file, or returns null if it does not exist. Throws <see cref="ClusterStartException"/> if the file

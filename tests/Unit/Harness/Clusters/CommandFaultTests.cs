@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text.Json;
 using Testbed.Faults;
 using Testbed.Harness;
@@ -22,6 +23,8 @@ public sealed class CommandFaultTests : IDisposable
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     private string Mark => Path.Combine(_here, Name);
+
+    private string UndoDirectory => Path.Combine(_here, "logs", "undo");
 
     public void Dispose() => Directory.Delete(_here, recursive: true);
 
@@ -49,6 +52,90 @@ public sealed class CommandFaultTests : IDisposable
 
         Assert.False(File.Exists(Mark));
         Assert.Empty(_warnings);
+        Assert.Empty(Directory.GetFiles(UndoDirectory));
+    }
+
+    [Fact]
+    public async Task Prune_runs_a_stored_command_once_and_only_with_all_while_its_harness_lives()
+    {
+        await using var faults = FaultsOf(Kill);
+        await faults.InjectAsync(Fault("kill"), 0, Cancel);
+
+        Assert.Equal((0, 0), await PruneAsync(all: false));
+        Assert.True(File.Exists(Mark));
+        Assert.Equal((1, 0), await PruneAsync());
+        Assert.False(File.Exists(Mark));
+        Assert.Equal((0, 0), await PruneAsync());
+    }
+
+    [Theory]
+    [InlineData("file")]
+    [InlineData("directory")]
+    [InlineData("newer")]
+    [InlineData("damaged")]
+    [UnsupportedOSPlatform("windows")]
+    public async Task Prune_runs_no_command_that_others_could_have_written_or_that_it_cannot_read(string flaw)
+    {
+        await using var faults = FaultsOf(Kill);
+        await faults.InjectAsync(Fault("kill"), 0, Cancel);
+        var file = Assert.Single(Directory.GetFiles(UndoDirectory));
+        if (flaw is "file" or "directory")
+        {
+            var path = flaw == "file" ? file : UndoDirectory;
+            File.SetUnixFileMode(path, File.GetUnixFileMode(path) | UnixFileMode.GroupWrite);
+        }
+        else
+        {
+            var text = await File.ReadAllTextAsync(file, Cancel);
+            text = flaw == "newer" ? text.Replace("undo/1", "undo/2", StringComparison.Ordinal) : "{}";
+            await File.WriteAllTextAsync(file, text, Cancel);
+        }
+
+        Assert.Equal((0, 1), await PruneAsync());
+        Assert.True(File.Exists(Mark));
+    }
+
+    [Fact]
+    public async Task A_stored_command_holds_no_password_and_gets_it_from_the_environment()
+    {
+        Environment.SetEnvironmentVariable("UNDO_TEST_PASSWORD", "zq!");
+        await using var faults = FaultsOf("""
+            "kill": { "inject": ["touch", "{name}"],
+                      "undo": ["sh", "-c", "test $2 = -pz\\q! && rm \"$1\"", "sh", "{name}", "-p{env:UNDO_TEST_PASSWORD}"] }
+            """);
+        await faults.InjectAsync(Fault("kill"), 0, Cancel);
+        var stored = await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(UndoDirectory)), Cancel);
+        Assert.DoesNotContain("zq!", stored, StringComparison.Ordinal);
+
+        Environment.SetEnvironmentVariable("UNDO_TEST_PASSWORD", null);
+        Assert.Equal((0, 1), await PruneAsync());
+        Environment.SetEnvironmentVariable("UNDO_TEST_PASSWORD", "zq!");
+        Assert.Equal((1, 0), await PruneAsync());
+        Assert.False(File.Exists(Mark));
+    }
+
+    [Fact]
+    public async Task A_password_in_the_text_of_an_undo_command_is_not_stored()
+    {
+        await using var faults = FaultsOf(
+            """ "kill": { "inject": ["touch", "{name}"], "undo": ["true", "--password", "hunter2"] } """);
+        await faults.InjectAsync(Fault("kill"), 0, Cancel);
+        var stored = await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(UndoDirectory)), Cancel);
+        Assert.DoesNotContain("hunter2", stored, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_fault_whose_undo_cannot_be_stored_is_injected_and_undone_with_a_warning()
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(UndoDirectory)!);
+        await File.WriteAllTextAsync(UndoDirectory, "", Cancel);
+        await using (var faults = FaultsOf(Kill))
+        {
+            await faults.InjectAsync(Fault("kill"), 0, Cancel);
+        }
+
+        Assert.Single(_warnings);
+        Assert.False(File.Exists(Mark));
     }
 
     [Theory]
@@ -153,6 +240,12 @@ public sealed class CommandFaultTests : IDisposable
             LogDirectory = Path.Combine(_here, "logs"), Warn = _warnings.Add, Seed = 1,
             Faults = [.. system.FaultCommands.Select(each => each.Value.KindOf(each.Key))],
         };
-        return new CommandFaults(options) { EffectTimeout = TimeSpan.FromSeconds(effectSeconds) };
+        return new CommandFaults(options)
+        {
+            EffectTimeout = TimeSpan.FromSeconds(effectSeconds), UndoDirectory = UndoDirectory,
+        };
     }
+
+    private Task<(int Undone, int Left)> PruneAsync(bool all = true) =>
+        CommandUndo.PruneAsync(UndoDirectory, all, _warnings.Add, TimeProvider.System);
 }
