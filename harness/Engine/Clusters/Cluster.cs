@@ -13,7 +13,7 @@ using Testbed.Results;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>A cluster whose nodes the harness starts and controls through an <see cref="INodeHost"/>.</summary>
-internal sealed class Cluster : ICluster
+internal sealed class Cluster : IStartedCluster
 {
     private const int MaxStarts = 3;
 

@@ -1,4 +1,3 @@
-using Testbed.Faults;
 using Testbed.Harness.Clusters.Disks;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Injectors;
@@ -75,24 +74,6 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     /// <inheritdoc cref="Links.LinkController.TakePausesAsync"/>
     Task<IReadOnlyList<Period>> TakeProxyPausesAsync() => Task.FromResult<IReadOnlyList<Period>>([]);
 
-    /// <summary>Sets the program that a node runs from its next start on.</summary>
-    void UseProgram(int node, string program) => throw NotStartedHere();
-
-    /// <summary>Sends SIGKILL and waits for the node to exit.</summary>
-    Task<FaultEvidence> KillAsync(int node, CancellationToken cancel) => throw NotStartedHere();
-
-    /// <summary>Sends SIGTERM and waits for the node to exit.</summary>
-    Task<FaultEvidence> StopAsync(int node, CancellationToken cancel) => throw NotStartedHere();
-
-    /// <summary>Restarts a node with its previous address and data, and waits until it is ready.</summary>
-    Task<FaultEvidence> StartAsync(int node, CancellationToken cancel) => throw NotStartedHere();
-
-    Task<FaultEvidence> INodeControl.InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-        throw NotStartedHere();
-
-    Task<FaultEvidence> INodeControl.HealAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-        throw NotStartedHere();
-
     /// <summary>
     /// Forces a garbage collection on every node, so that memory readings reflect live data. Returns false unless all
     /// nodes complied.
@@ -107,7 +88,17 @@ internal interface ICluster : INodeControl, IAsyncDisposable
 
     /// <summary>Returns a node's status (role, term, keys, counters), or null if the node does not respond.</summary>
     Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel);
+}
 
-    private static NodeControlException NotStartedHere() =>
-        new("the nodes of an attached cluster are started and stopped only by faults");
+/// <summary>A cluster whose nodes the harness has started, and can therefore restart outside of faults.</summary>
+internal interface IStartedCluster : ICluster
+{
+    /// <summary>Sets the program that a node runs from its next start on.</summary>
+    void UseProgram(int node, string program);
+
+    /// <summary>Sends SIGTERM and waits for the node to exit.</summary>
+    Task<FaultEvidence> StopAsync(int node, CancellationToken cancel);
+
+    /// <summary>Restarts a node with its previous address and data, and waits until it is ready.</summary>
+    Task<FaultEvidence> StartAsync(int node, CancellationToken cancel);
 }

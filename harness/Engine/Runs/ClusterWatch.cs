@@ -79,7 +79,7 @@ internal sealed class ClusterWatch : IDisposable
 
         Slices = clock is SliceClock sliced ? new SlicedRun(options, plan, sliced, this) : null;
         Upgrade = options.UpgradeTo is null ? null
-            : new RollingUpgrade(options, cluster, Tracker, CatchUp, () => clock.NowNanos, clock.Time);
+            : new RollingUpgrade(options, (IStartedCluster)cluster, Tracker, CatchUp, () => clock.NowNanos, clock.Time);
     }
 
     public CatchUpWatch CatchUp { get; }

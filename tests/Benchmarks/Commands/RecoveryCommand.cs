@@ -78,9 +78,9 @@ internal static class RecoveryCommand
         for (var round = 0; round < rounds; round++)
         {
             var bytes = await MetricAsync(cluster.Nodes, 0, "log_bytes", cancel);
-            await cluster.Nodes.KillAsync(0, cancel);
+            await ((Cluster)cluster.Nodes).KillAsync(0, cancel);
             var begun = Stopwatch.GetTimestamp();
-            await cluster.Nodes.StartAsync(0, cancel);
+            await ((Cluster)cluster.Nodes).StartAsync(0, cancel);
             var last = await cluster.Client.GetAsync(BenchmarkData.Key(records - 1), CallTimeout);
             recoveries.Add(last.Outcome == Outcome.Ok
                 ? new Recovery(bytes, Stopwatch.GetElapsedTime(begun).TotalSeconds)
@@ -97,7 +97,7 @@ internal static class RecoveryCommand
     private static async Task<(Recovery Snapshot, (double Before, double Meanwhile) P99)> RejoinAsync(
         BenchmarkCluster cluster, int records, TimeSpan quiet, CancellationToken cancel)
     {
-        var nodes = cluster.Nodes;
+        var nodes = (Cluster)cluster.Nodes;
         var leader = await cluster.LeaderAsync(cancel);
         var follower = (leader + 1) % nodes.Count;
         var sentBefore = await MetricAsync(nodes, leader, "snapshot_bytes_sent", cancel);

@@ -15,7 +15,7 @@ namespace Testbed.Harness.Runs.Upgrades;
 /// <param name="watch">Tracks which nodes have caught up.</param>
 /// <param name="time">The time provider for delays, or null for the system clock.</param>
 internal sealed class RollingUpgrade(
-    RunOptions options, ICluster cluster, PhaseTracker tracker, CatchUpWatch watch, Func<long> nowNanos,
+    RunOptions options, IStartedCluster cluster, PhaseTracker tracker, CatchUpWatch watch, Func<long> nowNanos,
     TimeProvider? time = null)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);

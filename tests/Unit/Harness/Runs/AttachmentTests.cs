@@ -5,7 +5,6 @@ using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.Ecc;
-using Testbed.Injectors;
 using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Runs;
@@ -124,8 +123,7 @@ public sealed class AttachmentTests
         Assert.Equal((2.5, 9, 8), (rows[1].CpuSeconds, rows[1].RssBytes, rows[1].DiskWriteBytes));
         Assert.Null(rows[2].CpuSeconds);
         Assert.Equal(1, await cluster.LeaderAsync(Cancel));
-        await Assert.ThrowsAsync<NodeControlException>(() => ((ICluster)cluster).KillAsync(0, Cancel));
-        await Assert.ThrowsAsync<NodeControlException>(() => ((ICluster)cluster).StartAsync(0, Cancel));
+        Assert.IsNotAssignableFrom<IStartedCluster>(cluster);
     }
 
     /// <summary>Nodes a0:1, a1:1, ... that say what the test wants.</summary>

@@ -89,7 +89,7 @@ public sealed class RollingUpgradeTests : IDisposable
     }
 
     /// <summary>Nodes that have caught up again the third time somebody asks.</summary>
-    private sealed class Nodes : ICluster
+    private sealed class Nodes : IStartedCluster
     {
         private const int Probes = 3;
         private readonly string[] _programs = ["old", "old", "old"];
@@ -150,6 +150,12 @@ public sealed class RollingUpgradeTests : IDisposable
         }
 
         public Task<NodeRow> SampleAsync(int node, CancellationToken cancel) => Never<NodeRow>();
+
+        public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+            Never<FaultEvidence>();
+
+        public Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+            Never<FaultEvidence>();
 
         public Task<int?> LeaderAsync(CancellationToken cancel) => Never<int?>();
 
