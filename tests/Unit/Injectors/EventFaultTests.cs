@@ -4,8 +4,6 @@ using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Faults;
 
-// An event continues on the thread pool. So the clock must wait for the pool, which ManualTime does not.
-[Collection(nameof(VirtualTime))]
 public sealed class EventFaultTests
 {
     private const long Second = 1_000_000_000;
@@ -13,7 +11,7 @@ public sealed class EventFaultTests
     private readonly VirtualClock _time = new();
     private readonly FakeNodes _nodes;
 
-    public EventFaultTests() => _nodes = new FakeNodes(5, NowNanos) { HasLeader = true };
+    public EventFaultTests() => _nodes = new FakeNodes(5, _time) { HasLeader = true };
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -84,14 +82,9 @@ public sealed class EventFaultTests
             Strategy = "fake", ClusterName = "fake", HasLeader = true, Nodes = 5, Tolerance = 2, DurationNanos = 60 * Second,
         };
         var plan = FaultPlanCompiler.Compile(new FaultRequest { Faults = faults }, limits, 1);
-        return new FaultExecutor(plan, _nodes, NowNanos, _nodes, 0, _time) { EndNanos = limits.DurationNanos };
+        return new FaultExecutor(plan, _nodes, () => _time.Nanos, _nodes, 0, _time) { EndNanos = limits.DurationNanos };
     }
 
-    private long NowNanos() => (long)(_time.GetUtcNow() - _time.Start).TotalNanoseconds;
-
-    private void Run(FaultExecutor executor, Func<Task>? raiseEvents = null) => _time.Run(async () =>
-    {
-        await Task.WhenAll(executor.RunAsync(Cancel), raiseEvents?.Invoke() ?? Task.CompletedTask);
-        return true;
-    });
+    private void Run(FaultExecutor executor, Func<Task>? raiseEvents = null) =>
+        _time.Run(() => Task.WhenAll(executor.RunAsync(Cancel), raiseEvents?.Invoke() ?? Task.CompletedTask));
 }

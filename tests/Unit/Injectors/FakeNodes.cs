@@ -1,6 +1,7 @@
 using System.Globalization;
 using Testbed.Faults;
 using Testbed.Injectors;
+using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Faults;
 
@@ -10,7 +11,7 @@ internal sealed class FakeNodes : INodeControl, IFaultLog
     private readonly Func<long> _nowNanos;
     private readonly string[] _states;
 
-    public FakeNodes(int count, ManualTime time)
+    public FakeNodes(int count, VirtualClock time)
         : this(count, () => time.Nanos)
     {
     }

@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Injectors;
+using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Faults;
 
@@ -7,17 +8,17 @@ public sealed class FaultExecutorTests
 {
     private const long Second = 1_000_000_000;
 
-    private readonly ManualTime _time = new();
+    private readonly VirtualClock _time = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Faults_are_applied_observed_and_healed_at_their_times()
+    public void Faults_are_applied_observed_and_healed_at_their_times()
     {
         var nodes = new FakeNodes(5, _time);
         var executor = Executor(nodes, 5 * Second, Fault(1, FaultKinds.Kill, FaultTarget.Node(2), 10, 20),
             Fault(2, FaultKinds.Pause, FaultTarget.Node(4), 11, 12));
-        await RunAsync(executor);
+        Run(executor);
         Assert.Equal(["15s kill n2", "16s pause n4", "17s resume n4", "25s start n2"], nodes.Actions);
         var record = executor.Records[0];
         Assert.Equal(FaultState.Healed, record.State);
@@ -35,11 +36,11 @@ public sealed class FaultExecutorTests
     }
 
     [Fact]
-    public async Task A_fault_that_has_to_wait_keeps_its_length()
+    public void A_fault_that_has_to_wait_keeps_its_length()
     {
         var executor = Executor(new FakeNodes(3, _time), 0, Fault(1, FaultKinds.Kill, FaultTarget.Node(0), 1, 5),
             Fault(2, FaultKinds.Pause, FaultTarget.Node(0), 2, 6));
-        await RunAsync(executor);
+        Run(executor);
 
         var pause = executor.Records[1];
         Assert.True(pause.AppliedNanos >= 5 * Second);
@@ -48,37 +49,37 @@ public sealed class FaultExecutorTests
     }
 
     [Fact]
-    public async Task A_delayed_fault_ends_when_its_repetition_is_due()
+    public void A_delayed_fault_ends_when_its_repetition_is_due()
     {
         var executor = Executor(new FakeNodes(3, _time), 0, Fault(1, FaultKinds.Kill, FaultTarget.Node(0), 1, 5),
             Fault(2, FaultKinds.Pause, FaultTarget.Node(0), 2, 6),
             Fault(3, FaultKinds.Pause, FaultTarget.Node(0), 7, 11));
-        await RunAsync(executor);
+        Run(executor);
 
         Assert.Equal(7 * Second, executor.Records[1].HealRequestedNanos);
     }
 
     [Fact]
-    public async Task A_role_is_looked_up_when_its_time_comes()
+    public void A_role_is_looked_up_when_its_time_comes()
     {
         var nodes = new FakeNodes(5, _time) { HasLeader = true };
         var executor = Executor(nodes, 0, Fault(1, FaultKinds.Kill, FaultTarget.Leader, 1, 9),
             Fault(2, FaultKinds.Kill, FaultTarget.Leader, 2, 9),
             Fault(3, FaultKinds.Pause, FaultTarget.Follower, 3, 4));
-        await RunAsync(executor);
+        Run(executor);
         Assert.Equal([0, 1], executor.Records.Take(2).Select(r => r.Node!.Value));
         Assert.InRange(executor.Records[2].Node!.Value, 3, 4);
     }
 
     [Fact]
-    public async Task A_node_under_a_fault_is_waited_for_unless_it_is_planned_to_be_under_two()
+    public void A_node_under_a_fault_is_waited_for_unless_it_is_planned_to_be_under_two()
     {
         var nodes = new FakeNodes(3, _time) { HasLeader = true };
         var executor = Executor(nodes, 0, Fault(1, FaultKinds.Kill, FaultTarget.Leader, 1, 5),
             Fault(2, FaultKinds.Pause, FaultTarget.Node(0), 3, 9),
             Fault(3, FaultKinds.Partition, FaultTarget.Node(2), 1, 5),
             Fault(4, FaultKinds.Throttle, FaultTarget.Node(2), 2, 3));
-        await RunAsync(executor);
+        Run(executor);
         Assert.All(executor.Records, record => Assert.Equal(FaultState.Healed, record.State));
         Assert.InRange(executor.Records[1].AppliedNanos!.Value, 5 * Second, 5 * Second + (Second / 5));
         Assert.Equal(
@@ -87,24 +88,24 @@ public sealed class FaultExecutorTests
     }
 
     [Fact]
-    public async Task A_leader_can_be_under_two_faults_that_go_together_and_no_others()
+    public void A_leader_can_be_under_two_faults_that_go_together_and_no_others()
     {
         var nodes = new FakeNodes(3, _time) { HasLeader = true };
         var executor = Executor(nodes, 0, Fault(1, FaultKinds.Throttle, FaultTarget.Leader, 1, 9),
             Fault(2, FaultKinds.Partition, FaultTarget.Leader, 2, 8),
             Fault(3, FaultKinds.Pause, FaultTarget.Leader, 2, 3));
-        await RunAsync(executor);
+        Run(executor);
         Assert.Equal([0, 0, null], executor.Records.Select(record => record.Node));
         Assert.Equal(2 * Second, executor.Records[1].AppliedNanos);
         Wording.Hold(executor.Records[2].Evidence);
     }
 
     [Fact]
-    public async Task Without_a_leader_a_role_fault_is_recorded_as_not_applied()
+    public void Without_a_leader_a_role_fault_is_recorded_as_not_applied()
     {
         var nodes = new FakeNodes(3, _time);
         var executor = Executor(nodes, 0, Fault(1, FaultKinds.Kill, FaultTarget.Leader, 1, 2));
-        await RunAsync(executor);
+        Run(executor);
         var record = Assert.Single(executor.Records);
         Assert.Equal(FaultState.NotApplied, record.State);
         Assert.False(record.TookEffect);
@@ -119,7 +120,7 @@ public sealed class FaultExecutorTests
         var nodes = new FakeNodes(3, _time);
         nodes.Crash(1);
         var executor = Executor(nodes, 0, Fault(1, FaultKinds.Kill, FaultTarget.Node(1), 1, 2));
-        await RunAsync(executor);
+        Run(executor);
         Assert.Equal(FaultState.NotApplied, executor.Records[0].State);
         Assert.Equal("n1 is already down", executor.Records[0].Evidence);
         await executor.HealAllAsync(Cancel);
@@ -127,11 +128,11 @@ public sealed class FaultExecutorTests
     }
 
     [Fact]
-    public async Task A_fault_that_the_cluster_has_no_means_for_was_not_applied()
+    public void A_fault_that_the_cluster_has_no_means_for_was_not_applied()
     {
         var nodes = new FakeNodes(3, _time);
         var executor = Executor(nodes, 0, Fault(1, FaultKinds.Oom, FaultTarget.Node(1), 1, 2));
-        await RunAsync(executor);
+        Run(executor);
         Assert.Equal(FaultState.NotApplied, executor.Records[0].State);
         Wording.Hold(executor.Records[0].Evidence);
         Assert.Empty(nodes.Actions);
@@ -145,7 +146,7 @@ public sealed class FaultExecutorTests
         var executor = Executor(nodes, 0, Fault(1, FaultKinds.Kill, FaultTarget.Node(0), 1, 2),
             Fault(2, FaultKinds.Stop, FaultTarget.Node(1), 1, null),
             Fault(3, FaultKinds.Pause, FaultTarget.Node(2), 1, null));
-        await RunAsync(executor);
+        Run(executor);
         Assert.Equal(FaultState.NotHealed, executor.Records[0].State);
         Assert.Equal("n0 did not start", executor.Records[0].HealEvidence);
         Assert.Null(executor.Records[1].HealRequestedNanos);
@@ -160,19 +161,16 @@ public sealed class FaultExecutorTests
     public async Task A_cancelled_plan_leaves_the_rest_undone_and_can_still_be_healed()
     {
         var nodes = new FakeNodes(5, _time);
-        using var stop = new CancellationTokenSource();
+        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(2), _time);
         var executor = Executor(nodes, 0, Fault(1, FaultKinds.Kill, FaultTarget.Node(0), 1, 8),
             Fault(2, FaultKinds.Kill, FaultTarget.Node(1), 6, 8));
-        var run = executor.RunAsync(stop.Token);
-        await _time.RunAsync(run, 1 * Second);
-        await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
+        Assert.ThrowsAny<OperationCanceledException>(() => _time.Run(() => executor.RunAsync(stop.Token)));
         await executor.HealAllAsync(Cancel);
-        Assert.Equal(["1s kill n0", "1s start n0"], nodes.Actions);
+        Assert.Equal(["1s kill n0", "2s start n0"], nodes.Actions);
     }
 
     [Fact]
-    public async Task A_fault_waits_until_nodes_that_came_back_empty_have_caught_up()
+    public void A_fault_waits_until_nodes_that_came_back_empty_have_caught_up()
     {
         var nodes = new FakeNodes(5, _time);
         var isCaughtUp = false;
@@ -180,18 +178,20 @@ public sealed class FaultExecutorTests
         var executor = Executor(nodes, guard, Fault(1, FaultKinds.Restart, FaultTarget.Node(0), 1, 1),
             Fault(2, FaultKinds.Kill, FaultTarget.Node(1), 2, 3),
             Fault(3, FaultKinds.Kill, FaultTarget.Node(2), 4, 5));
-        var run = executor.RunAsync(Cancel);
-        await _time.RunAsync(run, 8 * Second);
-        Assert.DoesNotContain(nodes.Actions, action => action.Contains("n2", StringComparison.Ordinal));
-        isCaughtUp = true;
-        await _time.RunAsync(run, 100 * Second);
-        await run.WaitAsync(TimeSpan.FromSeconds(10), Cancel);
+        _time.Run(async () =>
+        {
+            var run = executor.RunAsync(Cancel);
+            await Task.Delay(TimeSpan.FromSeconds(8), _time, Cancel);
+            Assert.DoesNotContain(nodes.Actions, action => action.Contains("n2", StringComparison.Ordinal));
+            isCaughtUp = true;
+            await run;
+        });
         Assert.Contains(nodes.Actions, action => action.EndsWith("kill n2", StringComparison.Ordinal));
         Assert.All(executor.Records, record => Assert.Equal(FaultState.Healed, record.State));
     }
 
     [Fact]
-    public async Task A_fault_that_the_cluster_would_not_survive_is_given_up_and_nodes_that_keep_their_data_hold_none_back()
+    public void A_fault_that_the_cluster_would_not_survive_is_given_up_and_nodes_that_keep_their_data_hold_none_back()
     {
         PlannedFault[] faults =
         [
@@ -201,7 +201,7 @@ public sealed class FaultExecutorTests
         ];
         var forgetful = Executor(
             new FakeNodes(5, _time), new ToleranceGuard(2, restartsEmpty: true, _ => false), faults);
-        await RunAsync(forgetful);
+        Run(forgetful);
         Assert.Equal(
             [FaultState.Healed, FaultState.Healed, FaultState.NotApplied],
             forgetful.Records.Select(record => record.State));
@@ -209,16 +209,16 @@ public sealed class FaultExecutorTests
 
         var durable = Executor(
             new FakeNodes(5, _time), new ToleranceGuard(1, restartsEmpty: false, _ => false), faults);
-        await RunAsync(durable);
+        Run(durable);
         Assert.All(durable.Records, record => Assert.Equal(FaultState.Healed, record.State));
     }
 
     [Fact]
-    public async Task A_fault_that_its_healing_refutes_does_not_count_as_applied()
+    public void A_fault_that_its_healing_refutes_does_not_count_as_applied()
     {
         var nodes = new FakeNodes(3, _time) { HealEvidence = new Refuting() };
         var executor = Executor(nodes, 0, Fault(1, FaultKinds.Pause, FaultTarget.Node(0), 1, 2));
-        await RunAsync(executor);
+        Run(executor);
         Assert.Equal((false, "not as asked"), (executor.Records[0].TookEffect, executor.Records[0].Evidence));
     }
 
@@ -265,12 +265,7 @@ public sealed class FaultExecutorTests
         FakeNodes nodes, ToleranceGuard guard, params PlannedFault[] faults) => new(
         new FaultPlan { Seed = 1, Faults = faults }, nodes, () => _time.Nanos, nodes, 0, _time, guard);
 
-    private async Task RunAsync(FaultExecutor executor)
-    {
-        var run = executor.RunAsync(Cancel);
-        await _time.RunAsync(run, 100 * Second);
-        await run.WaitAsync(TimeSpan.FromSeconds(10), Cancel);
-    }
+    private void Run(FaultExecutor executor) => _time.Run(() => executor.RunAsync(Cancel));
 
     private sealed record Refuting : FaultEvidence
     {

@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Injectors;
+using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Faults;
 
@@ -8,7 +9,7 @@ public sealed class ScheduleHoldTests
 {
     private const long Second = 1_000_000_000;
 
-    private readonly ManualTime _time = new();
+    private readonly VirtualClock _time = new();
 
     [Theory]
     [InlineData(0, 0, 0, new[] { 1, 2, 3, 4, 5 })]
@@ -17,18 +18,18 @@ public sealed class ScheduleHoldTests
     [InlineData(0, 0, 6, new[] { 1, 2, 6, 7, 8 })]
     [InlineData(99, 0, 0, new[] { 1, 12, 13, 24, 25 })]
     [InlineData(99, 99, 99, new[] { 1, 12, 23, 34, 45 })]
-    public Task Restarts_kills_and_the_end_wait_for_the_cluster_up_to_the_limit(
+    public void Restarts_kills_and_the_end_wait_for_the_cluster_up_to_the_limit(
         int successorAt, int servedAt, int recoveredAt, int[] seconds) =>
-        AssertTimesAsync(10, Kill(1), successorAt, servedAt, recoveredAt, seconds);
+        AssertTimes(10, Kill(1), successorAt, servedAt, recoveredAt, seconds);
 
     [Theory]
     [InlineData(0, new[] { 1, 2, 3, 4, 5 })]
     [InlineData(5, new[] { 1, 5, 6, 7, 8 })]
     [InlineData(99, new[] { 1, 8, 9, 10, 11 })]
-    public Task A_kill_with_its_own_wait_is_the_only_one_that_waits(int successorAt, int[] seconds) =>
-        AssertTimesAsync(0, Kill(1) with { FailoverWaitNanos = 6 * Second }, successorAt, 0, 99, seconds);
+    public void A_kill_with_its_own_wait_is_the_only_one_that_waits(int successorAt, int[] seconds) =>
+        AssertTimes(0, Kill(1) with { FailoverWaitNanos = 6 * Second }, successorAt, 0, 99, seconds);
 
-    private async Task AssertTimesAsync(
+    private void AssertTimes(
         int limit, PlannedFault first, int successorAt, int servedAt, int recoveredAt, int[] seconds)
     {
         var nodes = new FakeNodes(3, _time) { HasLeader = true };
@@ -44,9 +45,7 @@ public sealed class ScheduleHoldTests
             EndNanos = 5 * Second, Hold = hold,
         };
 
-        var run = executor.RunAsync(TestContext.Current.CancellationToken);
-        await _time.RunAsync(run, 100 * Second);
-        await run.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+        _time.Run(() => executor.RunAsync(TestContext.Current.CancellationToken));
 
         var times = executor.Records.SelectMany(kill => new[] { kill.AppliedNanos, kill.HealedNanos });
         Assert.Equal(seconds, times.Append(executor.EndNanos).Select(nanos => (int)(nanos!.Value / Second)));

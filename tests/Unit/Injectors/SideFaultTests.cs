@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Injectors;
+using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Faults;
 
@@ -8,12 +9,12 @@ public sealed class SideFaultTests
 {
     private const long Second = 1_000_000_000;
 
-    private readonly ManualTime _time = new();
+    private readonly VirtualClock _time = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Links_between_several_nodes_are_cut_whatever_else_these_meet()
+    public void Links_between_several_nodes_are_cut_whatever_else_these_meet()
     {
         var nodes = new FakeNodes(5, _time);
         var executor = new FaultExecutor(
@@ -23,9 +24,7 @@ public sealed class SideFaultTests
                 Faults = [Cut(1, "n0,n1|n2,n3,n4", 1, 5), Kill(2, 0, 2, 3)],
             },
             new NodesWithLinks(nodes), () => _time.Nanos, nodes, time: _time);
-        var run = executor.RunAsync(Cancel);
-        await _time.RunAsync(run, 100 * Second);
-        await run.WaitAsync(TimeSpan.FromSeconds(10), Cancel);
+        _time.Run(() => executor.RunAsync(Cancel));
 
         Assert.Equal(["cut n0,n1|n2,n3,n4", "2s kill n0", "3s start n0", "mend n0,n1|n2,n3,n4"], nodes.Actions);
         Assert.All(executor.Records, record => Assert.Equal(FaultState.Healed, record.State));

@@ -18,7 +18,6 @@ using Testbed.Tests.Unit.Support;
 namespace Testbed.Tests.Unit.Hunting;
 
 /// <summary>What a hunt makes of verdicts. Each is put on a tiny run in virtual time.</summary>
-[Collection(nameof(VirtualTime))]
 [Slow]
 public sealed class HuntTests : IDisposable
 {
@@ -120,14 +119,18 @@ public sealed class HuntTests : IDisposable
     {
         _hangingRun = 2;
 
-        var hunt = HuntAsync(_ => CauseKind.Crashed);
+        var exitCode = _time.Run(async () =>
+        {
+            var hunt = HuntAsync(_ => CauseKind.Crashed);
+            await Task.Delay(TimeSpan.FromMinutes(12.9) - _time.Elapsed, _time, _ctrlC.Token);
+            Assert.False(hunt.IsCompleted);
+            Assert.True(File.Exists(Path.Combine(Hunt, "finding", "README.md")));
+            Assert.StartsWith("FINDING", File.ReadAllText(Path.Combine(Hunt, "summary.txt")), StringComparison.Ordinal);
+            return await hunt;
+        });
 
-        Assert.True(File.Exists(Path.Combine(Hunt, "finding", "README.md")));
-        Assert.StartsWith("FINDING", File.ReadAllText(Path.Combine(Hunt, "summary.txt")), StringComparison.Ordinal);
-        _time.SetUtcNow(_time.Start + TimeSpan.FromMinutes(12.9));
-        Assert.False(hunt.IsCompleted);
-        Assert.Equal(ExitCodes.Invalid, _time.Run(() => hunt));
-        Assert.InRange((_time.GetUtcNow() - _time.Start).TotalMinutes, 13, 14);
+        Assert.Equal(ExitCodes.Invalid, exitCode);
+        Assert.InRange(_time.Elapsed.TotalMinutes, 13, 14);
     }
 
     [Theory]
@@ -135,7 +138,7 @@ public sealed class HuntTests : IDisposable
     [InlineData(null, "had not ended")]
     public void A_hunt_whose_deadline_cuts_off_a_run_or_a_needed_repeat_is_void(CauseKind? cause, string reason)
     {
-        var hunt = HuntAsync(run =>
+        var exitCode = _time.Run(() => HuntAsync(run =>
         {
             if (!HasFaults(run))
             {
@@ -144,10 +147,9 @@ public sealed class HuntTests : IDisposable
 
             _hangingRun = _runs.Count + 1;
             return cause;
-        });
-        _time.SetUtcNow(_time.Start + TimeSpan.FromMinutes(12.9));
+        }));
 
-        Assert.Equal(ExitCodes.Void, _time.Run(() => hunt));
+        Assert.Equal(ExitCodes.Void, exitCode);
         Assert.Contains(reason, _out.ToString(), StringComparison.Ordinal);
     }
 

@@ -6,7 +6,6 @@ using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Runs;
 
-[Collection(nameof(VirtualTime))]
 public sealed class CatchUpWatchTests
 {
     private const long Milli = 1_000_000;

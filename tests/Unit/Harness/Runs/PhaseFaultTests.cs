@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Tests.Unit.Faults;
+using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Runs;
 
@@ -9,7 +10,7 @@ public sealed class PhaseFaultTests
 {
     private const long Second = 1_000_000_000;
 
-    private readonly ManualTime _time = new();
+    private readonly VirtualClock _time = new();
     private readonly FakeNodes _nodes;
     private readonly List<int> _healed = [];
 
@@ -18,16 +19,16 @@ public sealed class PhaseFaultTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Each_phase_has_its_own_and_all_are_told_from_the_beginning_of_the_measured_time()
+    public void Each_phase_has_its_own_and_all_are_told_from_the_beginning_of_the_measured_time()
     {
         var faults = Of(
             Pause(1, FaultPhase.Load, 1), Pause(2, FaultPhase.WarmUp, 1), Pause(3, FaultPhase.Drain, 1));
-        await RunAsync(faults.LoadAsync(WorkAsync, Cancel));
+        _time.Run(() => faults.LoadAsync(WorkAsync, Cancel));
         Assert.Equal([1], _healed);
         Assert.Empty(_nodes.Log);
 
-        await RunAsync(faults.WarmUpAsync(5 * Second, 10 * Second, Cancel));
-        await RunAsync(faults.DrainAsync(10 * Second, WorkAsync, Cancel));
+        _time.Run(() => faults.WarmUpAsync(5 * Second, 10 * Second, Cancel));
+        _time.Run(() => faults.DrainAsync(10 * Second, WorkAsync, Cancel));
         Assert.Equal(
             ["1s pause n1", "2s resume n1", "6s pause n2", "7s resume n2", "8s pause n0", "9s resume n0"],
             _nodes.Actions);
@@ -38,14 +39,13 @@ public sealed class PhaseFaultTests
     }
 
     [Fact]
-    public async Task What_is_in_force_at_the_end_of_a_phase_is_undone_and_what_did_not_come_is_told()
+    public void What_is_in_force_at_the_end_of_a_phase_is_undone_and_what_did_not_come_is_told()
     {
         var faults = Of(
             Pause(1, FaultPhase.Drain, 4) with { HealAtNanos = null }, Pause(2, FaultPhase.Drain, 50),
             Pause(3, FaultPhase.Drain, 50) with { IfPossible = true });
 
-        // The phase cancels its faults on the thread pool, so the clock must stop when the phase ends.
-        await RunAsync(faults.DrainAsync(0, WorkAsync, Cancel), untilNanos: 5 * Second);
+        _time.Run(() => faults.DrainAsync(0, WorkAsync, Cancel));
         Assert.Equal(2, _nodes.Actions.Count);
         Assert.All(_nodes.States, state => Assert.Equal("up", state));
         Assert.Equal(
@@ -68,12 +68,6 @@ public sealed class PhaseFaultTests
     {
         await Task.Delay(TimeSpan.FromSeconds(5), _time, Cancel);
         return true;
-    }
-
-    private async Task RunAsync(Task task, long untilNanos = 100 * Second)
-    {
-        await _time.RunAsync(task, untilNanos);
-        await task.WaitAsync(TimeSpan.FromSeconds(10), Cancel);
     }
 
     private PhaseFaults Of(params PlannedFault[] faults) => new(

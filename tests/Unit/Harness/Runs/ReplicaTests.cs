@@ -11,7 +11,6 @@ using Testbed.Workloads;
 namespace Testbed.Tests.Unit.Runs;
 
 /// <summary>Three nodes and 600 keys, compared in virtual time.</summary>
-[Collection(nameof(VirtualTime))]
 public sealed class ReplicaTests
 {
     private const long Second = 1_000_000_000;

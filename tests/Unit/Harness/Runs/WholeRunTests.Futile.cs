@@ -54,7 +54,7 @@ public sealed partial class WholeRunTests
         var summary = Run(Options with { Spec = Options.Spec.WithOption("--timeout", "5s") }).Summary;
 
         Assert.EndsWith("n0 does not serve", summary.Causes[0].Detail, StringComparison.Ordinal);
-        Assert.InRange(_time.GetUtcNow() - _time.Start, TimeSpan.Zero, TimeSpan.FromSeconds(30));
+        Assert.InRange(_time.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(30));
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed partial class WholeRunTests
     private Cause RunInVain(TestRun options)
     {
         var summary = Run(options with { RatePerSecond = 10, DurationNanos = 300 * Second }).Summary;
-        Assert.InRange(_time.GetUtcNow() - _time.Start, TimeSpan.Zero, TimeSpan.FromSeconds(30));
+        Assert.InRange(_time.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(30));
         return summary.Causes[0];
     }
 }

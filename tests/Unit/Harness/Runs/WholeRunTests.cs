@@ -14,7 +14,6 @@ using Testbed.Tests.Unit.Support;
 namespace Testbed.Tests.Unit.Runs;
 
 /// <summary>Runs from start to summary, on a fake host in virtual time.</summary>
-[Collection(nameof(VirtualTime))]
 [Slow]
 public sealed partial class WholeRunTests : IDisposable
 {

@@ -15,7 +15,6 @@ using Testbed.Tests.Unit.Support;
 namespace Testbed.Tests.Unit.Series;
 
 /// <summary>Two whole runs that take turns, on fake hosts in virtual time.</summary>
-[Collection(nameof(VirtualTime))]
 public sealed class SlicedRoundTests : IDisposable
 {
     private const long Milli = 1_000_000;
