@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Testbed.Log;
 using Testbed.Protos.V1;
 using Testbed.Wire;
@@ -18,8 +17,8 @@ internal readonly record struct PowerLoss(long LostBytes, long TornBytes);
 /// <param name="random">Chooses the point at which a write is torn.</param>
 /// <param name="timeout">How long I/O blocks after a power failure. The process is expected to be killed within this
 /// time.</param>
-internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 random, TimeSpan timeout)
-    : ILogDirectory
+internal sealed class FaultyDisk(
+    ILogDirectory disk, bool isSynced, SplitMix64 random, TimeSpan timeout, TimeProvider time) : ILogDirectory
 {
     private readonly object _gate = new();
 
@@ -143,7 +142,7 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
     /// <summary>Applies any injected delay or error before a sync.</summary>
     private void BeginSync()
     {
-        var asked = Stopwatch.GetTimestamp();
+        var asked = time.GetTimestamp();
         var isHeld = false;
         while (MillisLeft(asked) is not 0 and var left)
         {
@@ -153,7 +152,7 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
 
         StopIfOff();
         _heldSyncs += isHeld ? 1 : 0;
-        _lastSync = Stopwatch.GetTimestamp();
+        _lastSync = time.GetTimestamp();
         Fail(ref _failingSyncs, "sync");
     }
 
@@ -164,9 +163,9 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
             return _isOff ? 0 : Timeout.Infinite;
         }
 
-        var left = _syncTime - Stopwatch.GetElapsedTime(asked);
+        var left = _syncTime - time.GetElapsedTime(asked);
         var turn = _syncsPerSecond == 0 ? TimeSpan.Zero
-            : TimeSpan.FromSeconds(1.0 / _syncsPerSecond) - Stopwatch.GetElapsedTime(_lastSync);
+            : TimeSpan.FromSeconds(1.0 / _syncsPerSecond) - time.GetElapsedTime(_lastSync);
         return (int)Math.Ceiling(Math.Max(0, Math.Max(left.TotalMilliseconds, turn.TotalMilliseconds)));
     }
 

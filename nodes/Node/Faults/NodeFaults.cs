@@ -25,7 +25,7 @@ internal sealed class NodeFaults(bool isSynced, ulong seed)
 
     /// <summary>Wraps the log directory for fault injection.</summary>
     public ILogDirectory Over(ILogDirectory disk) =>
-        _disk = new FaultyDisk(disk, isSynced, new SplitMix64(seed), s_syncTimeout);
+        _disk = new FaultyDisk(disk, isSynced, new SplitMix64(seed), s_syncTimeout, TimeProvider.System);
 
     /// <summary>
     /// Injects the requested faults. Throws <see cref="RpcException"/> if they are out of range or do not apply to this

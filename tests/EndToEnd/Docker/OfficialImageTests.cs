@@ -76,9 +76,9 @@ public sealed class OfficialImageTests : IDisposable
 
     /// <summary>Valkey's image also has Redis's program names, so it serves as another version.</summary>
     [Theory, DockerLane]
-    [InlineData("compare --systems redis --image-tags OLD,NEW --repeat 1")]
-    [InlineData("gate --system redis --baseline OLD --candidate NEW --budget 1s --soak 0s")]
-    public async Task Two_images_are_the_sides_and_the_report_names_both_versions(string command)
+    [InlineData("compare --systems redis --image-tags OLD,NEW --repeat 1", 0)]
+    [InlineData("gate --system redis --baseline OLD --candidate NEW --budget 1s --soak 0s", 0, 1, 3)]
+    public async Task Two_images_are_the_sides_and_the_report_names_both_versions(string command, params int[] exitCodes)
     {
         command = command.Replace("OLD", await StandInImage.OfAsync("redis"), StringComparison.Ordinal)
             .Replace("NEW", await StandInImage.OfAsync("valkey"), StringComparison.Ordinal);
@@ -86,8 +86,8 @@ public sealed class OfficialImageTests : IDisposable
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             [.. command.Split(' '), "--nodes", "1", "--warmup", "0s", "--duration", "1s", .. Load]);
 
-        // So few rounds may leave the result open, but no history may be invalid.
-        Assert.True(exitCode != 2, output + error);
+        // The gate may find one store slower, or stay undecided after so few rounds. But every run must count.
+        Assert.True(exitCodes.Contains(exitCode), $"exit code {exitCode}\n{output}{error}");
         Assert.Matches(@"stand-in-redis:\d+\W+Redis\s+\d+\.\d+", output);
         Assert.Matches(@"stand-in-valkey:\d+\W+Valkey\s+\d+\.\d+", output);
     }

@@ -9,6 +9,7 @@ using Testbed.Clients;
 using Testbed.Clients.Exec;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Operations;
+using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Clients;
 
@@ -219,9 +220,7 @@ public sealed class ExecClientTests
             Assert.Equal(Outcome.Unknown, (await put.WaitAsync(WaitTimeout, Cancel)).Outcome);
 
             // A killed process exits only when it is next scheduled, and the client cannot wait for a grandchild.
-            Assert.True(
-                SpinWait.SpinUntil(() => pids.TrueForAll(pid => ProcessIdentity.StartToken(pid) is null), WaitTimeout),
-                "a process is left");
+            pids.ForEach(ProcessEnd.AssertSoon);
         }
         finally
         {

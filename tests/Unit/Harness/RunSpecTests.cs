@@ -98,6 +98,44 @@ public sealed class RunSpecTests
         Assert.Contains(result.Counterexample!, failure.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    [Slow]
+    public void A_run_ends_although_the_only_thread_of_its_callers_context_waits_for_it()
+    {
+        var directory = Directory.CreateTempSubdirectory("testbed-unit-");
+        var (own, blocked) = (SynchronizationContext.Current, new BlockedContext());
+        var spec = new RunSpec(StoreSpec.FromClient("forgetful", () => new Forgetful()))
+        {
+            Records = 5, Duration = TimeSpan.FromSeconds(1), Warmup = TimeSpan.Zero,
+            ResultsDirectory = directory.FullName,
+        };
+
+        SynchronizationContext.SetSynchronizationContext(blocked);
+        try
+        {
+            var run = Runner.RunAsync(spec, cancel: Cancel);
+#pragma warning disable xUnit1031 // Blocking is the subject of this test.
+            Task.WaitAny([run, blocked.Posted.Task], 120_000, Cancel);
+            Assert.False(blocked.Posted.Task.IsCompleted, "the run needs the blocked thread");
+            Assert.True(run.IsCompleted, "the run hangs");
+            Assert.Equal(TestVerdict.Invalid, run.Result.Verdict);
+#pragma warning restore xUnit1031
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(own);
+            directory.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>A context whose only thread is blocked, so the work that is posted to it never runs.</summary>
+    private sealed class BlockedContext : SynchronizationContext
+    {
+        public TaskCompletionSource Posted { get; } = new();
+
+        public override void Post(SendOrPostCallback d, object? state) => Posted.TrySetResult();
+    }
+
     private sealed class Forgetful : IStoreClient
     {
         private readonly ConcurrentDictionary<string, byte[]> _data = new();

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Testbed.Harness;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Cli;
 
@@ -122,12 +123,16 @@ public sealed partial class DoctorTests : IDisposable
             $$"""{ "promises": "nothing", "client": "resp", "start": { {{start}} } }""", TestContext.Current.CancellationToken);
         var code = await _cli.Run(["doctor", "--system", "mine.json", .. more]);
         TestContext.Current.TestOutputHelper!.WriteLine(_cli.Out + _cli.Error);
-        Assert.True(
-            SpinWait.SpinUntil(() => !Directory.EnumerateDirectories("/proc").Any(IsMarked), 5_000), "a process is left");
-        return code;
+        foreach (var path in Directory.EnumerateDirectories("/proc"))
+        {
+            if (int.TryParse(Path.GetFileName(path), out var pid)
+                && ProcessStat.Text(pid, "cmdline").Contains(_mark, StringComparison.Ordinal))
+            {
+                ProcessEnd.AssertSoon(pid);
+            }
+        }
 
-        bool IsMarked(string path) => int.TryParse(Path.GetFileName(path), out var pid)
-            && ProcessStat.Text(pid, "cmdline").Contains(_mark, StringComparison.Ordinal);
+        return code;
     }
 
     [GeneratedRegex(@"^(OK|INFO|WARN|FAIL) +(\S+) +(.*)$", RegexOptions.Multiline)]

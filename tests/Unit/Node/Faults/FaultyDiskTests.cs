@@ -115,16 +115,23 @@ public sealed class FaultyDiskTests
     [Fact]
     public async Task A_sync_under_way_ends_when_the_disk_is_quick_again()
     {
-        var disk = Disk(new MemoryLogDirectory());
+        var time = new StoppedTime();
+        var disk = Disk(new MemoryLogDirectory(), time: time);
         using var file = disk.Open("a");
         disk.Obey(new HarmRequest { SyncMicros = uint.MaxValue });
         var sync = Task.Run(file.Sync, Cancel);
+
+        // The sync reads the clock under the disk's lock, and releases that lock only when it begins to wait.
+        await time.Read.Task.WaitAsync(TimeSpan.FromSeconds(20), Cancel);
         disk.Obey(new HarmRequest { SyncMicros = 0 });
+
         await sync.WaitAsync(TimeSpan.FromSeconds(20), Cancel);
+        Assert.Equal(1, disk.HeldSyncs);
     }
 
-    private static FaultyDisk Disk(MemoryLogDirectory real, bool isSynced = true, ulong seed = 1) =>
-        new(real, isSynced, new SplitMix64(seed), timeout: TimeSpan.Zero);
+    private static FaultyDisk Disk(
+        MemoryLogDirectory real, bool isSynced = true, ulong seed = 1, TimeProvider? time = null) =>
+        new(real, isSynced, new SplitMix64(seed), timeout: TimeSpan.Zero, time ?? TimeProvider.System);
 
     private static TimeSpan TimeOf(Action act, int times)
     {
@@ -135,5 +142,16 @@ public sealed class FaultyDiskTests
         }
 
         return Stopwatch.GetElapsedTime(begun);
+    }
+
+    private sealed class StoppedTime : TimeProvider
+    {
+        public TaskCompletionSource Read { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override long GetTimestamp()
+        {
+            Read.TrySetResult();
+            return 0;
+        }
     }
 }

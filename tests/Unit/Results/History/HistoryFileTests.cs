@@ -179,24 +179,18 @@ public sealed class HistoryFileTests
     }
 
     [Fact]
-    public void What_was_written_a_while_ago_is_readable_while_the_file_is_still_open()
+    public async Task What_was_written_a_while_ago_is_readable_while_the_file_is_still_open()
     {
         using var directory = new ScratchDirectory();
         var path = directory.In("history.jsonl.gz");
-        using var writer = new HistoryWriter(path);
-        writer.Add(Sample[0].Invocation());
-        SpinWait.SpinUntil(() => writer.Written == 1, TimeSpan.FromSeconds(20));
-        var deadline = Environment.TickCount64 + 20_000;
-        var open = 0;
-        while (open == 0 && Environment.TickCount64 < deadline)
-        {
-            writer.Add(Sample[0].Completion());
-            writer.Add(Sample[0].Invocation());
-            File.Copy(path + PartialFile.Suffix, directory.In("copy.gz"), overwrite: true);
-            open = HistoryReader.Read(directory.In("copy.gz")).Operations.Count();
-        }
+        var watch = new FlushWatch();
+        using var writer = new HistoryWriter(path, watch);
 
-        Assert.True(open > 0);
+        writer.Add([Sample[0].Invocation(), Sample[0].Completion()]);
+        await watch.Flushed.Task.WaitAsync(TimeSpan.FromSeconds(30), Cancel);
+
+        File.Copy(path + PartialFile.Suffix, directory.In("copy.gz"));
+        Assert.Equal([Sample[0]], HistoryReader.Read(directory.In("copy.gz")).Operations);
     }
 
     [Fact]
@@ -368,5 +362,23 @@ public sealed class HistoryFileTests
         }
 
         writer.Complete();
+    }
+
+    /// <summary>The writer flushes each batch before it takes the next one, which may be empty.</summary>
+    private sealed class FlushWatch : IHistoryWatch
+    {
+        private bool _hasEvents;
+
+        public TaskCompletionSource Flushed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void Take(ReadOnlySpan<HistoryEvent> events)
+        {
+            if (_hasEvents)
+            {
+                Flushed.TrySetResult();
+            }
+
+            _hasEvents |= !events.IsEmpty;
+        }
     }
 }

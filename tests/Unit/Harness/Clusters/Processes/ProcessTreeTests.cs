@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Links;
+using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Clusters;
 
@@ -99,7 +100,7 @@ public sealed class ProcessTreeTests
 
         var worker = PidsOf(nodes)[0];
         Assert.True(UnixSignal.TrySend(worker, UnixSignal.Kill, out _));
-        Assert.True(SpinWait.SpinUntil(() => ProcessIdentity.StartToken(worker) is null, 10_000));
+        ProcessEnd.AssertSoon(worker);
         var after = await cluster.SampleAsync(0, Cancel);
         Assert.InRange(after.CpuSeconds - before.CpuSeconds ?? -1, 0, 0.2);
         Assert.InRange(after.RssBytes ?? 0, 1, 10_000_000);
@@ -160,7 +161,7 @@ public sealed class ProcessTreeTests
         var (ours, theirs) = (ProcessMark.NewPrefix(), ProcessMark.NewPrefix());
         await using var node = Marked("setsid env -i sleep 60 &", ProcessMark.Of(ours, 3, 0));
         await using var other = Marked("exec sleep 60", ProcessMark.Of(theirs, 3, 0));
-        Assert.True(SpinWait.SpinUntil(() => ProcessIdentity.StartToken(node.Pid) is null, 10_000));
+        ProcessEnd.AssertSoon(node.Pid);
 
         Reaper.Start("", ours)!.Dispose();
         _ = await node.Exit.WaitAsync(TimeSpan.FromSeconds(10), Cancel);
