@@ -75,7 +75,8 @@ internal static class PacketRights
             return "";
         }
 
-        var result = TrafficControl.RunAsync(path, command).GetAwaiter().GetResult();
+        // Options are checked on the thread of the library's caller, so the command must not need its context.
+        var result = Task.Run(() => TrafficControl.RunAsync(path, command)).GetAwaiter().GetResult();
         return result.ExitCode == 0 ? "" : result.Errors.Trim();
     }
 }
