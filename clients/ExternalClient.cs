@@ -65,7 +65,8 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     protected bool IsClosed => Volatile.Read(ref _closed) != 0;
 
     /// <summary>Tells the user what to do if the store denies an operation.</summary>
-    protected virtual string DenialAdvice => "check the client settings 'user' and 'password'";
+    protected virtual string DenialAdvice =>
+        "check the user and its permissions; if a password is missing, " + StoreFault.PasswordAdvice;
 
     /// <summary>
     /// A one-line explanation of why the client is unusable, such as a wrong password or its program's last error. Null

@@ -9,6 +9,10 @@ namespace Testbed.Clients;
 /// <param name="IsTransient">True if the error is transient, so a retry on this or another node may succeed.</param>
 internal sealed record StoreFault(string Reason, bool NothingDone = false, bool IsTransient = true)
 {
+    /// <summary>Ends the message of every error that a missing password can cause.</summary>
+    public const string PasswordAdvice = "put the password into an environment variable, and write "
+        + "USER:{env:NAME}@HOST in the URL or add --client-setting password={env:NAME}";
+
     public static StoreFault Broken { get; } = new("the connection broke");
 
     /// <inheritdoc cref="ClientAnswer.Words"/>
@@ -33,13 +37,14 @@ internal sealed record StoreFault(string Reason, bool NothingDone = false, bool 
     public bool IsFatal { get; init; }
 
     /// <summary>Classifies an error that the client's credentials or TLS settings caused.</summary>
-    public static StoreFault OfLogin(Exception error) => new("login failed")
+    /// <param name="advice">The remedy, unless the server's certificate caused the error.</param>
+    public static StoreFault OfLogin(Exception error, string advice = "check the client settings") => new("login failed")
     {
         Words = error.GetBaseException().Message,
         Mistake = $"cannot be used: {error.GetBaseException().Message.TrimEnd('.')}; "
             + (error.GetBaseException() is AuthenticationException
                 ? "check that the host name is the one in its certificate, and give its authority with --client-setting tls_ca=FILE"
-                : "check the client settings"),
+                : advice),
     };
 
     /// <summary>Classifies a driver's error that came with no response from the server.</summary>

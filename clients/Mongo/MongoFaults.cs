@@ -27,7 +27,8 @@ internal static class MongoFaults
         MongoCommandException error when error.Result?.GetValue("writeConcernError", null) is { } concern =>
             Unconfirmed(concern),
         MongoWriteConcernException error => Unconfirmed(error.Result),
-        MongoAuthenticationException => StoreFault.OfLogin(exception),
+        MongoAuthenticationException =>
+            StoreFault.OfLogin(exception, "check the user, the password, and the database that defines the user (authSource)"),
         MongoCommandException { Code: Unauthorized } error => Denied(error),
         MongoCommandException { Code: NotWritablePrimary or NotPrimaryNoSecondaryOk or NotPrimaryOrSecondary } =>
             NotPrimary,
@@ -58,8 +59,8 @@ internal static class MongoFaults
         return new StoreFault($"MongoDB error {Unauthorized}", NothingDone: true, IsTransient: false)
         {
             Words = words,
-            Mistake = $"denied access ({words}); set the client settings 'user' and 'password', and a 'database' in "
-                + "which that user has the role readWrite",
+            Mistake = $"denied access ({words}); log in as a user with the role readWrite on the database; "
+                + StoreFault.PasswordAdvice,
         };
     }
 }

@@ -114,8 +114,13 @@ internal sealed class MongoLogin
                 + $"'SCRAM-SHA-1' or 'MONGODB-X509'; got '{mechanism}'");
         }
 
+        if (security is { User: not null, Password: null })
+        {
+            throw new ExternalClientException("MongoDB's login needs a password; " + StoreFault.PasswordAdvice);
+        }
+
         var source = settings.GetValueOrDefault(SourceSetting, MongoConnection.Admin);
-        if (security.User is null != security.Password is null || source.Length == 0 || source[0] == '$')
+        if (security is { User: null, Password: not null } || source.Length == 0 || source[0] == '$')
         {
             throw new ExternalClientException(
                 $"MongoDB's login needs both 'user' and 'password', and an ordinary '{SourceSetting}'; check the client settings");

@@ -66,8 +66,9 @@ internal static class MySqlFaults
 
         return error.Number switch
         {
-            DatabaseDenied or LoginDenied or NoDatabase or HostDenied or TableDenied or PluginDenied or TlsRequired =>
-                Mistake("check the client settings 'user', 'password', 'database' and 'tls'"),
+            LoginDenied => Mistake("check the user and the options for TLS; " + StoreFault.PasswordAdvice),
+            DatabaseDenied or NoDatabase or HostDenied or TableDenied or PluginDenied or TlsRequired =>
+                Mistake("check the user, the password, the database and the options for TLS"),
             UnknownVariable or GlobalVariable or WrongValue or WrongType => Mistake("check the client setting 'session'"),
             TooManyStatements => Mistake("set the client setting 'prepare' to 'false'") with { IsFatal = true },
             TooManyConnections or TooManyUserConnections or UserLimit =>

@@ -34,7 +34,7 @@ internal static class NatsFaults
         // The library checks the server's size limit before sending.
         NatsPayloadTooLargeException => Of(TooLarge),
         NatsException { InnerException: NatsServerException { IsAuthError: true } } =>
-            new("login failed") { Mistake = "rejected the login; check the client settings 'user' and 'password'" },
+            new("login failed") { Mistake = "rejected the login; check the user, and " + StoreFault.PasswordAdvice },
 
         // The library reports a TLS mismatch as a plain NatsException.
         NatsException { InnerException: { } cause }

@@ -16,7 +16,9 @@ internal static class PostgresFaults
         PostgresException error => Of(error),
 
         // Login errors raised by the library itself: a missing password, no TLS support, or a bad certificate.
-        NpgsqlException { InnerException: null or AuthenticationException or UnauthorizedAccessException } =>
+        NpgsqlException { InnerException: null } =>
+            StoreFault.OfLogin(exception, "if a password is missing, set PGPASSWORD, or " + StoreFault.PasswordAdvice),
+        NpgsqlException { InnerException: AuthenticationException or UnauthorizedAccessException } =>
             StoreFault.OfLogin(exception),
         _ => StoreFault.OfConnection(exception),
     };
@@ -34,7 +36,7 @@ internal static class PostgresFaults
         var fault = new StoreFault("SQLSTATE " + error.SqlState, IsTransient: error.IsTransient) { Words = error.MessageText };
         var refused = new StoreFault(fault.Reason, NothingDone: true) { Words = fault.Words };
         var returned = $"returned {fault.Reason}: {fault.Words}; ";
-        var login = returned + "check the client settings 'user', 'password', 'database' and 'tls'";
+        var login = returned + "check the user, the password, the database and the options for TLS";
         return (error.InvariantSeverity, error.SqlState) switch
         {
             // A standby returns the second code when asked to begin a serializable transaction.

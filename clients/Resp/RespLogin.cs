@@ -42,8 +42,8 @@ internal sealed class RespLogin
         var words = refusal.Text.Split(". ")[0].TrimEnd('.');
         return refusal.Error switch
         {
-            "NOAUTH" => $"the server requires a password ({words}); set the client setting 'password'",
-            "WRONGPASS" => $"the server rejected the login ({words}); check the client settings 'user' and 'password'",
+            "NOAUTH" => $"the server requires a password ({words}); {StoreFault.PasswordAdvice}",
+            "WRONGPASS" => $"the server rejected the login ({words}); check the user, and {StoreFault.PasswordAdvice}",
             _ => $"the server refused the connection: {words}",
         };
     }

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// A store in fifty lines: a dictionary behind standard input and output, as docs/guides/write-a-client.md describes.
+// A store in fifty lines: a dictionary behind standard input and output.
 //
 //     dictionary.js            answers as a store should
 //     dictionary.js --stale    each hundredth read gives what the key held before its last write

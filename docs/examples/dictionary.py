@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A store in sixty lines: a dictionary behind standard input and output, as docs/guides/write-a-client.md describes.
+"""A store in sixty lines: a dictionary behind standard input and output.
 
     dictionary.py            answers as a store should
     dictionary.py --stale    each hundredth read gives what the key held before its last write

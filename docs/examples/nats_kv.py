@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A client program (docs/guides/write-a-client.md) for the key-value store of NATS JetStream.
+"""A client program for the key-value store of NATS JetStream.
 
     nats_kv.py             reads as NATS clients do: any replica answers, and may be behind
     nats_kv.py --leader    has the leader of the bucket answer

@@ -15,8 +15,8 @@ internal static class UsageErrors
         new(["KEY", "VALUE", "EXPECTED", "START"], StringComparer.Ordinal);
 
     /// <summary>
-    /// Detects an unknown option that the parser mistook for a value, such as a file name. Returns the error lines, or
-    /// null if there is no such option. Text after <c>--</c> or <c>=</c> is always treated as a value.
+    /// Detects an option that the parser mistook for a value, such as a file name. Returns the error lines, or null if
+    /// there is no such option. Text after <c>--</c> or <c>=</c> is always treated as a value.
     /// </summary>
     public static IReadOnlyList<string>? Stray(ParseResult result, IReadOnlyList<string> typed)
     {
@@ -26,6 +26,12 @@ internal static class UsageErrors
             return null;
         }
 
+        var path = HelpText.Path(command);
+        if (OptionWithoutValue(result, typed) is { } name)
+        {
+            return [$"{name} needs a value", ReadOn(path)];
+        }
+
         var taken = result.CommandResult.Children.Where(child => child switch
         {
             ArgumentResult argument => !Data.Contains(argument.Argument.HelpName ?? ""),
@@ -33,7 +39,6 @@ internal static class UsageErrors
                 option.ValueType == typeof(string) && !Data.Contains(option.HelpName ?? ""),
             _ => false,
         }).SelectMany(child => child.Tokens).Select(token => token.Value).ToHashSet(StringComparer.Ordinal);
-        var path = HelpText.Path(command);
         if (YcsbAdvice(result, typed) is { Count: > 0 } advice)
         {
             return [.. advice, ReadOn(path)];
@@ -51,6 +56,21 @@ internal static class UsageErrors
         var path = HelpText.Path(command);
         return [Problem(result, command, path), ReadOn(path)];
     }
+
+    /// <summary>Returns the first option that is followed by another option instead of its value, or null.</summary>
+    private static string? OptionWithoutValue(ParseResult result, IReadOnlyList<string> typed)
+    {
+        var options = result.CommandResult.Command.Options.Concat(result.RootCommandResult.Command.Options).ToList();
+        var names = options.SelectMany(NamesOf).ToHashSet(StringComparer.Ordinal);
+        var needValues = options
+            .Where(option => option.Arity.MinimumNumberOfValues > 0 && !Data.Contains(option.HelpName ?? ""))
+            .SelectMany(NamesOf).ToHashSet(StringComparer.Ordinal);
+        var words = typed.TakeWhile(word => word != "--").ToList();
+        return words.Zip(words.Skip(1))
+            .FirstOrDefault(pair => needValues.Contains(pair.First) && names.Contains(pair.Second.Split('=')[0])).First;
+    }
+
+    private static IEnumerable<string> NamesOf(Option option) => option.Aliases.Prepend(option.Name);
 
     /// <summary>Returns a line for each of YCSB's options that was given to a command that takes a workload.</summary>
     private static List<string> YcsbAdvice(ParseResult result, IReadOnlyList<string> typed)
@@ -94,7 +114,7 @@ internal static class UsageErrors
         if (token.StartsWith('-') && token.Length > 1)
         {
             var name = token.Split('=', ':')[0];
-            var options = command.Options.Where(o => !o.Hidden).SelectMany(o => o.Aliases.Prepend(o.Name));
+            var options = command.Options.Where(o => !o.Hidden).SelectMany(NamesOf);
             return $"{path} has no option {name}" + Suggestions.Hint(name, options);
         }
 

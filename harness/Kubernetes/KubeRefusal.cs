@@ -11,14 +11,13 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 internal static class KubeRefusal
 {
     private const string Rights =
-        "; see docs/guides/kubernetes.md for the required Role, and check it with 'harness doctor --cluster kubernetes'";
+        "; 'harness doctor --cluster kubernetes' lists the permissions that you lack";
 
     private const string LimitRange =
         "; set --node-cpus, --node-memory and --node-disk within the LimitRange of the namespace, or leave them out";
 
     private const string Admission =
-        "; choose a --namespace that allows Pods at the 'restricted' security level to set their own user ID; see "
-        + "docs/guides/kubernetes.md";
+        "; choose a --namespace that allows Pods at the 'restricted' security level to set their own user ID";
 
     /// <summary>Converts the exception from a failed API call to a <c>KubeException</c>.</summary>
     public static KubeException Of(Exception e)

@@ -73,7 +73,7 @@ internal static class KubeRights
 
     /// <summary>Returns the error message for missing permissions.</summary>
     public static string Refusal(KubeApi api, IReadOnlyList<string> missing) =>
-        $"{api.Name} does not allow you to {string.Join(", ", missing)}; see docs/guides/kubernetes.md for the required Role";
+        $"{api.Name} does not allow you to {string.Join(", ", missing)}; ask the cluster's administrator for a Role that does";
 
     private static async Task<bool> IsAllowedAsync(KubeApi api, string resource, string verb)
     {

@@ -45,7 +45,7 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
         {
             Line = 1;
             throw new FormatException(
-                "unrecognized history format: expected JSON lines, EDN or a Jepsen log (docs/reference/history-format.md)");
+                "unrecognized history format: expected JSON lines, EDN or a Jepsen log");
         }
 
         return End(take) || damaged;

@@ -6,7 +6,7 @@ namespace Testbed.Harness;
 /// </summary>
 internal sealed record HostOs(string Name, IReadOnlyList<OsFeature> Features)
 {
-    public const string Remedy = "run the harness in a Linux container (docs/start/platforms.md)";
+    public const string Remedy = "run the harness in a Linux container or virtual machine";
 
     public static HostOs Linux { get; } = new("Linux", OsFeature.All);
 

@@ -16,6 +16,7 @@ namespace Testbed.Tests.EndToEnd.Clients;
 public sealed class SecuredStoreTests : IDisposable
 {
     private const string Tls = "tls_ca=server.crt tls_cert=server.crt tls_key=server.key";
+    private const string PasswordAdvice = "--client-setting password={env:NAME}";
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly byte[] Key = "k"u8.ToArray();
 
@@ -61,7 +62,7 @@ public sealed class SecuredStoreTests : IDisposable
         }
 
         await AllAreNamedAsync(ClientKind.Resp,
-            (Tls, "NOAUTH"), ($"{Tls} password=hers", "WRONGPASS"), ($"{Tls} user=bob password=his", "NOPERM"),
+            (Tls, "NOAUTH"), (Tls, PasswordAdvice), ($"{Tls} password=hers", "WRONGPASS"), ($"{Tls} user=bob password=his", "NOPERM"),
             (sentinels, "sentinel_password"));
         Assert.Contains("does not speak TLS",
             await new ClientSecurity(Options(Tls)).TlsMismatchAsync(_addresses[1], Cancel),
@@ -112,7 +113,7 @@ public sealed class SecuredStoreTests : IDisposable
         await using var client = Connect(ClientKind.Etcd, $"{Tls} user=root password=all");
         await ClientContract.HoldsAsync(client, canScan: true);
         await AllAreNamedAsync(ClientKind.Etcd,
-            (Tls, "permission denied"), ($"{Tls} user=root password=none", "authentication failed"));
+            (Tls, "permission denied"), (Tls, PasswordAdvice), ($"{Tls} user=root password=none", "authentication failed"));
 
         // Setting a password ends all tokens of the user.
         var root = await PostAsync(url + "/v3/auth/authenticate", """{"name":"root","password":"all"}""");
@@ -133,7 +134,7 @@ public sealed class SecuredStoreTests : IDisposable
         Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, Key, Timeout)).Outcome);
         await AreNamedAsync(ClientKind.Nats,
             ($"{Tls} user=ann password=his", "rejected the login"), ("", "requires TLS"),
-            ("tls_ca=other.crt", "certificate"));
+            ("tls_ca=other.crt", "certificate"), (Tls, PasswordAdvice));
     }
 
     [Fact]
@@ -147,7 +148,9 @@ public sealed class SecuredStoreTests : IDisposable
               "arguments": "--bind_ip {host} --port {port} --nounixsocket --dbpath {data} --auth --tlsMode requireTLS --tlsCAFile {here}/server.crt --tlsCertificateKeyFile {here}/server.pem",
               "setup": [{ "query": "{ createUser: 'ann', pwd: 'hers', roles: ['root'] }" }]
             }
-            """);
+            """, withoutPassword: Tls);
+        var refusal = Assert.Throws<ExternalClientException>(() => Connect(ClientKind.MongoDb, $"{Tls} user=ann"));
+        Assert.Contains(PasswordAdvice, refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -164,11 +167,11 @@ public sealed class SecuredStoreTests : IDisposable
               "files": { "crt": {{Quoted("server.crt")}}, "key": {{Quoted("server.key")}} },
               "setup": [{ "query": "GRANT ALL ON test.* TO ann@'127.0.0.1' IDENTIFIED BY 'hers' REQUIRE X509" }]
             }
-            """);
+            """, withoutPassword: $"{Tls} user=ann");
     }
 
     /// <summary>Starts a server whose description creates the user ann, and connects to it as that user.</summary>
-    private async Task SecuredServerWorksAsync(ClientKind kind, string denial, string keys)
+    private async Task SecuredServerWorksAsync(ClientKind kind, string denial, string keys, string withoutPassword)
     {
         await File.WriteAllTextAsync(In("store.json"), $$"""
             { {{keys}}, "client": { "settings": { "tls_ca": "server.crt", "tls_cert": "server.crt", "tls_key": "server.key" } } }
@@ -182,7 +185,8 @@ public sealed class SecuredStoreTests : IDisposable
         _addresses[0] = cluster.Addresses[0];
         await using var client = Connect(kind, $"{Tls} user=ann password=hers pool_size=4");
         await ClientContract.HoldsAsync(client, canScan: true);
-        await AreNamedAsync(kind, ($"{Tls} user=ann password=his", denial), ("tls_ca=other.crt", "certificate"));
+        await AreNamedAsync(kind, ($"{Tls} user=ann password=his", denial), ("tls_ca=other.crt", "certificate"),
+            (withoutPassword, PasswordAdvice));
     }
 
     private Task AllAreNamedAsync(ClientKind kind, params (string Settings, string Cause)[] mistakes) =>

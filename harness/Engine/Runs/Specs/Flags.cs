@@ -38,7 +38,7 @@ internal static class Flags
         + "for --cluster attach.", text: "5, or n from --code");
 
     public static readonly Flag<(int Nodes, int DataElements)> Code = Add(OfCluster, "--code", Forms.Code,
-        "Erasure code of the ecc strategy: n nodes, k data elements.",
+        "Erasure code of the store ecc: n nodes, k data elements.",
         text: "5,3; with --nodes N, k is a majority of N");
 
     public static readonly Flag<Durability> Level = Add(OfCluster, "--durability",
@@ -291,7 +291,8 @@ internal static class Flags
         "Exits with code 1 if this threshold is not met. LIMIT is a metric, one of < <= > >=, a value, and optionally a "
         + "phase, such as \"read.p99 < 20ms\", \"write.p99 < 50ms in degraded\" or, relative to the steady phase, "
         + "\"write.p99 < 3x in degraded\"; repeatable. Metrics: "
-        + string.Join(", ", ThresholdMetrics.Alike.Select(alike => alike.Names)) + ".")
+        + string.Join(", ", ThresholdMetrics.Alike.Select(alike => alike.Names))
+        + ". write.p99 is short for writes.p99.")
     { AddsUp = true, Default = [] });
 
     public static readonly Flag<IReadOnlyList<string>> ThresholdFiles = Add(

@@ -178,7 +178,7 @@ internal static class Forms
         var path = Whole(text, directory);
         return File.Exists(path) ? ExternalSystems.Load(path) : throw Wrong(
             text, $"is not a known store; expected {string.Join(", ", StoreNames)}, or a store description file"
-                    + " (see docs/guides/test-your-store.md)"
+                    + " ('harness systems show etcd' prints one)"
                 + Suggestions.Hint(UrlScheme.Find(name)?.Store ?? name, StoreNames));
     }
 

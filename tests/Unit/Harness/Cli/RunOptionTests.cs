@@ -162,7 +162,7 @@ public sealed class RunOptionTests
 
     private static string AnySystem =>
         string.Join(", ", Forms.StoreNames) + ", or a store description file"
-        + " (see docs/guides/test-your-store.md)";
+        + " ('harness systems show etcd' prints one)";
 
     public static TheoryData<string, string> Errors => new()
     {

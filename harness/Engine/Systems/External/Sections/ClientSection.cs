@@ -51,6 +51,6 @@ internal sealed record ClientSection : HttpSection
         part["scans"]?.Refuse(!Kind.NeedsProgram && !Kind.IsEmbedded, "applies only to 'exec' and 'embedded' clients");
         (part["program"] ?? part["arguments"])?.Refuse(Kind.IsEmbedded, "belongs in \"start\", because an embedded store has no separate client program");
         part.Refuse(Kind.NeedsProgram && Program is null,
-            "requires 'program', the client executable; see docs/guides/write-a-client.md");
+            "requires 'program', the client executable; 'harness systems show dictionary.json' prints an example");
     }
 }

@@ -67,7 +67,7 @@ internal abstract record HttpSection : JsonSection
         }
 
         part.Refuse(isHttp && (Read is null || Write is null),
-            "requires 'read' and 'write' requests, such as \"read\": \"GET /kv/{key}\"; see docs/guides/http.md");
+            "requires 'read' and 'write' requests, such as \"read\": \"GET /kv/{key}\"");
         RequestSection.CheckHeaders(part["headers"]);
         Read?.With(Headers).CheckAs(RequestPurpose.Read, part["read"]!);
         Write?.With(Headers).CheckAs(RequestPurpose.Write, part["write"]!);
