@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -33,7 +34,7 @@ internal static class TrendSetup
     public static string Of(RunData run)
     {
         Manifest m = run.Manifest;
-        string rate = m.OfferedRate is double offered
+        string rate = m.Load is LoadShape.Constant(var offered)
             ? Units.Three(offered).Replace(",", "", StringComparison.Ordinal) : "max";
         string head = string.Create(CultureInfo.InvariantCulture,
             $"{m.Strategy} {m.Nodes}/{m.DataElements} workload {m.Workload} at {rate}/s ")

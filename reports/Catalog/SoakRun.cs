@@ -1,5 +1,6 @@
 using Testbed.Judging;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -24,7 +25,7 @@ internal sealed class SoakRun(Findings findings)
     /// True for an open-loop run. In a closed loop the faster side writes more, so accumulated memory and disk use are
     /// not comparable.
     /// </summary>
-    public bool HasFixedRate => Run.Manifest.OfferedRate is not null;
+    public bool HasFixedRate => Run.Manifest.Load is LoadShape.Constant;
 
     public IEnumerable<TimedValue> Memory => OfAllNodes(row => row.RssBytes);
 

@@ -1,3 +1,5 @@
+using Testbed.Workloads;
+
 namespace Testbed.Reports;
 
 /// <summary>
@@ -10,7 +12,7 @@ internal sealed record GoodputScale(bool IsShare)
     private const double MaxPercent = 130;
 
     public static GoodputScale For(params IEnumerable<Findings> runs) =>
-        new(runs.All(run => run.Run.Manifest.OfferedRate is not null));
+        new(runs.All(run => run.Run.Manifest.Load is LoadShape.Open));
 
     public Axis AxisFor(IEnumerable<double> values) => IsShare
         ? AxisScales.Linear("% of offered", 0, MaxPercent)

@@ -1,4 +1,5 @@
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -57,7 +58,7 @@ internal static class TimelineChart
         }
 
         string rate = $"Goodput {Units.Rate(findings.Goodput)}"
-            + (findings.Run.Manifest.OfferedRate is double offered ? $" of {Units.Rate(offered)} offered"
+            + (findings.Run.Manifest.Load is LoadShape.Constant(var offered) ? $" of {Units.Rate(offered)} offered"
                 : " (closed loop)")
             + (findings.Run.Summary.AbortRate is double aborted ? $", {Units.Percent(aborted)} aborted" : "");
         string disturbed = findings.Disturbed.Count == 0 ? ""

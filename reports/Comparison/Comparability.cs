@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -26,7 +27,7 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
         Differ(refusals, own, "node build", r => BuildWords.Of(r.Manifest.NodeBuild));
         Differ(areChosen ? cautions : refusals, all, "workload", r => r.Manifest.Workload);
         Differ(cautions, all, "offered rate", r =>
-            r.Manifest.OfferedRate is double d ? Units.Rate(d) : "closed loop");
+            r.Manifest.Load is LoadShape.Constant(var rate) ? Units.Rate(rate) : "closed loop");
         Differ(cautions, all, "number of connections", r => RunWords.Connections(r.Manifest));
         Differ(cautions, all, "number of nodes", r =>
             r.Manifest.Nodes.ToString(CultureInfo.InvariantCulture));

@@ -1,4 +1,5 @@
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -169,7 +170,7 @@ internal static class RunDocument
         string time = $"for {Units.Seconds(summary.MeasuredNs / 1e9)}";
         string goodput = $"{Units.Rate(findings.Goodput)} succeeded (the goodput)"
             + (summary.AbortRate is double aborted ? $", and {Units.Percent(aborted)} aborted" : "");
-        if (findings.Run.Manifest.OfferedRate is not double offered)
+        if (findings.Run.Manifest.Load is not LoadShape.Constant(var offered))
         {
             return $"{time}, each client sent its next operation after an answer (a closed loop, whose latencies "
                 + $"understate stalls); {goodput}";
@@ -198,7 +199,7 @@ internal static class RunDocument
     {
         (Manifest m, Summary summary) = (findings.Run.Manifest, findings.Run.Summary);
         yield return ("goodput", Units.Rate(findings.Goodput),
-            m.OfferedRate is double rate ? $"of {Units.Rate(rate)} offered" : "closed loop");
+            m.Load is LoadShape.Constant(var rate) ? $"of {Units.Rate(rate)} offered" : "closed loop");
         if (summary.AbortRate is double aborted)
         {
             yield return ("aborted", Units.Percent(aborted), $"of {Units.Count(findings.Attempted, "transaction")}");
@@ -408,7 +409,7 @@ internal static class RunDocument
             ]),
             new Labelled("cost", costs is [null] ? [] : ["per operation, " + string.Join(", ", costs.OfType<string>())]),
             new Labelled("store", summary.Footprint is { } footprint ? [Sentence(footprint)] : []),
-            new Labelled("pacing", summary.ScheduleLagP99Ns is not long lag || findings.Run.Manifest.OfferedRate is null ? []
+            new Labelled("pacing", summary.ScheduleLagP99Ns is not long lag || findings.Run.Manifest.Load is LoadShape.Closed ? []
                 : [$"the harness began 99 % of the operations at most {Units.Nanos(lag)} late (the schedule lag)"]),
             new Labelled("machine", NoiseText.Machine(summary)));
     }

@@ -1,5 +1,6 @@
 using Testbed.Judging;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -67,7 +68,7 @@ internal static class CurveLabels
             ["at"] = m.Options.GetValueOrDefault("attach_to", ""),
             ["durability"] = m.Durability,
             ["cluster"] = m.Cluster,
-            ["rate"] = m.OfferedRate is null ? "max" : "fixed",
+            ["rate"] = m.Load is LoadShape.Closed ? "max" : "fixed",
         };
         foreach ((string option, IReadOnlyList<string> values) in m.Spec?.ExceptBy(Ignored, pair => pair.Key) ?? [])
         {

@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Operations;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -25,7 +26,7 @@ internal static class RunWords
     }
 
     public static string Load(Manifest m) =>
-        m.OfferedRate is double rate ? $"open loop {Units.Rate(rate)}" : "closed loop";
+        m.Load is LoadShape.Constant(var rate) ? $"open loop {Units.Rate(rate)}" : "closed loop";
 
     /// <summary>Formats the load, durability and cluster type for a subtitle.</summary>
     public static string Conditions(Manifest m) =>

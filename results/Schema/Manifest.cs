@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Testbed.Judging;
+using Testbed.Workloads;
 
 namespace Testbed.Results;
 
@@ -105,6 +106,9 @@ public sealed record Manifest
 
     /// <summary>Offered rate in operations per second; null for closed loop.</summary>
     public required double? OfferedRate { get; init; }
+
+    [JsonIgnore]
+    public LoadShape Load => OfferedRate is double rate ? new LoadShape.Constant(rate) : LoadShape.Max;
 
     /// <summary>The node build: jit, readytorun, aot.</summary>
     public required string NodeBuild { get; init; }

@@ -55,8 +55,8 @@ internal static class DryRun
     {
         ResultsRoot.RequireReachable(options.ResultsRoot);
         var directory = Path.Combine(options.ResultsRoot, "find-rate-TIME");
-        var run = await PreparedRun.OfAsync(
-            SearchedRun.At(options, options.RatePerSecond ?? 0, 0, Path.Combine(directory, "runs")), cancel);
+        var first = SearchedRun.At(options, SearchedRun.FirstRate(options), 0, Path.Combine(directory, "runs"));
+        var run = await PreparedRun.OfAsync(first, cancel);
         Write(context, [.. PlanText.Of(run),
             ("runs", FormattableString.Invariant(
                 $"about {SearchedRun.TypicalCount}; this is the first, the others differ in rate and seed")),

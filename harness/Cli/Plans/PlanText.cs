@@ -29,8 +29,8 @@ internal static class PlanText
             : Text($"{o.ClusterName}, tolerates {o.Tolerance}; durability {o.Cluster.Attached?.Durability ?? o.Level.Word()}; ")
                 + Nodes(o));
         yield return ("workload", Workload(run.Workload));
-        yield return ("load", (o.RatePerSecond is { } rate ? Text($"{rate:#,0.##} operations/s, {o.Arrival}")
-                : "as fast as possible")
+        yield return ("load", (o.Shape is LoadShape.Constant(var rate)
+                ? Text($"{rate:#,0.##} operations/s, {o.Arrival}") : "as fast as possible")
             + (o.Generators == 0 ? "" : Text($", from {o.Generators} generator{(o.Generators == 1 ? "" : "s")}"))
             + Text($"; {o.Clients} clients") + (o.Connections == 1 ? "" : Text($" on {o.Connections} connections"))
             + Text($"; timeout {DurationText.Format(o.TimeoutNanos)}; seed {o.Seed}")
@@ -70,7 +70,7 @@ internal static class PlanText
         }
 
         yield return ("limits", Limits(o));
-        yield return ("disk", o.RatePerSecond is null
+        yield return ("disk", o.Shape is LoadShape.Closed
             ? "usage depends on throughput; the workload stops before the disk is full"
             : $"at least {Units.Bytes(RunSize.Planned(o, run.Workload).DiskBytes)} to record and check the history");
         foreach (var note in run.Notes)
@@ -126,7 +126,7 @@ internal static class PlanText
     private static string Limits(RunOptions o)
     {
         List<string> limits = [.. o.Thresholds.All.Select(limit => limit.Text)];
-        if (o.RatePerSecond is not null)
+        if (o.Shape is LoadShape.Open)
         {
             limits.Add("schedule lag p99 at most " + DurationText.Format(o.MaxLagNanos));
         }

@@ -79,7 +79,9 @@ internal sealed class LoadGenerator
     /// </summary>
     public void MarkWritten(long key) => _engine.Written.Mark(key);
 
-    private bool IsOpenLoop => _options.RatePerSecond is not null;
+    private bool IsOpenLoop => _options.Shape is LoadShape.Open;
+
+    private LoadShape.Open OpenShape => (LoadShape.Open)_options.Shape;
 
     private IEnumerable<WorkloadOperation> Inserts => OperationStream.Inserts(_spec, _options.Seed);
 
@@ -161,8 +163,8 @@ internal sealed class LoadGenerator
 
     internal OpenLoopPhase CreateOpenPhase(
         long durationNanos, OperationBudget? budget = null, long? startNanos = null) => new(
-        _engine, _stream, _options.CreateSchedule(), _maxInFlight, durationNanos, budget ?? new(),
-        startNanos);
+        _engine, _stream, OpenShape.CreateSchedule(_options.Arrival, _options.Seed), _maxInFlight, durationNanos,
+        budget ?? new(), startNanos);
 
     internal LoadPhase CreateClosedPhase(long durationNanos, OperationBudget? budget = null) =>
         new ClosedLoopPhase(
@@ -195,7 +197,7 @@ internal sealed class LoadGenerator
 
         // The pacer works only with the system clock. With any other clock, the pump loop sends the due operations.
         var pacer = phase is OpenLoopPhase open && _engine.Clock.Time == TimeProvider.System
-            ? OpenLoopPacer.RunAsync(_engine, open, _options.RatePerSecond!.Value / _options.Parts) : null;
+            ? OpenLoopPacer.RunAsync(_engine, open, OpenShape.Peak / _options.Parts) : null;
         await PumpAsync(phase, isPaced: pacer is not null);
         await (pacer ?? Task.CompletedTask);
         await WaitForTurnAsync();

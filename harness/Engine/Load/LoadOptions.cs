@@ -4,14 +4,13 @@ namespace Testbed.Harness.Load;
 
 internal sealed record LoadOptions
 {
-    /// <summary>The offered rate of the open loop, in operations per second. Null selects a closed loop.</summary>
-    public double? RatePerSecond { get; init; }
+    public LoadShape Shape { get; init; } = LoadShape.Max;
 
     /// <summary>This generator's zero-based index, which selects its partition of the operation stream.</summary>
     public int Part { get; init; }
 
     /// <summary>
-    /// The number of generators that share the operation stream. <c>RatePerSecond</c> is the total across all of them.
+    /// The number of generators that share the operation stream. <c>Shape</c> is the total across all of them.
     /// </summary>
     public int Parts { get; init; } = 1;
 
@@ -73,9 +72,4 @@ internal sealed record LoadOptions
 
     /// <summary>The maximum total size of the value buffers. Concurrency is reduced to stay within it.</summary>
     public long MaxBufferBytes { get; init; } = 1L << 30;
-
-    /// <summary>Creates the arrival schedule of the open loop. Throws if no rate is set.</summary>
-    internal ArrivalSchedule CreateSchedule() => Arrival == ArrivalKind.Constant
-        ? ArrivalSchedule.Constant(RatePerSecond!.Value)
-        : ArrivalSchedule.Poisson(RatePerSecond!.Value, Seed);
 }

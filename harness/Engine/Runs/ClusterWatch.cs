@@ -8,6 +8,7 @@ using Testbed.Injectors;
 using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
@@ -203,7 +204,7 @@ internal sealed class ClusterWatch : IDisposable
             Phase = live.Phase,
             OkPerSecond = live.GoodputPerSecond,
             Ok = live.Ok,
-            OfferedPerSecond = !PhaseNames.IsShown(live.Phase) ? null : _options.RatePerSecond,
+            OfferedPerSecond = PhaseNames.IsShown(live.Phase) ? (_options.Shape as LoadShape.Constant)?.Rate : null,
             ReadP99Micros = live.ReadP99Us,
             WriteP99Micros = live.WriteP99Us,
             Failures = live.Failures + live.Shed,

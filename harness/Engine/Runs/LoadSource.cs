@@ -150,7 +150,7 @@ internal class LoadSource : IAsyncDisposable
     private static LoadOptions LoadOptionsOf(
         RunOptions options, IWorkload workload, ICluster cluster, ConnectionPlan plan) => new()
     {
-        RatePerSecond = options.RatePerSecond,
+        Shape = options.Shape,
         OperationCount = options.OperationCount,
         Arrival = options.Arrival == "constant" ? ArrivalKind.Constant : ArrivalKind.Poisson,
         Clients = options.Clients,

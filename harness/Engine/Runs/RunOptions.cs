@@ -8,6 +8,7 @@ using Testbed.Harness.Systems;
 using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Reports;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
@@ -129,8 +130,7 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public int? ValueBytes => (int?)Spec.Find(Flags.ValueSize);
 
-    /// <summary>The offered rate, or null for a closed loop.</summary>
-    public double? RatePerSecond => double.IsFinite(Spec.Get(Flags.Rate)) ? Spec.Get(Flags.Rate) : null;
+    public LoadShape Shape => LoadShape.Of(Spec.Get(Flags.Rate));
 
     public string Arrival => Spec.Get(Flags.Arrival);
 

@@ -72,7 +72,8 @@ internal static class LoadCommand
         using var record = isRecorded ? new RecordedLoad() : null;
         var counts = new CountingSink();
         var generator = new LoadGenerator(
-            client, new YcsbWorkload(spec), new LoadOptions { Seed = 1, RatePerSecond = rate },
+            client, new YcsbWorkload(spec),
+            new LoadOptions { Seed = 1, Shape = LoadShape.Of(rate ?? double.PositiveInfinity) },
             record?.Sink ?? counts, record?.Clock ?? new RunClock());
         await generator.LoadRecordsAsync(cancel);
 

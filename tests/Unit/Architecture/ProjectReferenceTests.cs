@@ -29,8 +29,8 @@ public sealed class ProjectReferenceTests
         ["Links"] = [],
         ["Simulator"] = ["Raft", "Ecc", "Store", "Erasure", "Wire", "Log", "Faults", "Workloads", "Checker"],
         ["Judging"] = [],
-        ["Results"] = ["Checker", "Judging"],
-        ["Reports"] = ["Results", "Faults", "Checker", "Judging"],
+        ["Results"] = ["Checker", "Judging", "Workloads"],
+        ["Reports"] = ["Results", "Faults", "Checker", "Judging", "Workloads"],
         ["Reports.Png"] = ["Reports"],
         ["Engine"] =
         [

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Testbed.Reports;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
@@ -74,7 +75,8 @@ internal sealed record CpuUsage(double All, double? Nodes, double Generator)
     /// </summary>
     internal string? Warning(RunOptions options, long? lagNanos)
     {
-        var (isClosed, isLate) = (options.RatePerSecond is null, lagNanos > Math.Min(options.MaxLagNanos, LateNanos));
+        var isClosed = options.Shape is LoadShape.Closed;
+        var isLate = lagNanos > Math.Min(options.MaxLagNanos, LateNanos);
         var isSaturated = Generator >= Saturated * Math.Max(1, options.Generators);
 
         // In a closed loop, each client is either using the generator's CPU or waiting for the store.

@@ -3,6 +3,7 @@ using Testbed.Faults;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs.DataSets;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
@@ -27,7 +28,7 @@ internal sealed class RunRecording : IDisposable
         Recorder = new RunRecorder(directory, clock.StartedUtc, () => clock.NowNanos)
         {
             KeepsOperations = plan.Faults.Count > 0 || options.UpgradeTo is not null,
-            IsClosedLoop = options.RatePerSecond is null,
+            IsClosedLoop = options.Shape is LoadShape.Closed,
         };
         var spec = workload.Spec;
         var scans = spec.ScanProportion > 0

@@ -9,10 +9,14 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Runs.Planning;
 
 /// <summary>The inputs of a <see cref="ConnectionPlan"/>.</summary>
-/// <param name="Rate">The rate of an open loop, or null for a closed loop.</param>
 /// <param name="Clients">The clients of a closed loop.</param>
-internal sealed record ConnectionNeeds(double? Rate, int Clients)
+internal sealed record ConnectionNeeds(LoadShape Shape, int Clients)
 {
+    public bool IsClosed => Shape is LoadShape.Closed;
+
+    /// <summary>The highest offered rate, or null if the store determines the rate.</summary>
+    public double? Peak => (Shape as LoadShape.Open)?.Peak;
+
     /// <summary>True if the user typed the number of clients, and so asked for a connection for each.</summary>
     public bool AreClientsChosen { get; init; }
 
@@ -73,22 +77,22 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
         var rate = RateOf(inFlight, SecondsOf(needs));
         return new ConnectionPlan(PoolSize.DefaultTotal, 1, 1, rate)
         {
-            Shortage = needs.Rate > rate ? "a generator has a limit of operations in flight; add --generators" : null,
+            Shortage = needs.Peak > rate ? "a generator has a limit of operations in flight; add --generators" : null,
         };
     }
 
     public static ConnectionPlan Of(ConnectionNeeds needs)
     {
         var seconds = SecondsOf(needs);
-        var mean = needs.Rate * seconds / needs.Pools;
+        var mean = needs.Peak * seconds / needs.Pools;
         var wanted = (int)Math.Ceiling(mean is { } inUse
             ? Math.Min((Headroom * inUse) + Math.Sqrt(inUse), LargestLimit) : (double)needs.Clients / needs.Pools);
         if (needs.PoolSize is { } each)
         {
             var busierKind = Math.Max(needs.ReadShare, 1 - needs.ReadShare);
             var rate = needs.Pools * RateOf(each, seconds * busierKind);
-            var isShort = needs.Rate is null ? wanted * busierKind > each : needs.Rate > rate;
-            return new ConnectionPlan(each, needs.Rate is null ? wanted : wanted + 1, 1, rate)
+            var isShort = needs.IsClosed ? wanted * busierKind > each : needs.Peak > rate;
+            return new ConnectionPlan(each, needs.IsClosed ? wanted : wanted + 1, 1, rate)
             {
                 MaxAtOnce = each,
                 Shortage = isShort ? $"pool_size is {each}; {Advice(needs, wanted)}" : null,
@@ -107,7 +111,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
         return new ConnectionPlan(limit, open, forReads, maxRate)
         {
             MaxAtOnce = limit - 1,
-            Shortage = wanted > limit || needs.Rate > maxRate ? ShortageOf(needs, limit, wanted) : null,
+            Shortage = wanted > limit || needs.Peak > maxRate ? ShortageOf(needs, limit, wanted) : null,
         };
     }
 
@@ -135,7 +139,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
         var twoTrips = Share(OperationType.ReadModifyWrite) + Share(OperationType.CompareAndSet);
         var generators = Math.Max(1, options.Generators);
         var isPinned = options.PinsClients;
-        return new ConnectionNeeds(options.RatePerSecond, options.Clients)
+        return new ConnectionNeeds(options.Shape, options.Clients)
         {
             AreClientsChosen = options.Spec.IsExplicit(Flags.Clients),
             PoolSize = int.TryParse(poolSize, CultureInfo.InvariantCulture, out var size) && size > 0 ? size : null,
@@ -150,7 +154,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
     /// <summary>Returns the size of a pool if the server sets no limit.</summary>
     private static int Roomy(ConnectionNeeds needs, int wanted)
     {
-        if (needs.Rate is null)
+        if (needs.IsClosed)
         {
             // Clients take turns among the pools, so one pool may briefly have more than its share.
             var peak = Math.Min(needs.Clients, needs.Pools == 1 ? wanted : 2 * wanted);
@@ -172,7 +176,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
         int Share(long total) => (int)Math.Clamp(((total - 1) / (needs.Pools + needs.IdlePools)) - 1, 2, int.MaxValue);
 
         var half = Share(free / 2);
-        var isAsked = needs is { Rate: null, AreClientsChosen: true } && wanted < Share(free);
+        var isAsked = needs is { IsClosed: true, AreClientsChosen: true } && wanted < Share(free);
         return isAsked ? Math.Max(half, wanted + 1) : half;
     }
 

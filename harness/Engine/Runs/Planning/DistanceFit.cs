@@ -60,7 +60,7 @@ internal sealed record DistanceFit(RunOptions Options, IReadOnlyList<string> Not
     private DistanceFit WithLoad(WorkloadSpec workload, string roundTrip)
     {
         var plan = ConnectionPlan.Of(Options, workload);
-        if (Options.RatePerSecond is not { } rate)
+        if (Options.Shape is not LoadShape.Open { Peak: var rate })
         {
             return plan.Shortage is null ? this : Noting(
                 $"WARNING: {Units.Count(Options.Clients, "client")} must share connections, because {plan.Shortage}");

@@ -122,12 +122,12 @@ internal sealed record PreparedRun(
     /// </summary>
     private static RunOptions WithOperationCount(RunOptions options)
     {
-        if (options.RatePerSecond is not { } rate || options.OperationCount is not null)
+        if (options.Shape is not LoadShape.Open open || options.OperationCount is not null)
         {
             return options;
         }
 
-        var count = (long)Math.Ceiling(rate * ((options.WarmupNanos + options.ExpectedNanos) / 1e9));
+        var count = (long)Math.Ceiling(open.OperationsIn(options.WarmupNanos + options.ExpectedNanos));
         var properties = new Dictionary<string, string>(options.Properties)
         {
             ["operationcount"] = count.ToString(CultureInfo.InvariantCulture),

@@ -52,12 +52,12 @@ internal static class RunLength
         {
             var whole = operations.ToString("N0", CultureInfo.InvariantCulture);
             var end = DurationText.Format(nanos);
-            if (options.RatePerSecond is not { } rate)
+            if (options.Shape is not LoadShape.Open open)
             {
                 notes.Add($"the run ends after {whole} operations (operationcount) or {end}, "
                     + "whichever comes first");
             }
-            else if (operations / rate * 1e9 is var needed && needed > nanos)
+            else if (open.NanosFor(operations) is var needed && needed > nanos)
             {
                 notes.Add($"the run ends after {end}, before all {whole} operations (operationcount): "
                     + $"at this rate they take {Seconds(needed)}");

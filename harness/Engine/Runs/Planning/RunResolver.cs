@@ -127,7 +127,7 @@ internal static class RunResolver
     {
         var spec = run.Spec;
         var isOnKubernetes = run.Kind == ClusterKind.Kubernetes;
-        Default(Flags.Rate, LowRate, workload.ScanProportion > 0 || (run.RatePerSecond > LowRate
+        Default(Flags.Rate, LowRate, workload.ScanProportion > 0 || (run.Shape is LoadShape.Open { Peak: > LowRate }
             && isOnKubernetes && run.Generators == 0 && !run.Kube.IsDirect(run.NodeAccess)));
         Default(Flags.Rate, double.PositiveInfinity, workload.HasTransactions);
         Default(Flags.Clients, TransactionClients, workload.HasTransactions);

@@ -201,7 +201,7 @@ internal static class RunRules
             + "processes that a run starts", Flags.UntilInterrupted);
         ThrowIf(run.UntilInterrupted && !run.Spec.IsExplicit(Flags.Duration) && Flags.Schedule.Any(run.Spec.Has),
             "--until-interrupted with faults requires a --duration to schedule them in", Flags.UntilInterrupted);
-        ThrowIf(run.RatePerSecond is null && run.Spec.Has(Flags.Arrival),
+        ThrowIf(run.Shape is LoadShape.Closed && run.Spec.Has(Flags.Arrival),
             "--arrival requires a fixed rate and cannot be combined with --rate max", Flags.Arrival, Flags.Rate);
         ThrowIf(run.Generators > 0 && run.FailFast,
             "--fail-fast cannot be combined with --generators, because separate generators "
@@ -212,7 +212,7 @@ internal static class RunRules
         ThrowIf(run.Generators > workload.RecordCount,
             $"--generators {run.Generators}: must not exceed the number of records ({workload.RecordCount})",
             Flags.Generators);
-        ThrowIf(run.RatePerSecond is null && run.Generators > run.Clients,
+        ThrowIf(run.Shape is LoadShape.Closed && run.Generators > run.Clients,
             $"--generators {run.Generators}: must not exceed the number of clients ({run.Clients})", Flags.Generators);
         ThrowIf(workload.ScanProportion > 0 && !run.System.Client.CanScan,
             $"{workload.Name} has scans, which the client of {run.Strategy} does not support; use another --workload",

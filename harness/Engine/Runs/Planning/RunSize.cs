@@ -27,7 +27,7 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
 
     /// <summary>The records that the run adds to the store.</summary>
     public WritePlan Writes => new(
-        Workload, (long)Records, Options.RatePerSecond is null && Workload.Weights[(int)OperationType.Insert] > 0);
+        Workload, (long)Records, Options.Shape is LoadShape.Closed && Workload.Weights[(int)OperationType.Insert] > 0);
 
     public double DiskBytes =>
         (Operations * HistoryBytesPerOperation) + (ScannedRecords * HistoryBytesPerScannedRecord) + ScratchBytes;
@@ -65,7 +65,7 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
     /// </summary>
     public static RunSize Planned(RunOptions options, WorkloadSpec workload)
     {
-        var offered = (options.RatePerSecond ?? 0) * (options.WarmupNanos + options.ExpectedNanos) / 1e9;
+        var offered = (options.Shape as LoadShape.Open)?.OperationsIn(options.WarmupNanos + options.ExpectedNanos) ?? 0;
         offered += options.Precondition;
         var insertShare = workload.Weights[(int)OperationType.Insert] / workload.Weights.Sum();
         var loadsNothing = workload.HasTransactions || DataSetRules.SharesRecords(options, workload);

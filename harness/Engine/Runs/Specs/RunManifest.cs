@@ -47,7 +47,7 @@ internal static class RunManifest
             WorkloadProperties = workload.Properties.ToDictionary(p => p.Key, p => p.Value),
             Seed = options.Seed,
             Round = options.Round,
-            OfferedRate = options.RatePerSecond,
+            OfferedRate = (options.Shape as LoadShape.Constant)?.Rate,
             StoreCommit = options.System.UsesBundledNode ? null
                 : SourceCommit.OfStore(
                     options.System.File?.Path, Environment.CurrentDirectory, options.Spec.Get(Flags.NodeProgram)),
@@ -87,7 +87,7 @@ internal static class RunManifest
         ["nodes"] = Text(o.Nodes),
         ["data_elements"] = Text(o.DataElements),
         ["durability"] = o.Level.Word(),
-        ["rate"] = o.RatePerSecond is { } rate ? rate.ToString(CultureInfo.InvariantCulture) : "max",
+        ["rate"] = o.Shape is LoadShape.Constant(var rate) ? rate.ToString(CultureInfo.InvariantCulture) : "max",
         ["arrival"] = o.Arrival,
         ["fail_fast"] = o.FailFast ? "true" : "false",
         ["clients"] = Text(o.Clients),

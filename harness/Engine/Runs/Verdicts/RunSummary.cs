@@ -7,6 +7,7 @@ using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
@@ -60,8 +61,8 @@ internal static class RunSummary
             OutsideOutages = outsideOutages,
             Phases = metrics.Phases,
             Operations = metrics.Operations,
-            ScheduleLagP99Ns = options.RatePerSecond is null ? null : metrics.ScheduleLagP99Ns,
-            AttemptedShare = options.RatePerSecond is null || metrics.Offered == 0
+            ScheduleLagP99Ns = options.Shape is LoadShape.Closed ? null : metrics.ScheduleLagP99Ns,
+            AttemptedShare = options.Shape is LoadShape.Closed || metrics.Offered == 0
                 ? null : (double)metrics.Attempted / metrics.Offered,
             Cache = found.FillsMisses || check.AllowsMisses ? Cache(directory, disk, found, metrics) : null,
             Check = check.ToMetrics() with { Counterexample = promises.Example },
@@ -302,7 +303,7 @@ internal static class RunSummary
                 $"{metrics.Clamped} timings were outside 1 ns .. 1 h and were clamped"));
         }
 
-        if (options.RatePerSecond is null)
+        if (options.Shape is LoadShape.Closed)
         {
             var kind = metrics.PoolWait is { ClientLimited: true }
                 ? "include the wait for a connection" : "are service times, without queueing";

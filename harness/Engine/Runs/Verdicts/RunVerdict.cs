@@ -4,6 +4,7 @@ using Testbed.Harness.Runs.Chaos;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
+using Testbed.Workloads;
 using static System.FormattableString;
 
 namespace Testbed.Harness.Runs;
@@ -146,7 +147,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     /// </summary>
     private static IEnumerable<Cause> OfLoad(RunOptions options, CpuUsage? cpus, RunMetrics metrics)
     {
-        if (options.RatePerSecond is null)
+        if (options.Shape is LoadShape.Closed)
         {
             yield break;
         }

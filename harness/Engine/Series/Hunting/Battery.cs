@@ -2,6 +2,7 @@ using Testbed.Faults;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Hunting;
 
@@ -67,7 +68,7 @@ internal sealed class Battery(HuntScope scope)
             DurationNanos = end / Milli * Milli,
             AllowsOutage = allowsOutage,
             FailoverWaitNanos = !test.Kind.EndsNode && AwaitsSuccessor(known) ? WaitNanos : null,
-            RatePerSecond = Math.Max(MinRate, Math.Round(rate / 10) * 10),
+            Shape = LoadShape.Of(Math.Max(MinRate, Math.Round(rate / 10) * 10)),
             Theme = test.Result.Name,
             BatteryFault = test.Kind,
         };

@@ -6,6 +6,7 @@ using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Workloads;
 using Testbed.Operations;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Hunting;
 
@@ -178,7 +179,7 @@ internal sealed class HuntOptions
             .With(Flags.AllowOutage, trial.AllowsOutage ? true : null);
 
         // Set the rate only as a default, so that a workload with scans or transactions can override it.
-        var rate = trial.RatePerSecond ?? (attempt == 0 ? double.PositiveInfinity : 2 * Rate);
+        var rate = (trial.Shape as LoadShape.Constant)?.Rate ?? (attempt == 0 ? double.PositiveInfinity : 2 * Rate);
         var defaults = Defaults.With(Flags.Rate, rate / (1 << attempt), null)
             .With(Flags.Warmup, attempt * WarmupNanos, null).AsDefaults();
         return RunResolver.Resolve(

@@ -1,4 +1,5 @@
 using Testbed.Faults;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Hunting;
 
@@ -169,7 +170,7 @@ internal sealed class HuntOrder
             Faults = schedule.Faults,
             DurationNanos = end,
             AllowsOutage = schedule.Limits.AllowOutage,
-            RatePerSecond = Math.Max(MinRate, Math.Round(rate / 10) * 10),
+            Shape = LoadShape.Of(Math.Max(MinRate, Math.Round(rate / 10) * 10)),
             Theme = $"{pair.First} then {pair.Second}",
             Pair = pair,
         };
@@ -207,7 +208,7 @@ internal sealed class HuntOrder
         schedule.Add(kind, "follower", Second, Second, kind == FaultKinds.Corrupt ? form : "");
 
         // Use a closed loop to measure throughput again, because the machine may have been busy during the first run.
-        return schedule.Faults.Count == 0 ? null : Loaded(cluster, known, schedule) with { RatePerSecond = null };
+        return schedule.Faults.Count == 0 ? null : Loaded(cluster, known, schedule) with { Shape = LoadShape.Max };
     }
 
     /// <summary>
@@ -284,7 +285,7 @@ internal sealed class HuntOrder
             Faults = schedule.Faults,
             DurationNanos = schedule.Limits.DurationNanos,
             AllowsOutage = schedule.Limits.AllowOutage && schedule.Faults.Count > 0,
-            RatePerSecond = Math.Max(MinRate, Math.Round(rate / _scope.Jobs / 10) * 10),
+            Shape = LoadShape.Of(Math.Max(MinRate, Math.Round(rate / _scope.Jobs / 10) * 10)),
             Settings = NextSettings(),
             Theme = theme,
         };

@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Operations;
 using Testbed.Reports;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Hunting;
 
@@ -145,8 +146,7 @@ internal sealed record Trial(HuntCluster Cluster, HuntLoad Load, ClientMode Mode
 
     public long DurationNanos { get; init; }
 
-    /// <summary>The offered rate, or null for a closed loop.</summary>
-    public double? RatePerSecond { get; init; }
+    public LoadShape Shape { get; init; } = LoadShape.Max;
 
     public bool AllowsOutage { get; init; }
 

@@ -2,6 +2,7 @@ using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Judging;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Rounds;
 
@@ -100,7 +101,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
                 yield return new RoundShare(RoundKind.LeaderKill, Weight: 2) { Required = 1 };
             }
 
-            if (IsGate && Sides[0] is { RatePerSecond: not null, OperationCount: null })
+            if (IsGate && Sides[0] is { Shape: LoadShape.Open, OperationCount: null })
             {
                 yield return new RoundShare(RoundKind.Saturation, Weight: 2);
             }
@@ -146,7 +147,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// </summary>
     public RoundPlan WithLowerRate()
     {
-        var rate = Sides[0].RatePerSecond!.Value / 4;
+        var rate = Sides[0].Spec.Get(Flags.Rate) / 4;
         return this with { LoweredRate = rate, Sides = [.. Sides.Select(side => AtRate(side, rate))] };
     }
 

@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
@@ -164,7 +165,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
             return;
         }
 
-        var usual = Units.Rate(_plan.Sides[0].RatePerSecond);
+        var usual = Units.Rate(_plan.Sides[0].Spec.Get(Flags.Rate));
         _plan = _plan.WithLowerRate();
         NoteChange($"rate: at {usual} the baseline and its client kept {NoiseText.Cpus(busy)} of {Units.Count(cpus, "CPU")} busy, which "
             + $"makes latencies noisy, so the rounds use {Units.Rate(_plan.LoweredRate)}; --rate overrides that.");

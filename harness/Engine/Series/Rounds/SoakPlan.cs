@@ -4,6 +4,7 @@ using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Rounds;
 
@@ -86,7 +87,7 @@ internal sealed record SoakPlan(long Nanos)
     {
         // Do not run clusters concurrently with fsync: they share the disk queue, so one stall would affect them all.
         var canShare = rounds[^1].All(run => run.Slices is not null)
-            && sides.All(side => side is { RatePerSecond: not null, Level: not Durability.Fsync });
+            && sides.All(side => side is { Shape: LoadShape.Open, Level: not Durability.Fsync });
         var operations = (long)(rounds.Max(round => round.Min(MachineLoad.Goodput)) * Nanos / 1e10);
         return this with
         {
@@ -116,7 +117,7 @@ internal sealed record SoakPlan(long Nanos)
         }
 
         var keepsData = run.Tolerance > 0 || run.Level != Durability.Memory;
-        return Recovers && keepsData && run is { Nodes: > 0, RatePerSecond: not null } ? WithKill(spec, run) : spec;
+        return Recovers && keepsData && run is { Nodes: > 0, Shape: LoadShape.Open } ? WithKill(spec, run) : spec;
     }
 
     /// <summary>
@@ -126,7 +127,8 @@ internal sealed record SoakPlan(long Nanos)
     /// </summary>
     private static bool ShowsRoomForAll(IReadOnlyList<Summary> round, IReadOnlyList<RunOptions> sides, int cpus)
     {
-        var shareOfCapacity = sides.Zip(round, (side, run) => side.RatePerSecond / MachineLoad.Goodput(run)).Sum();
+        var shareOfCapacity = sides
+            .Zip(round, (side, run) => (side.Shape as LoadShape.Open)?.Peak / MachineLoad.Goodput(run)).Sum();
         var busyCpus = round.Sum(run => MachineLoad.BusyCpus(run) ?? double.PositiveInfinity);
         return shareOfCapacity <= 0.5 || busyCpus <= MachineLoad.MaxBusyCpus(cpus);
     }

@@ -23,8 +23,7 @@ internal static class FindRateExecutor
     internal static async Task<int> ExecuteAsync(RunOptions options, SeriesHost host)
     {
         using var series = new RunSeries("find-rate", options.ResultsRoot, SeriesPurpose.Measuring, host);
-        var search = new RateSearch(options.RatePerSecond
-            ?? throw new ArgumentException("a starting rate is required", nameof(options)));
+        var search = new RateSearch(SearchedRun.FirstRate(options));
         await using var records = new SeriesRecords([options], series);
         await records.LoadAsync();
         var runs = new List<RateRun>();

@@ -3,6 +3,7 @@ using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Searching;
 
@@ -25,8 +26,7 @@ internal static class SearchedRun
         }
 
         var options = RunResolver.Resolve(spec.Over(defaults.AsDefaults()), context);
-        UsageException.ThrowIf(options.RatePerSecond is null,
-            "find-rate needs a starting rate; set --rate to a number", Flags.Rate);
+        _ = FirstRate(options);
         UsageException.ThrowIf(options.OperationCount is not null,
             "find-rate runs for a fixed time; remove the operation count with -p operationcount=0");
         UsageException.ThrowIf(
@@ -35,6 +35,10 @@ internal static class SearchedRun
         return goodput is null ? options
             : throw new UsageException($"find-rate does not accept a goodput threshold; remove '{goodput.Text}'");
     }
+
+    /// <summary>Returns the rate of the first run. Throws <see cref="UsageException"/> if there is none.</summary>
+    public static double FirstRate(RunOptions options) => options.Shape is LoadShape.Constant(var rate)
+        ? rate : throw new UsageException("find-rate needs a starting rate; set --rate to a number", Flags.Rate);
 
     /// <summary>
     /// Returns the thresholds applied to each run. A threshold without a phase must hold in both the steady and the

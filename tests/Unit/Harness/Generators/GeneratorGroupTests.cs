@@ -35,7 +35,7 @@ public sealed class GeneratorGroupTests
         var clock = new RunClock();
         var load = new LoadOptions
         {
-            RatePerSecond = 2_000, Seed = 7, LoadConcurrency = 8,
+            Shape = LoadShape.Of(2_000), Seed = 7, LoadConcurrency = 8,
         };
         using var root = new Unit.Results.ScratchDirectory();
         var directory = RunDirectory.Create(root.FullPath, DateTimeOffset.UtcNow, "raft", spec.Name, "healthy");

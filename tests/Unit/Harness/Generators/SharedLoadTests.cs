@@ -1,6 +1,7 @@
 using CsCheck;
 using Testbed.Harness.Load;
 using Testbed.Tests.Unit.Load;
+using Testbed.Workloads;
 
 namespace Testbed.Tests.Unit.Generators;
 
@@ -12,10 +13,10 @@ public sealed class SharedLoadTests
     public void Generators_together_offer_what_one_would_at_the_same_times() =>
         Gen.Select(Gen.ULong, Gen.Int[2, 6], Gen.OneOf<long?>(null, 137)).Sample((seed, parts, count) =>
         {
-            var whole = Begun(new LoadOptions { RatePerSecond = 500, Seed = seed, OperationCount = count });
+            var whole = Begun(new LoadOptions { Shape = LoadShape.Of(500), Seed = seed, OperationCount = count });
             var shares = Enumerable.Range(0, parts).SelectMany(part => Begun(new LoadOptions
             {
-                RatePerSecond = 500, Seed = seed, OperationCount = count, Part = part, Parts = parts,
+                Shape = LoadShape.Of(500), Seed = seed, OperationCount = count, Part = part, Parts = parts,
             }));
 
             Assert.NotEmpty(whole);

@@ -58,7 +58,7 @@ public sealed class ConnectionsTests
             },
         });
         var spec = WorkloadSpec.Parse(WorkloadFile.Shipped(workload)!, ["recordcount=10"]).Spec!;
-        var options = new LoadOptions { Connections = 3, RatePerSecond = 1000, Seed = 7 };
+        var options = new LoadOptions { Connections = 3, Shape = LoadShape.Of(1000), Seed = 7 };
         var clock = new ManualClock();
         var generator = new LoadGenerator(connections, KnownWorkloads.Of(spec), options, new CountingSink(), clock);
 

@@ -19,7 +19,7 @@ public sealed class LoadGeneratorTests
     {
         var sink = new RecordingSink();
         var generator = Generator(
-            "b", new LoadOptions { RatePerSecond = 5000, Seed = 1 }, sink, new MemoryClient());
+            "b", new LoadOptions { Shape = LoadShape.Of(5000), Seed = 1 }, sink, new MemoryClient());
         var loaded = await generator.LoadRecordsAsync(TestContext.Current.CancellationToken);
         var run = await generator.RunAsync(300_000_000, 0, null, TestContext.Current.CancellationToken);
         var read = await generator.ReadAllAsync(null, TestContext.Current.CancellationToken);
@@ -39,7 +39,7 @@ public sealed class LoadGeneratorTests
             ["recordcount=500", "fieldcount=1", "fieldlengthdistribution=uniform", "minfieldlength=1",
                 "fieldlength=200"]).Spec!;
         var generator = new LoadGenerator(
-            client, new YcsbWorkload(spec), new LoadOptions { RatePerSecond = 100, Seed = 1 },
+            client, new YcsbWorkload(spec), new LoadOptions { Shape = LoadShape.Of(100), Seed = 1 },
             new CountingSink(), new RunClock());
         await generator.LoadRecordsAsync(TestContext.Current.CancellationToken);
         var read = await generator.ReadAllAsync(null, TestContext.Current.CancellationToken);
@@ -84,7 +84,7 @@ public sealed class LoadGeneratorTests
             TestContext.Current.CancellationToken);
         var sink = new CancellingSink(cancel);
         var generator = Generator(
-            "c", new LoadOptions { RatePerSecond = 2000, Seed = 1 }, sink, new NoOpClient());
+            "c", new LoadOptions { Shape = LoadShape.Of(2000), Seed = 1 }, sink, new NoOpClient());
         var run = await generator.RunAsync(HourNanos, 0, null, cancel.Token);
         Assert.True(run.Interrupted);
         Assert.Equal(run.Attempted, run.NotFound);
@@ -135,7 +135,7 @@ public sealed class LoadGeneratorTests
     [Fact]
     public void Large_values_bound_the_operations_in_flight()
     {
-        var options = new LoadOptions { RatePerSecond = 10, MaxInFlight = 1000, MaxBufferBytes = 10
+        var options = new LoadOptions { Shape = LoadShape.Of(10), MaxInFlight = 1000, MaxBufferBytes = 10
             << 20, Seed = 1 };
         var generator = new LoadGenerator(
             new NoOpClient(), Ycsb("a", "valuesize=1048576"), options, new CountingSink(), new RunClock());

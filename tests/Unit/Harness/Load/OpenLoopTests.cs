@@ -12,7 +12,7 @@ public sealed class OpenLoopTests
 
     private static readonly LoadOptions Options = new()
     {
-        RatePerSecond = 1000,
+        Shape = LoadShape.Of(1000),
         Arrival = ArrivalKind.Constant,
         MaxInFlight = 8,
         Seed = 1,
@@ -96,7 +96,7 @@ public sealed class OpenLoopTests
     [Fact]
     public void Every_operation_that_was_due_before_the_end_is_offered_however_late()
     {
-        var bench = new Bench("c", Options with { RatePerSecond = 100_000, MaxInFlight = 4 });
+        var bench = new Bench("c", Options with { Shape = LoadShape.Of(100_000), MaxInFlight = 4 });
         bench.LoadAll();
         bench.Begin(bench.Generator.CreateOpenPhase(10 * Milli));
         bench.Pass(Second);

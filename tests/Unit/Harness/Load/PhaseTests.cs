@@ -116,7 +116,7 @@ public sealed class PhaseTests
     [Fact]
     public void An_open_loop_ends_after_so_many_operations()
     {
-        var bench = new Bench("a", Options with { RatePerSecond = 1000, Arrival = ArrivalKind.Constant });
+        var bench = new Bench("a", Options with { Shape = LoadShape.Of(1000), Arrival = ArrivalKind.Constant });
         bench.LoadAll();
         var budget = new OperationBudget(10, bench.Clock.Nanos + 5_000_000);
         bench.Begin(bench.Generator.CreateOpenPhase(1_000_000_000, budget));

@@ -14,7 +14,7 @@ public sealed class WorkloadTests
     private const long Milli = 1_000_000;
 
     private static readonly LoadOptions Options =
-        new() { RatePerSecond = 1000, Arrival = ArrivalKind.Constant, MaxInFlight = 64, Seed = 5 };
+        new() { Shape = LoadShape.Of(1000), Arrival = ArrivalKind.Constant, MaxInFlight = 64, Seed = 5 };
 
     [Theory]
     [InlineData("valuesizedistribution=constant")]
@@ -34,7 +34,7 @@ public sealed class WorkloadTests
     [Fact]
     public void Most_compare_and_sets_succeed_with_many_in_flight_on_each_key()
     {
-        var bench = new Bench("cas", Options with { RatePerSecond = null }, "recordcount=10");
+        var bench = new Bench("cas", Options with { Shape = LoadShape.Max }, "recordcount=10");
         bench.LoadAll();
         bench.Client.Manual = true;
         bench.Begin(bench.Generator.CreateClosedPhase(Milli, new OperationBudget(5000)));

@@ -1,6 +1,7 @@
 using CsCheck;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
+using Testbed.Workloads;
 
 namespace Testbed.Tests.Unit.Runs;
 
@@ -9,7 +10,8 @@ public sealed class ConnectionPlanTests
     private static readonly Gen<ConnectionNeeds> Loads = Gen.Select(
         Gen.Double[1, 20_000].Nullable(), Gen.Int[1, 500], Gen.Int[0, 400], Gen.Int[40, 2000], Gen.Int[1, 4],
         Gen.Int[0, 100],
-        (rate, clients, millis, free, pools, reads) => new ConnectionNeeds(rate, clients)
+        (rate, clients, millis, free, pools, reads) => new ConnectionNeeds(
+            LoadShape.Of(rate ?? double.PositiveInfinity), clients)
         {
             Distance = At(millis, free), Pools = pools, ReadShare = reads / 100.0,
         });
@@ -28,8 +30,9 @@ public sealed class ConnectionPlanTests
     [Fact]
     public void A_rate_that_fits_has_enough_connections_for_its_reads_and_for_its_writes() => Loads.Sample(needs =>
     {
-        var rate = 0.999 * Math.Min(needs.Rate ?? 2000, ConnectionPlan.Of(needs with { Rate = 20_000 }).MaxRate);
-        var plan = ConnectionPlan.Of(needs with { Rate = rate });
+        var highest = ConnectionPlan.Of(needs with { Shape = LoadShape.Of(20_000) }).MaxRate;
+        var rate = 0.999 * Math.Min(needs.Peak ?? 2000, highest);
+        var plan = ConnectionPlan.Of(needs with { Shape = LoadShape.Of(rate) });
         var busy = rate * needs.Distance!.RoundTrip.TotalSeconds / needs.Pools;
 
         Assert.Null(plan.Shortage);
@@ -46,7 +49,7 @@ public sealed class ConnectionPlanTests
     public void A_closed_loop_gets_a_connection_for_each_client_if_the_server_can_spare_them(
         int clients, bool isTyped, int free, int open)
     {
-        var needs = new ConnectionNeeds(Rate: null, clients) { AreClientsChosen = isTyped, Distance = At(30, free) };
+        var needs = new ConnectionNeeds(LoadShape.Max, clients) { AreClientsChosen = isTyped, Distance = At(30, free) };
 
         var plan = ConnectionPlan.Of(needs);
 
@@ -57,7 +60,7 @@ public sealed class ConnectionPlanTests
     [Fact]
     public void The_pool_size_that_a_warning_advises_is_enough()
     {
-        var needs = new ConnectionNeeds(2000, 64) { Distance = At(30, 96), ReadShare = 0.95 };
+        var needs = new ConnectionNeeds(LoadShape.Of(2000), 64) { Distance = At(30, 96), ReadShare = 0.95 };
         Assert.Contains("pool_size=86", ConnectionPlan.Of(needs).Shortage, StringComparison.Ordinal);
 
         Assert.Null(ConnectionPlan.Of(needs with { PoolSize = 86 }).Shortage);
