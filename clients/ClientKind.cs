@@ -26,7 +26,8 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
         OpenQueries = options => new EtcdQueries(options),
         Server = new()
         {
-            Scheme = UrlScheme.Etcd, YcsbBindings = [], Programs = ["etcd"], Primary = null, MayEvict = false,
+            Scheme = UrlScheme.Etcd, YcsbBindings = [], Programs = ["etcd"], Primary = null,
+            PlaceOf = _ => "the key space",
             Self = EtcdStatus("member_id"), Groups = [EtcdStatus("cluster_id")],
         },
     };
@@ -38,7 +39,8 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
         OpenQueries = options => new RespQueries(options), LoginText = RespLogin.TextOf,
         Server = new()
         {
-            Scheme = UrlScheme.Redis, YcsbBindings = ["redis"], Primary = null, MayEvict = true,
+            Scheme = UrlScheme.Redis, YcsbBindings = ["redis"], Primary = null,
+            PlaceOf = setting => $"database {setting(RoutingClient.DatabaseSetting) ?? "0"}",
             Programs = ["redis-server", "valkey-server", "keydb-server"], Self = new("INFO server", @"run_id:(\w+)"),
 
             // Each shard of a Redis Cluster has its own replication id, so the owner of slot 0 stands for the cluster.
@@ -57,14 +59,16 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
         ReadyQuery = NatsQueries.Info,
         Server = new()
         {
-            Scheme = UrlScheme.Nats, YcsbBindings = [], Programs = ["nats-server"], Primary = null, MayEvict = false,
+            Scheme = UrlScheme.Nats, YcsbBindings = [], Programs = ["nats-server"], Primary = null,
+            PlaceOf = _ => "the bucket 'testbed'",
             Self = NatsGreeting("server_id"), Groups = [NatsGreeting("cluster")],
         },
     };
 
     public static ClientKind Postgres { get; } = OfSql("postgres", new PostgresDialect(), new()
     {
-        Scheme = UrlScheme.Postgres, YcsbBindings = ["db", "postgrenosql", "pg"], Primary = null, MayEvict = false,
+        Scheme = UrlScheme.Postgres, YcsbBindings = ["db", "postgrenosql", "pg"], Primary = null,
+        PlaceOf = setting => PlaceIn("table", setting, setting("user") ?? "postgres"),
         Programs = ["postgres", "postmaster"],
         Self = new("SELECT extract(epoch FROM pg_postmaster_start_time())::text", "(.+)"),
         Groups = [new("SELECT system_identifier FROM pg_control_system()", "(.+)")],
@@ -72,7 +76,8 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
 
     public static ClientKind MySql { get; } = OfSql("mysql", new MySqlDialect(), new()
     {
-        Scheme = UrlScheme.MySql, YcsbBindings = ["db", "mysql"], Programs = ["mysqld", "mariadbd"], MayEvict = false,
+        Scheme = UrlScheme.MySql, YcsbBindings = ["db", "mysql"], Programs = ["mysqld", "mariadbd"],
+        PlaceOf = setting => PlaceIn("table", setting, "test"),
         Primary = new("SHOW VARIABLES LIKE 'read_only'", "OFF"),
         Self = new("SELECT @@hostname, @@port, @@server_id", "(.+)"),
 
@@ -88,7 +93,8 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
         Server = new()
         {
             Scheme = UrlScheme.MongoDb, YcsbBindings = ["mongodb"], Programs = ["mongod"], Primary = null,
-            MayEvict = false, Self = new("{ hello: 1 }", "\"processId\" : ([^,]+)"),
+            PlaceOf = setting => PlaceIn("collection", setting, MongoStoreClient.DefaultDatabase),
+            Self = new("{ hello: 1 }", "\"processId\" : ([^,]+)"),
             Groups = [new("{ hello: 1 }", @"""hosts"" : \[([^\]]+)")],
         },
     };
@@ -176,6 +182,9 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
             Settings = [.. SqlClient.Settings, .. dialect.Settings],
             OpenQueries = options => new SqlQueries(dialect, options), Server = server,
         };
+
+    private static string PlaceIn(string container, Func<string, string?> setting, string defaultDatabase) =>
+        $"the {container} testbed_kv of database '{setting(RoutingClient.DatabaseSetting) ?? defaultDatabase}'";
 
     private static ServerRequest EtcdStatus(string name) =>
         new(null, JsonField(name), Http: "/v3/maintenance/status", Post: "{}");

@@ -18,6 +18,15 @@ internal interface INodeQueries : IDisposable
     /// <summary>Returns the number of further connections that the server would grant, or null if unknown.</summary>
     Task<long?> FreeConnectionsAsync(CancellationToken cancel) => Task.FromResult<long?>(null);
 
+    /// <summary>
+    /// Reads how much more the server can store, and what operations use up. Calls must not overlap with each other or
+    /// with polls.
+    /// </summary>
+    Task<StoreSpace> SpaceAsync(CancellationToken cancel);
+
+    /// <summary>Returns the servers that divide the records among them. Empty if this server holds all.</summary>
+    Task<IReadOnlyList<string>> ShardsAsync(CancellationToken cancel) => Task.FromResult<IReadOnlyList<string>>([]);
+
     /// <summary>Asks the server for the store's nodes, as its own drivers do. Returns null if it names none.</summary>
     Task<Discovery?> DiscoverAsync(CancellationToken cancel) => Task.FromResult<Discovery?>(null);
 

@@ -22,8 +22,10 @@ internal sealed record KnownServer
     /// <summary>Matches only on the primary. Null if the bundled description has its own leader probe.</summary>
     public required ServerRequest? Primary { get; init; }
 
-    /// <summary>True if a full server may evict other keys, and reports its memory in Redis's <c>INFO</c>.</summary>
-    public required bool MayEvict { get; init; }
+    /// <summary>
+    /// Names the part of the server that the client writes to, given a function that looks up a client setting.
+    /// </summary>
+    public required Func<Func<string, string?>, string> PlaceOf { get; init; }
 }
 
 /// <summary>A request to a server and a pattern for its response. The members are those of a probe.</summary>

@@ -42,6 +42,9 @@ internal sealed record NodeSurvey(string? WriteGroup, IReadOnlyList<Caveat> Cave
     /// <summary>True if the server offered TLS to a client that only prefers it.</summary>
     public bool IsEncrypted { get; init; }
 
+    /// <summary>True if the address belongs to a connection pooler, whose own limits are unknown.</summary>
+    public bool IsPooler { get; init; }
+
     /// <summary>A note about a part of the configuration that the user may not read, or null.</summary>
     public string? Doubt { get; init; }
 }

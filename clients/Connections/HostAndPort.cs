@@ -9,4 +9,7 @@ internal static class HostAndPort
         Uri.TryCreate("tcp://" + address, UriKind.Absolute, out var uri) && uri.IdnHost.Length > 0
             ? new DnsEndPoint(uri.IdnHost, uri.Port < 0 ? defaultPort : uri.Port)
             : throw new ExternalClientException($"'{address}' is not a valid address; use host:port");
+
+    public static string Format(DnsEndPoint node) => FormattableString.Invariant(
+        $"{(node.Host.Contains(':', StringComparison.Ordinal) ? $"[{node.Host}]" : node.Host)}:{node.Port}");
 }

@@ -86,6 +86,7 @@ internal sealed class EtcdMember : IAsyncDisposable
             DeleteRangeRequest => ("/etcdserverpb.KV/DeleteRange", DeleteRangeResponse.Parser),
             TxnRequest => ("/etcdserverpb.KV/Txn", TxnResponse.Parser),
             MemberListRequest => ("/etcdserverpb.Cluster/MemberList", MemberListResponse.Parser),
+            StatusRequest => ("/etcdserverpb.Maintenance/Status", StatusResponse.Parser),
             _ => ("/etcdserverpb.Auth/Authenticate", AuthenticateResponse.Parser),
         };
         var connection = _line.Current is { TakesCalls: true } open ? open : await ReconnectAsync(deadline);

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Testbed.Clients.Connections;
 using Testbed.Transport;
 
@@ -9,6 +10,8 @@ internal sealed class EtcdQueries(ExternalClientOptions options) : INodeQueries
     private readonly EtcdMember _member = new(
         options.Nodes[0], new ClientSecurity(options), options.RoundTrip, new ByteCounters(), () => { },
         CancellationToken.None);
+
+    private readonly EtcdSpace _space = new(options.Nodes[0], new ClientSecurity(options));
 
     public Task<string> QueryAsync(string query, CancellationToken cancel) =>
         throw new ExternalClientException("etcd has no query language; use 'http' or 'command' instead of 'query'");
@@ -27,17 +30,28 @@ internal sealed class EtcdQueries(ExternalClientOptions options) : INodeQueries
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) => RoundTrips.MeasureAsync(async () =>
         _ = await ListMembersAsync() ?? throw new IOException("the member does not respond"));
 
+    public async Task<StoreSpace> SpaceAsync(CancellationToken cancel) =>
+        await _space.ReadAsync(await CallAsync(new StatusRequest()).WaitAsync(cancel) as StatusResponse, cancel);
+
     public StoreFault FaultOf(Exception exception) => StoreFault.OfConnection(exception);
 
     public void Dispose() => _ = _member.DisposeAsync().AsTask();
 
+    private async Task<MemberListResponse?> ListMembersAsync() =>
+        await CallAsync(new MemberListRequest()) as MemberListResponse;
+
     /// <summary>Returns null if the call fails. A member responds from its own state, without a quorum.</summary>
-    private async Task<MemberListResponse?> ListMembersAsync()
+    private async Task<IMessage?> CallAsync(IMessage request)
     {
         await _member.OpenAsync();
-        var login = await _member.LoginAsync();
+        var login = _member.LoginAsync();
         var deadline = PendingCall.After((long)ConnectionPolicy.FirstLoginPatience.TotalMilliseconds);
-        var (answer, _) = await _member.CallAsync(new MemberListRequest(), login.Token, deadline);
-        return answer as MemberListResponse;
+        var (answer, fault) = await _member.CallAsync(request, (await login).Token, deadline);
+        if (answer is null)
+        {
+            _member.Expire(login, fault);
+        }
+
+        return answer;
     }
 }

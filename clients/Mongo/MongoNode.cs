@@ -58,6 +58,28 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
         return status["connections"]["available"].ToInt64() / 2;
     }
 
+    public async Task<StoreSpace> SpaceAsync(CancellationToken cancel)
+    {
+        // The client's database exists only after its first write.
+        var own = options.Settings.GetValueOrDefault(RoutingClient.DatabaseSetting, MongoStoreClient.DefaultDatabase);
+        foreach (var database in (string[])[own, MongoConnection.Admin])
+        {
+            try
+            {
+                if (MongoSpace.Of(await RunAsync(database, new("dbStats", 1), cancel)) is { } space)
+                {
+                    return space;
+                }
+            }
+            catch (MongoCommandException)
+            {
+                // The user may not read this database.
+            }
+        }
+
+        return MongoSpace.Unknown;
+    }
+
     public async Task<Discovery?> DiscoverAsync(CancellationToken cancel)
     {
         var isDirect = bool.TryParse(options.Settings.GetValueOrDefault(DirectSetting), out var isOn) && isOn;
@@ -72,5 +94,8 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
         _pool.UseAsync(connection => connection.HelloAsync().WaitAsync(cancel), cancel);
 
     private Task<BsonDocument> RunAsync(BsonDocument command, CancellationToken cancel) =>
-        _pool.UseAsync(connection => connection.RunAsync(MongoConnection.Admin, command).WaitAsync(cancel), cancel);
+        RunAsync(MongoConnection.Admin, command, cancel);
+
+    private Task<BsonDocument> RunAsync(string database, BsonDocument command, CancellationToken cancel) =>
+        _pool.UseAsync(connection => connection.RunAsync(database, command).WaitAsync(cancel), cancel);
 }

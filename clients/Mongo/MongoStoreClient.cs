@@ -8,6 +8,8 @@ namespace Testbed.Clients.Mongo;
 /// <summary>A MongoDB client that stores each key as a document. Only replica reads go to secondaries.</summary>
 internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchClient
 {
+    public const string DefaultDatabase = "test";
+
     private const string Collection = "testbed_kv";
 
     private static readonly StoreFault Raced = new("the key was modified concurrently", NothingDone: true) { DoubtsNode = false };
@@ -19,7 +21,7 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
     public MongoStoreClient(ExternalClientOptions options)
         : base(options)
     {
-        _database = options.Settings.GetValueOrDefault(DatabaseSetting, "test");
+        _database = options.Settings.GetValueOrDefault(DatabaseSetting, DefaultDatabase);
         if (_database.Length == 0 || _database.AsSpan().ContainsAny("/\\. \"$\0"))
         {
             throw new ExternalClientException($"'{_database}' is not a valid name for a MongoDB database; "

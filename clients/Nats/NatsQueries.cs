@@ -14,6 +14,7 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
         + "the cluster is; --client-setting replicas=N changes that";
 
     private readonly NodeLine<NatsLink> _line = NatsLink.LineTo(options.Nodes[0], options);
+    private int? _replicas;
 
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
     {
@@ -40,19 +41,31 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) =>
         RoundTrips.MeasureAsync(() => QueryAsync(Info, cancel));
 
+    public Task<StoreSpace> SpaceAsync(CancellationToken cancel) => _line.UseAsync(async (link, token) =>
+    {
+        // A bucket that does not exist yet most likely gets three replicas in a cluster.
+        _replicas ??= await ReplicasAsync(link.Connection, token);
+        var replicas = _replicas ?? (link.Connection.ServerInfo?.Cluster is null ? 1 : 3);
+        return NatsSpace.Of(await AskAsync(link.Connection, NatsSpace.AccountInfo, token), replicas);
+    }, cancel);
+
     public StoreFault FaultOf(Exception exception) => NatsFaults.Of(exception);
 
     public void Dispose() => _line.Dispose();
 
     /// <summary>Returns the bucket's number of replicas, or null if it does not exist or has no leader.</summary>
-    private static async Task<int?> ReplicasAsync(NatsConnection connection, CancellationToken cancel)
+    private static async Task<int?> ReplicasAsync(NatsConnection connection, CancellationToken cancel) =>
+        (int?)(await AskAsync(connection, NatsClient.BucketInfo, cancel))?["config"]?["num_replicas"];
+
+    /// <summary>Sends a request to JetStream's API. Returns null if there is no response.</summary>
+    private static async Task<JsonNode?> AskAsync(NatsConnection connection, string subject, CancellationToken cancel)
     {
         var patience = new NatsSubOpts { Timeout = TimeSpan.FromSeconds(3), ThrowIfNoResponders = false };
         try
         {
             var info = await connection.RequestAsync<byte[], byte[]>(
-                NatsClient.BucketInfo, [], replyOpts: patience, cancellationToken: cancel);
-            return info.Data is null ? null : (int?)JsonNode.Parse(info.Data)?["config"]?["num_replicas"];
+                subject, [], replyOpts: patience, cancellationToken: cancel);
+            return info.Data is null ? null : JsonNode.Parse(info.Data);
         }
         catch (NatsException)
         {

@@ -10,18 +10,6 @@ internal sealed class RespInfo(string text)
         .Select(line => line.Split(':', 2)).Where(pair => pair.Length == 2)
         .DistinctBy(pair => pair[0]).ToDictionary(pair => pair[0], pair => pair[1]);
 
-    public long UsedBytes => Number("used_memory") ?? 0;
-
-    /// <summary>The memory limit. Zero means none, and null that the server does not report it.</summary>
-    public long? MaxBytes => Number("maxmemory");
-
-    public string? Policy => _fields.GetValueOrDefault("maxmemory_policy");
-
-    /// <summary>True if the server deletes keys when it is full.</summary>
-    public bool Evicts => Policy is not (null or "noeviction") && MaxBytes != 0;
-
-    public long EvictedKeys => Number("evicted_keys") ?? 0;
-
     public bool IsCluster => Number("cluster_enabled") == 1;
 
     /// <summary>Reads the durability and the members of a primary. Hosted services often deny these commands.</summary>
@@ -60,6 +48,8 @@ internal sealed class RespInfo(string text)
         }
     }
 
-    private long? Number(string name) =>
-        long.TryParse(_fields.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var number) ? number : null;
+    public string? Text(string name) => _fields.GetValueOrDefault(name);
+
+    public long? Number(string name) =>
+        long.TryParse(Text(name), CultureInfo.InvariantCulture, out var number) ? number : null;
 }

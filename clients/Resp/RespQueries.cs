@@ -105,6 +105,30 @@ internal sealed class RespQueries : INodeQueries
         return null;
     }
 
+    public async Task<StoreSpace> SpaceAsync(CancellationToken cancel)
+    {
+        try
+        {
+            var database = _settings.GetValueOrDefault(RoutingClient.DatabaseSetting, "0");
+            return RespSpace.Of(await PollAsync("INFO", cancel), database);
+        }
+        catch (IOException)
+        {
+            return RespSpace.Denied;
+        }
+    }
+
+    public async Task<IReadOnlyList<string>> ShardsAsync(CancellationToken cancel)
+    {
+        if (!new RespInfo(await PollAsync("INFO", cancel)).IsCluster)
+        {
+            return [];
+        }
+
+        var shards = HashSlots.Parse(await PollAsync("CLUSTER NODES", cancel), _address);
+        return [.. shards.Select(slots => HostAndPort.Format(slots.Primary)).Distinct()];
+    }
+
     public StoreFault FaultOf(Exception exception) => StoreFault.Broken;
 
     public void Dispose() => _polling?.Dispose();

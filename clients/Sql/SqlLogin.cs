@@ -30,8 +30,11 @@ internal sealed class SqlLogin : IDisposable
 
     public ClientSecurity Security { get; }
 
+    /// <summary>True if a login has shown that the node is a pooler.</summary>
+    public bool IsPooler { get; private set; }
+
     /// <summary>True if statements are not prepared because the node turned out to be a pooler.</summary>
-    public bool AvoidsPreparing { get; private set; }
+    public bool AvoidsPreparing => _prepares is null && IsPooler;
 
     public async Task<SqlSession> OpenAsync(CancellationToken cancel)
     {
@@ -43,7 +46,7 @@ internal sealed class SqlLogin : IDisposable
             session.TimeoutSeconds = (int)limit.TotalSeconds;
             var keepsStatements = await _dialect.SetUpAsync(session, _options, cancel);
             session.Prepares = _prepares ?? keepsStatements;
-            AvoidsPreparing = _prepares is null && !keepsStatements;
+            IsPooler = !keepsStatements;
             session.TimeoutSeconds = 0;
             _hasSucceeded = true;
             return session;

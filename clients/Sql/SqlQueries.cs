@@ -6,6 +6,8 @@ namespace Testbed.Clients.Sql;
 /// <summary>Runs a probe's SQL. The response has one line per row, with a space between columns.</summary>
 internal sealed class SqlQueries : INodeQueries
 {
+    private const int RowOverheadBytes = 64;
+
     private readonly SqlDialect _dialect;
     private readonly SqlLogin _login;
     private readonly ProbePool<SqlSession> _pool;
@@ -26,7 +28,7 @@ internal sealed class SqlQueries : INodeQueries
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
     {
         var survey = await _pool.UseAsync(session => _dialect.SurveyAsync(session, cancel), cancel);
-        return survey with { IsEncrypted = _login.Security.HasSeenCertificate };
+        return survey with { IsEncrypted = _login.Security.HasSeenCertificate, IsPooler = _login.IsPooler };
     }
 
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) =>
@@ -35,12 +37,22 @@ internal sealed class SqlQueries : INodeQueries
     public async Task<long?> FreeConnectionsAsync(CancellationToken cancel) =>
         await _pool.UseAsync(session => _dialect.FreeConnectionsAsync(session, cancel), cancel);
 
+    public Task<StoreSpace> SpaceAsync(CancellationToken cancel) =>
+        Task.FromResult(new StoreSpace(CostOf) { Doubt = "a SQL server does not report its disk" });
+
     public StoreFault FaultOf(Exception exception) => _dialect.FaultOf(exception);
 
     public void Dispose()
     {
         _pool.Dispose();
         _login.Dispose();
+    }
+
+    // An update leaves an old row and a log record in PostgreSQL, and both versions in MySQL's binary log.
+    private static SpaceCost CostOf(RecordShape record)
+    {
+        var row = record.Bytes + RowOverheadBytes;
+        return new SpaceCost(2 * row, 2 * row);
     }
 
     private static string LineOf(object[] row) =>

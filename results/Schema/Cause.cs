@@ -113,7 +113,7 @@ public enum CauseKind
     /// <summary>The load stopped early because the machine ran low on memory or disk space.</summary>
     EndedEarly,
 
-    /// <summary>The run was stopped because an attached store began to evict keys, or was about to.</summary>
+    /// <summary>The run was stopped because an attached store was full, or nearly so.</summary>
     StoreFull,
 }
 

@@ -51,7 +51,9 @@ internal static class DataSetCommand
         var inOneSection = flags.Select(flag => flag with { Section = Remove.Section });
         command.With([.. inOneSection, Remove, Force, Prefix, OptionSources.File]);
         return command.Does(context, (spec, parse, cancel) => ExecuteAsync(
-            RunResolver.ResolveCluster(ConnectionResolver.Resolve(spec, context.DirectoryPath), context.ForRuns(parse)),
+            RunResolver.ResolveCluster(
+                ConnectionResolver.Resolve(spec, context.DirectoryPath),
+                context.ForRuns(parse) with { IsSingle = true }),
             context, cancel));
     }
 

@@ -35,7 +35,8 @@ internal sealed class LoadGenerator
     {
         _options = options;
         _spec = workload.Spec;
-        var max = (int)Math.Clamp(options.MaxBufferBytes / _spec.MaxValueBytes, 1, int.MaxValue);
+        var shareOfStore = ((options.StoreInFlight - 1) / options.Parts) + 1;
+        var max = (int)Math.Clamp(options.MaxBufferBytes / _spec.MaxValueBytes, 1, shareOfStore);
         _maxInFlight = Math.Min(max, options.MaxInFlight);
         _clients = Math.Min(max, options.Clients);
         _loadConcurrency = Math.Min(max, options.LoadConcurrency);

@@ -4,6 +4,8 @@ namespace Testbed.Harness.Load;
 
 internal sealed record LoadOptions
 {
+    public const int DefaultMaxInFlight = 4096;
+
     public LoadShape Shape { get; init; } = LoadShape.Max;
 
     /// <summary>This generator's zero-based index, which selects its partition of the operation stream.</summary>
@@ -41,7 +43,10 @@ internal sealed record LoadOptions
     public int ConnectionsForReads { get; init; } = 1;
 
     /// <summary>The maximum number of outstanding operations in the open loop. Excess operations are shed.</summary>
-    public int MaxInFlight { get; init; } = 4096;
+    public int MaxInFlight { get; init; } = DefaultMaxInFlight;
+
+    /// <summary>The number of outstanding operations, of all generators, for which the store has space.</summary>
+    public int StoreInFlight { get; init; } = int.MaxValue;
 
     /// <summary>The number of concurrent operations in the load phase and the final read.</summary>
     public int LoadConcurrency { get; init; } = 64;

@@ -164,6 +164,7 @@ internal class LoadSource : IAsyncDisposable
             plan.MaxAtOnce,
             Math.Clamp(LoadedAtOnceBytes / workload.Spec.MaxValueBytes, MinLoadedAtOnce, MaxLoadedAtOnce)),
         MaxInsertsAtOnce = options.Clients,
+        StoreInFlight = options.Cluster.MaxInFlight ?? int.MaxValue,
         InsertPatienceNanos = options.CompilePlan().Faults.Any(fault => fault.Phase == FaultPhase.Load)
             ? null : InsertPatienceNanos,
         Seed = options.Seed,

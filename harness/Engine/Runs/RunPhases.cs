@@ -84,14 +84,14 @@ internal sealed class RunPhases(
         }
     }
 
-    /// <summary>Runs the phases, but stops them if an attached store evicts keys.</summary>
+    /// <summary>Runs the phases, but stops them before they fill an attached store.</summary>
     private async Task RunGuardedAsync(CancellationToken cancel)
     {
         var writes = RunSize.Planned(options, load.Own.Spec).Writes;
-        using var guard = await EvictionGuard.OpenAsync(options, writes, cancel);
+        using var guard = await SpaceFit.OpenGuardAsync(options, cancel);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var phases = RunPhasesAsync(stop.Token);
-        if (await guard.WatchAsync(phases, stop) is not { } why)
+        if (await guard.WatchAsync(writes, phases, stop) is not { } why)
         {
             await phases;
             return;

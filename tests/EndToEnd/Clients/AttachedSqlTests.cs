@@ -154,7 +154,8 @@ public sealed class AttachedSqlTests : IDisposable
         ]);
         using var pooler = new RealStore(Pooler, In("pooler.ini"));
 
-        var summary = await RunAsync(address, Ann + " tls=prefer", "--workload", "cas", "--rate", "max", "--clients", "8");
+        var summary = await RunAsync(
+            address, Ann + " tls=prefer pool_size=8", "--workload", "cas", "--rate", "max", "--clients", "8");
 
         Assert.Empty(summary.Causes);
         Assert.False(IsPromised(summary, Promise.NoLostWrites));

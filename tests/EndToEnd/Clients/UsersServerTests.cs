@@ -32,7 +32,7 @@ public sealed class UsersServerTests
         await ExpectAsync(64, "allkeys-random", $"run {url} --records 100000 --dry-run");
         await ExpectAsync(64, "--allow-evictions", $"run {url} --workload cache --records 10 --dry-run");
         using var results = new ResultsDirectory();
-        await ExpectAsync(4, "would soon have evicted",
+        await ExpectAsync(4, "evicts the keys of other applications",
             $"run {url} --workload set --value-size 1KiB --rate max --clients 2 --duration 5m --warmup 0s --no-report --results {results.Root}");
         Assert.Contains(results.Run.ReadSummary()!.Causes, cause => cause.Kind == CauseKind.StoreFull);
         Assert.Equal("1", await AskAsync("DBSIZE"));

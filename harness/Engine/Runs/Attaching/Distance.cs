@@ -14,7 +14,32 @@ namespace Testbed.Harness.Runs;
 /// <param name="FreeConnections">The further connections that the server would grant, or null if unknown.</param>
 internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? FreeConnections)
 {
+    /// <summary>The connections that the harness takes of a pooler: a quarter of PgBouncer's default pool.</summary>
+    private const int PoolerConnections = 5;
+
+    private const int SmallestPool = 2;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+
+    /// <summary>True if a pooler is in front of the server. It may have far fewer connections than that.</summary>
+    public bool IsPooled { get; init; }
+
+    /// <summary>True if the smallest pool, and the connection that watches the node, would leave none free.</summary>
+    public bool HasNoneToSpare => FreeConnections <= SmallestPool + 1;
+
+    /// <summary>
+    /// Returns the size of each pool if the harness may have this many connections. The probes have one of them, and
+    /// each pool has one more with which it watches the node.
+    /// </summary>
+    public static int PoolWithin(long connections, int pools) =>
+        (int)Math.Clamp(((connections - 1) / pools) - 1, SmallestPool, int.MaxValue);
+
+    /// <summary>Returns the size of each pool that leaves others half of the free connections, or more.</summary>
+    public int PoolLimit(int pools)
+    {
+        var half = FreeConnections / 2 ?? long.MaxValue;
+        return PoolWithin(IsPooled ? Math.Min(half, PoolerConnections) : half, pools);
+    }
 
     /// <summary>Measures all nodes. Returns null if the client cannot, or if no node responds.</summary>
     public static async Task<Distance?> MeasureAsync(
@@ -40,7 +65,10 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
         var usesAll = client.ReadsReplicas || nodes.TrueForAll(node => node.IsStandby);
         var used = nodes.FindAll(node => usesAll || !node.IsStandby);
         return new Distance(
-            used.Max(node => node.RoundTrip), nodes.Max(node => node.RoundTrip), used.Min(node => node.Free));
+            used.Max(node => node.RoundTrip), nodes.Max(node => node.RoundTrip), used.Min(node => node.Free))
+        {
+            IsPooled = used.Exists(node => node.IsPooler),
+        };
     }
 
     private static async Task<Node?> AskAsync(INodeQueries driver, CancellationToken cancel)
@@ -48,7 +76,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
         var roundTrip = await driver.RoundTripAsync(cancel);
         var survey = await OrNullAsync(driver.SurveyAsync, cancel);
         var free = await OrNullAsync(driver.FreeConnectionsAsync, cancel);
-        return new Node(roundTrip, survey is { WriteGroup: null }, free);
+        return new Node(roundTrip, survey is { WriteGroup: null }, free, survey?.IsPooler == true);
     }
 
     /// <summary>Times reads of a key that is never written, for clients that have no cheaper request.</summary>
@@ -65,7 +93,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
                 throw new IOException(read.Reason);
             }
         });
-        return new Node(roundTrip, IsStandby: false, Free: null);
+        return new Node(roundTrip, IsStandby: false, Free: null, IsPooler: false);
     }
 
     // A user may lack the right to ask. The run itself reports every error that matters.
@@ -84,5 +112,5 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
         }
     }
 
-    private sealed record Node(TimeSpan RoundTrip, bool IsStandby, long? Free);
+    private sealed record Node(TimeSpan RoundTrip, bool IsStandby, long? Free, bool IsPooler);
 }

@@ -36,6 +36,9 @@ internal sealed record ResolvedCluster(
     /// <summary>The configuration that an attached external store reports, or null.</summary>
     public AttachedStore? Attached { get; init; }
 
+    /// <summary>The most operations in flight for which an attached store has space, or null for no limit.</summary>
+    public int? MaxInFlight { get; init; }
+
     /// <summary>The user's containers that run the nodes. There may then be fewer addresses than nodes.</summary>
     public FoundContainers? Containers { get; init; }
 

@@ -1,76 +1,78 @@
-using System.Numerics;
+using Testbed.Clients;
+using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>The records that a run or a load adds to a store that may hold the user's own data.</summary>
+/// <summary>The writes that a run or a load sends to a store that may hold the user's own data.</summary>
 /// <param name="Records">The number of new records, without the inserts of a closed loop.</param>
-/// <param name="IsOpenEnded">True if a closed loop inserts further records, as many as the store accepts.</param>
-internal sealed record WritePlan(WorkloadSpec Workload, long Records, bool IsOpenEnded = false)
+internal sealed record WritePlan(WorkloadSpec Workload, long Records)
 {
-    /// <summary>The memory that Redis needs for a key's entry and object, and for the headers of its strings.</summary>
-    private const int RedisBytesPerKey = 72;
-
-    private const int RedisStringHeaderBytes = 6;
     private const int PrefixBytes = 11;
 
-    public bool AddsRecords => Records > 0 || IsOpenEnded;
+    /// <summary>The load that follows the records, or null if there is none.</summary>
+    public LoadShape? Shape { get; init; }
 
-    /// <summary>Estimates the memory that the records take in Redis.</summary>
-    public double RedisBytes => (double)Records * (Allocated(KeyBytes) + Allocated(ValueBytes) + RedisBytesPerKey);
+    /// <summary>The duration of that load.</summary>
+    public long Nanos { get; init; }
+
+    /// <summary>The clients that send as fast as the store responds, in a closed loop or to precondition it.</summary>
+    public int FastClients { get; init; }
+
+    public RecordShape Record => new(KeyBytes, ValueBytes, IsStable);
+
+    /// <summary>The mean number of new keys for each operation of the load.</summary>
+    public double InsertShare => Share(OperationType.Insert) + Share(OperationType.Append);
+
+    /// <summary>The mean number of writes to existing keys for each operation of the load.</summary>
+    public double UpdateShare => Workload.HasTransactions
+        ? Workload.MaxTransactionSteps / 2.0
+        : Enum.GetValues<OperationType>()
+            .Where(type => !OperationNames.IsRead(type) && type != OperationType.Insert).Sum(Share);
+
+    private bool IsStable => Workload.Length.Min == Workload.Length.Max && !Workload.HasTransactions
+        && Share(OperationType.Delete) == 0;
 
     private long ValueBytes =>
         ((Workload.Length.Min * (Workload.LengthIsOfRecord ? 1 : Workload.FieldCount)) + Workload.MaxValueBytes) / 2;
 
     private long KeyBytes => PrefixBytes + (Workload with { KeyPrefix = "" }).CreateKeyFormat().MaxKeyBytes;
 
+    /// <summary>Returns the number of updates in the first part of the load. A closed loop plans none.</summary>
+    public double UpdatesIn(long nanos) =>
+        Shape is LoadShape.Open open ? UpdateShare * open.OperationsIn(Math.Min(nanos, Nanos)) : 0;
+
+    /// <summary>Returns the mean space that one operation of the load uses up.</summary>
+    public double BytesPerOperation(SpaceCost cost) => (InsertShare * cost.Insert) + (UpdateShare * cost.Update);
+
+    /// <summary>Returns true if the store's own speed decides how much of its space is used up.</summary>
+    public bool IsOpenEnded(SpaceCost cost) => FastClients > 0 && BytesPerOperation(cost) > 0;
+
     /// <summary>Says how much will be written, and where.</summary>
-    public string Describe(RunOptions options)
+    /// <param name="cost">The cost of the operations, or null if it is unknown.</param>
+    public string Describe(string place, SpaceCost? cost)
     {
         if (Workload.HasTransactions)
         {
-            return $"will write short lists, more the longer it runs, to {PlaceOf(options)}";
+            return $"will write short lists, more the longer it runs, to {place}";
         }
 
-        if (!AddsRecords)
+        var more = Shape is LoadShape.Closed && InsertShare > 0 ? ", and as many inserts as the store accepts," : "";
+        var text = Records == 0 && more.Length == 0
+            ? $"will add no records to {place}"
+            : $"will write {Units.Count(Records, "record")} (about {Units.Bytes((double)Records * Record.Bytes)}){more} to {place}";
+        if (Shape is null || cost is null || UpdateShare * cost.Update == 0)
         {
-            return $"will add no records to {PlaceOf(options)}";
+            return text;
         }
 
-        var amount = $"{Units.Count(Records, "record")} (about {Units.Bytes((double)Records * (KeyBytes + ValueBytes))})";
-        return $"will write {amount}{(IsOpenEnded ? ", and as many inserts as the store accepts," : "")} to {PlaceOf(options)}";
+        var updates = UpdatesIn(Nanos);
+        var amount = Shape is LoadShape.Closed
+            ? $"each update takes about {Units.Bytes(cost.Update)}"
+            : $"{Units.Count((long)updates, "update")} take about {Units.Bytes(updates * cost.Update)}";
+        return $"{text}; {amount}, until the store discards old revisions or logs";
     }
 
-    private static string PlaceOf(RunOptions options)
-    {
-        var servers = string.Join(", ", options.AttachTo);
-        if (options.System.File is not { } file)
-        {
-            return servers;
-        }
-
-        var client = file.Client;
-        var values = file.Values(Systems.NodePlace.Of(options.AttachTo));
-        string? Setting(string name) =>
-            client.Expand(values, name).GetValueOrDefault(name) is [_, ..] text ? text : null;
-        var place = client.Kind.Name switch
-        {
-            "postgres" => $"the table testbed_kv of database '{Setting("database") ?? Setting("user") ?? "postgres"}' at ",
-            "mysql" => $"the table testbed_kv of database '{Setting("database") ?? "test"}' at ",
-            "mongodb" => $"the collection testbed_kv of database '{Setting("database") ?? "test"}' at ",
-            "resp" => $"database {Setting("database") ?? "0"} at ",
-            "nats" => "the bucket 'testbed' at ",
-            _ => "",
-        };
-        return TableLayout.Printable(place + servers);
-    }
-
-    /// <summary>Returns the size of a string in Redis, whose allocator has four sizes for each doubling.</summary>
-    private static long Allocated(long bytes)
-    {
-        bytes += RedisStringHeaderBytes;
-        var step = Math.Max(16, (long)BitOperations.RoundUpToPowerOf2((ulong)bytes) / 8);
-        return (bytes + step - 1) / step * step;
-    }
+    private double Share(OperationType type) => Workload.Weights[(int)type] / Workload.Weights.Sum();
 }

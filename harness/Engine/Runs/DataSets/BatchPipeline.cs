@@ -17,27 +17,27 @@ internal sealed class BatchPipeline
     private const int MaxRecordsAtOnce = 1024;
     private const int MaxBytesAtOnce = 16 << 20;
 
-    /// <summary>A server that evicts counts the requests in flight against its memory limit.</summary>
+    /// <summary>The size of a batch if the requests in flight count against the limit of a server.</summary>
     private const int MaxGentleBatchBytes = 64 << 10;
 
     private const int ShrinkFactor = 4;
 
     private readonly DataSetStore _store;
     private readonly RequestKind _kind;
-    private readonly int _recordBytes;
+    private readonly int _maxRecords;
     private bool _hasSucceeded;
 
     /// <param name="recordBytes">The maximum size of a key together with its value.</param>
-    /// <param name="isGentle">True to send small batches.</param>
-    public BatchPipeline(DataSetStore store, RequestKind kind, int recordBytes, bool isGentle = false)
+    /// <param name="maxInFlight">The most records in flight for which the server has space, or null for no limit.</param>
+    public BatchPipeline(DataSetStore store, RequestKind kind, int recordBytes, int? maxInFlight = null)
     {
         _store = store;
         _kind = kind;
-        _recordBytes = recordBytes;
+        _maxRecords = Math.Clamp(MaxBytesAtOnce / recordBytes, 1, maxInFlight ?? int.MaxValue);
         if (store.Client is IBatchClient { AcceptsBatches: true })
         {
-            var batchBytes = isGentle ? MaxGentleBatchBytes : MaxBatchBytes;
-            BatchRecords = Math.Clamp(batchBytes / recordBytes, 1, MaxBatchRecords);
+            var batchBytes = maxInFlight is null ? MaxBatchBytes : MaxGentleBatchBytes;
+            BatchRecords = Math.Clamp(batchBytes / recordBytes, 1, Math.Min(MaxBatchRecords, _maxRecords));
         }
     }
 
@@ -49,7 +49,7 @@ internal sealed class BatchPipeline
 
     /// <summary>The size of the window. A batch is drawn only after the one this far before it has succeeded.</summary>
     public int RequestsAtOnce => Math.Clamp(
-        MaxBytesAtOnce / _recordBytes, 1,
+        _maxRecords / BatchRecords, 1,
         Math.Min(BatchRecords > 1 ? MaxBatchesAtOnce : MaxRecordsAtOnce, _store.Options.Clients));
 
     private TimeSpan Timeout => BatchRecords > 1 ? 6 * _store.Timeout : _store.Timeout;

@@ -37,7 +37,7 @@ internal sealed class DataSetLoader
     /// <summary>The number after that of the last record that may have been sent.</summary>
     private long _sent;
 
-    private DataSetLoader(DataSetStore store, DataSet set, WorkloadSpec workload, IRunView view, bool mayEvict)
+    private DataSetLoader(DataSetStore store, DataSet set, WorkloadSpec workload, IRunView view, int? maxInFlight)
     {
         _store = store;
         _view = view;
@@ -47,7 +47,7 @@ internal sealed class DataSetLoader
         _loaded = set.Load.Records;
         _earlierSeconds = set.Load.Seconds;
         _isResumed = set.Load.Records > 0;
-        _pipeline = new BatchPipeline(store, RequestKind.Put, RecordBytes, isGentle: mayEvict);
+        _pipeline = new BatchPipeline(store, RequestKind.Put, RecordBytes, maxInFlight);
         _progress = new RecordProgress(view, "loaded", set.Records, _loaded);
     }
 
@@ -57,15 +57,23 @@ internal sealed class DataSetLoader
     public static async Task<DataSet> LoadAsync(RunOptions options, IRunView view, CancellationToken cancel)
     {
         await using var store = await DataSetStore.ConnectAsync(options, cancel);
-        var workload = WorkloadChoice.Resolve(options, Environment.CurrentDirectory).Spec;
+        var stored = await store.ReadAsync(cancel);
 
-        // Even the description could evict a key, so the memory is checked before it is written.
-        var plan = PlanOf(options, workload, await store.ReadAsync(cancel));
-        using var guard = await EvictionGuard.OpenAsync(store.Options, plan, cancel);
-        guard.RequireRoom();
-        foreach (var note in (string?[])[plan.AddsRecords ? plan.Describe(store.Options) : null, guard.Warning])
+        // Even the description could evict a key, so the space is checked before it is written.
+        using var guard = await SpaceFit.OpenGuardAsync(store.Options, cancel);
+        var space = SpaceFit.Of(store.Options, guard.Survey);
+        if (stored is null or { IsRemoved: true })
         {
-            if (note is not null)
+            space = space.WithFewRecords(WorkloadChoice.Resolve(options, Environment.CurrentDirectory).Spec);
+        }
+
+        options = space.Options;
+        var workload = WorkloadChoice.Resolve(options, Environment.CurrentDirectory).Spec;
+        var plan = PlanOf(options, workload, stored);
+        if (plan.Records > 0)
+        {
+            space = space.Admit(options, plan);
+            foreach (var note in space.Notes)
             {
                 view.Note(note);
             }
@@ -90,20 +98,20 @@ internal sealed class DataSetLoader
         view.Note(set.Load.Records == 0
             ? $"loading data set '{store.Name}', whose keys begin with '{set.Prefix}'"
             : $"resuming data set '{store.Name}' after {Units.Count(set.Load.Records, "record")}");
-        var loader = new DataSetLoader(store, set, workload, view, guard.IsNeeded);
-        return await loader.LoadGuardedAsync(guard, cancel);
+        var loader = new DataSetLoader(store, set, workload, view, space.Options.Cluster.MaxInFlight);
+        return await loader.LoadGuardedAsync(guard, plan, cancel);
     }
 
     private static WritePlan PlanOf(RunOptions options, WorkloadSpec workload, DataSet? stored) =>
         stored is null or { IsBeingRemoved: true } ? new WritePlan(workload, workload.RecordCount)
             : new WritePlan(DataSetRules.Fit(options, stored), stored.Records - stored.Load.Records);
 
-    /// <summary>Loads the records. Deletes them again if the store evicts keys or loses the description.</summary>
-    private async Task<DataSet> LoadGuardedAsync(EvictionGuard guard, CancellationToken cancel)
+    /// <summary>Loads the records. Deletes them again if the store fills up or loses the description.</summary>
+    private async Task<DataSet> LoadGuardedAsync(SpaceGuard guard, WritePlan plan, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var loading = LoadRestAsync(stop.Token);
-        var why = await guard.WatchAsync(loading, stop);
+        var why = await guard.WatchAsync(plan, loading, stop);
         await ((Task)loading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (why is null && loading.IsFaulted && await IsDescriptionGoneAsync())
         {

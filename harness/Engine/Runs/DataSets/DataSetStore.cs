@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Testbed.Client;
+using Testbed.Clients.Connections;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
@@ -50,9 +51,11 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
 
         var place = options.ForCluster() with { Certificates = options.Certificates };
         await using var cluster = await ClusterFactory.StartAsync(options.Kind, place, cancel);
+        var spare = options.Context.Distance?.PoolLimit(pools: 1);
         var settings = LoadSource.ClientOptionsOf(options, cluster, options.Certificates) with
         {
             MaxValueBytes = Flags.MaxValueBytes,
+            MaxConnections = Math.Min(PoolSize.DefaultTotal, spare ?? int.MaxValue),
         };
         var client = options.System.Client.Connect(settings, options.Settings, cluster.FurtherAddresses);
         return new DataSetStore(options, client);

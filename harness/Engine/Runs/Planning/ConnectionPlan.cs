@@ -73,7 +73,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
             return Of(needs);
         }
 
-        var inFlight = new LoadOptions { Seed = 0 }.MaxInFlight * Math.Max(1, options.Generators);
+        var inFlight = LoadOptions.DefaultMaxInFlight * Math.Max(1, options.Generators);
         var rate = RateOf(inFlight, SecondsOf(needs));
         return new ConnectionPlan(PoolSize.DefaultTotal, 1, 1, rate)
         {
@@ -120,6 +120,11 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
 
     private static string ShortageOf(ConnectionNeeds needs, int limit, int wanted)
     {
+        if (needs.Distance is { IsPooled: true })
+        {
+            return $"the harness takes only {limit} of a pooler's; if it can spare more, use --client-setting pool_size={wanted}";
+        }
+
         if (limit == LargestLimit || needs.Distance?.FreeConnections is not { } free)
         {
             return $"the harness opens at most {limit} by itself; raise the client setting 'pool_size'";
@@ -167,17 +172,16 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
     /// <summary>Returns the size of a pool that leaves the server's other users half of its free connections.</summary>
     private static int Allowed(ConnectionNeeds needs, int wanted)
     {
-        if (needs.Distance?.FreeConnections is not { } free)
+        if (needs.Distance is not { } distance)
         {
             return int.MaxValue;
         }
 
-        // The probes have one connection, and each pool has one more with which it watches the node.
-        int Share(long total) => (int)Math.Clamp(((total - 1) / (needs.Pools + needs.IdlePools)) - 1, 2, int.MaxValue);
-
-        var half = Share(free / 2);
-        var isAsked = needs is { IsClosed: true, AreClientsChosen: true } && wanted < Share(free);
-        return isAsked ? Math.Max(half, wanted + 1) : half;
+        // Nobody knows whether typed clients fit into a pooler.
+        var pools = needs.Pools + needs.IdlePools;
+        var isAsked = needs is { IsClosed: true, AreClientsChosen: true }
+            && distance is { IsPooled: false, FreeConnections: { } free } && wanted < Distance.PoolWithin(free, pools);
+        return Math.Max(distance.PoolLimit(pools), isAsked ? wanted + 1 : 0);
     }
 
     private static double SecondsOf(ConnectionNeeds needs) =>

@@ -46,7 +46,14 @@ internal sealed record PreparedRun(
         }
 
         await BuildFormats.RequireAsync(options, cancel);
-        var fitted = DistanceFit.Of(options);
+
+        // Even a run with keys of its own needs the data set, which gives the store its size.
+        var stored = options.DataSet is null ? null : await DataSetRun.FindAsync(options, cancel);
+        var asked = WorkloadChoice.Resolve(options, Environment.CurrentDirectory).Spec;
+        var dataSet = DataSetRules.SharesRecords(options, asked) ? stored : null;
+        var space = await SpaceFit.OfRunAsync(
+            options, dataSet is null ? asked : DataSetRules.Fit(options, dataSet), cancel);
+        var fitted = DistanceFit.Of(space.Options);
         options = fitted.Options;
         var (workload, warnings) = WorkloadChoice.Resolve(
             WithOperationCount(options), Environment.CurrentDirectory);
@@ -63,18 +70,14 @@ internal sealed record PreparedRun(
         }
 
         var plan = options.CompilePlan();
-        DataSet? dataSet = null;
-        if (DataSetRules.SharesRecords(options, workload))
+        if (dataSet is not null)
         {
             UsageException.ThrowIf(plan.Faults.Any(fault => fault.Phase == FaultPhase.Load),
                 "--fault: a run on a data set has no load phase; choose another phase, or omit --data-set", Flags.Fault);
-            dataSet = await DataSetRun.FindAsync(options, cancel);
             workload = DataSetRules.Fit(WithOperationCount(options), dataSet);
         }
         else if (options.DataSet is not null)
         {
-            // The data set still gives the store its size, so it must exist.
-            await DataSetRun.FindAsync(options, cancel);
             if (options.System.Client.CanDelete)
             {
                 options = options.With(options.Spec.Derive(Flags.CleanUp, true));
@@ -85,15 +88,13 @@ internal sealed record PreparedRun(
 
         if (options.Kind == ClusterKind.Attach)
         {
-            var writes = RunSize.Planned(options, workload).Writes;
-            using var guard = await EvictionGuard.OpenAsync(options, writes, cancel);
             UsageException.ThrowIf(
                 workload.FillsMisses && !options.System.UsesBundledNode && !options.AllowsEvictions,
                 $"workload {workload.Name} is meant to make the store evict keys, which may be those of other applications; "
                 + "add --allow-evictions if the store holds nothing that you need", Flags.Workload);
-            guard.RequireRoom();
-            notes.Add(writes.Describe(options));
-            notes.AddRange(guard.Warning is { } warning ? [warning] : []);
+            space = space.Admit(options, RunSize.Planned(options, workload).Writes);
+            options = space.Options;
+            notes.AddRange(space.Notes);
         }
 
         return new PreparedRun(

@@ -25,9 +25,11 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
         Workload.HasTransactions || Operations + ScannedRecords <= HistoryLimits.Default.OperationsInMemory
             ? 0 : (Operations * ScratchBytesPerOperation) + (ScannedRecords * ScratchBytesPerScannedRecord);
 
-    /// <summary>The records that the run adds to the store.</summary>
-    public WritePlan Writes => new(
-        Workload, (long)Records, Options.Shape is LoadShape.Closed && Workload.Weights[(int)OperationType.Insert] > 0);
+    public WritePlan Writes => new(Workload, (long)Records)
+    {
+        Shape = Options.Shape, Nanos = Options.WarmupNanos + Options.ExpectedNanos,
+        FastClients = Options.Shape is LoadShape.Closed || Options.Precondition > 0 ? Options.Clients : 0,
+    };
 
     public double DiskBytes =>
         (Operations * HistoryBytesPerOperation) + (ScannedRecords * HistoryBytesPerScannedRecord) + ScratchBytes;

@@ -28,6 +28,17 @@ public sealed class ConnectionPlanTests
     });
 
     [Fact]
+    public void Behind_a_pooler_only_the_pool_size_takes_more_than_five_connections() => Loads.Sample(any =>
+    {
+        var needs = any with { Distance = any.Distance! with { IsPooled = true }, Pools = 1, AreClientsChosen = true };
+        var plan = ConnectionPlan.Of(needs);
+
+        Assert.InRange(plan.Limit + 2, 4, 5);
+        Assert.Contains("pool_size=", plan.Shortage ?? "pool_size=", StringComparison.Ordinal);
+        Assert.Equal(30, ConnectionPlan.Of(needs with { PoolSize = 30 }).Limit);
+    });
+
+    [Fact]
     public void A_rate_that_fits_has_enough_connections_for_its_reads_and_for_its_writes() => Loads.Sample(needs =>
     {
         var highest = ConnectionPlan.Of(needs with { Shape = LoadShape.Of(20_000) }).MaxRate;
