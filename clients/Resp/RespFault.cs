@@ -10,6 +10,9 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
 {
     private const int MaxWords = 24;
 
+    /// <summary>Garnet's reply to any script unless it was started with <c>--lua</c>. It has no error code.</summary>
+    private const string NoScripts = "ERR This instance has Lua scripting support disabled";
+
     /// <summary>
     /// The errors that a server returns before executing a command, keyed by their first word. StackExchange.Redis
     /// calls them "known not applied" (its docs/Failover.md). The value is true if the error is transient. No other
@@ -53,7 +56,7 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
         reply.Error is not { } word ? new RespFault("a reply of the wrong type", false, false)
         : Refusals.TryGetValue(word, out var passes)
             ? new RespFault(word, true, passes) { IsDenied = word is "NOAUTH" or "NOPERM", Words = reply.Text[word.Length..] }
-        : new RespFault("server error: " + Phrase(reply.Text), false, false);
+        : new RespFault("server error: " + Phrase(reply.Text), reply.Text == NoScripts, false);
 
     /// <summary>
     /// Normalizes an error message so that similar errors are counted together. Removes command arguments and masks
