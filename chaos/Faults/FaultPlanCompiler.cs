@@ -60,6 +60,37 @@ public static class FaultPlanCompiler
     }
 
     /// <summary>
+    /// Checks what does not depend on the cluster, and returns the requested kinds of fault. Throws
+    /// <see cref="FaultPlanException"/> if the request is invalid for every cluster.
+    /// </summary>
+    /// <param name="described">See <see cref="FaultLimits.Described"/>.</param>
+    /// <param name="whyNot">See <see cref="FaultLimits.WhyNot"/>.</param>
+    public static IReadOnlyList<FaultKind> CheckSyntax(
+        FaultRequest request, IReadOnlyList<FaultKind> described, Func<FaultKind, string?> whyNot)
+    {
+        var asked = request.Faults.Select(text => (FaultText.Parse(text, described).First.Kind, $"--fault \"{text}\""))
+            .ToList<(FaultKind Kind, string Source)>();
+        CheckCombination(request);
+        AddCounted(FaultKinds.Pause, request.Pause);
+        AddCounted(FaultKinds.Kill, request.Kill);
+        foreach (var (kind, source) in asked)
+        {
+            var why = whyNot(kind);
+            Refuse(why is not null, $"{source}: {why}");
+        }
+
+        return asked.ConvertAll(each => each.Kind);
+
+        void AddCounted(FaultKind kind, int count)
+        {
+            if (count > 0)
+            {
+                asked.Insert(0, (kind, FormattableString.Invariant($"--{kind} {count}")));
+            }
+        }
+    }
+
+    /// <summary>
     /// Expands the target <c>all</c> into one target per node. The target is left unchanged for a simulated cluster,
     /// whose size is chosen later, and for a cluster without nodes, so that the fault is rejected rather than silently
     /// dropped.
@@ -187,8 +218,9 @@ public static class FaultPlanCompiler
         {
             var away = drafts.Where(d => d.Fault.Kind.TakesAway && d.Covers(draft.Fault.AtNanos))
                 .Sum(d => d.Target is { IsGroup: true } group ? group.Away(limits.Nodes).Count : 1);
+            var verb = limits.IsToleranceKnown ? "tolerates" : "is assumed to tolerate";
             Refuse(away > limits.Tolerance, FormattableString.Invariant(
-                $"{draft.Source}: {away} of {limits.Nodes} nodes would be down at once, but {limits.ClusterName} tolerates")
+                $"{draft.Source}: {away} of {limits.Nodes} nodes would be down at once, but {limits.ClusterName} {verb}")
                 + FormattableString.Invariant(
                     $" at most {limits.Tolerance}; use --allow-outage to run it anyway"));
         }

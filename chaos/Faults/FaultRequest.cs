@@ -62,6 +62,9 @@ public sealed record FaultLimits
     /// <summary>The number of nodes that can be down while reads and writes still succeed.</summary>
     public required int Tolerance { get; init; }
 
+    /// <summary>False if <see cref="Tolerance"/> is only the limit that the run allows itself.</summary>
+    public bool IsToleranceKnown { get; init; } = true;
+
     public required long DurationNanos { get; init; }
 
     /// <summary>The duration of the warm-up that precedes the measurement phase.</summary>

@@ -24,7 +24,10 @@ internal sealed class EtcdQueries(ExternalClientOptions options) : INodeQueries
             return null;
         }
 
-        return new NodeSurvey($"cluster {list.Header.ClusterId:x}", []) { Members = list.Members.Count };
+        return new NodeSurvey($"cluster {list.Header.ClusterId:x}", [])
+        {
+            Members = list.Members.Count, Voters = list.Members.Count(member => !member.IsLearner),
+        };
     }
 
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) => RoundTrips.MeasureAsync(async () =>

@@ -72,6 +72,9 @@ internal sealed class MongoHello(BsonDocument response)
         return new NodeSurvey($"{SetName} {response["hosts"]}", [.. concerns.Caveats(size)])
         {
             Level = level, Members = members?.Count ?? Count("hosts") + Count("passives") + Count("arbiters"),
+
+            // An arbiter votes, but cannot acknowledge a write in place of a member that is down.
+            Voters = Count("arbiters") > 0 ? null : members?.Count(member => member["votes"].ToInt32() > 0),
         };
     }
 

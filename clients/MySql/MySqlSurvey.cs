@@ -88,7 +88,7 @@ internal static class MySqlSurvey
 
             return new NodeSurvey(Value("wsrep_cluster_state_uuid"), caveats)
             {
-                Level = level, Members = Number("wsrep_cluster_size"),
+                Level = level, Members = Number("wsrep_cluster_size"), Voters = Number("wsrep_cluster_size"),
             };
         }
 

@@ -35,7 +35,10 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
     {
         var replicas = await ReplicasAsync(link.Connection, token);
         var isNewInCluster = replicas is null && link.Connection.ServerInfo?.Cluster is not null;
-        return new NodeSurvey(WriteGroup: "any server", []) { Members = replicas, Doubt = isNewInCluster ? ReplicasNote : null };
+        return new NodeSurvey(WriteGroup: "any server", [])
+        {
+            Members = replicas, Voters = replicas, Doubt = isNewInCluster ? ReplicasNote : null,
+        };
     }, cancel);
 
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) =>

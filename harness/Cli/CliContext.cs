@@ -53,14 +53,14 @@ internal sealed record CliContext
     /// <summary>Generates a seed if the user specified none.</summary>
     public Func<ulong> DrawSeed { get; init; } = RunContext.RandomSeed;
 
-    public Func<RunOptions, IRunView, CancellationToken, Task<int>> Run { get; init; } =
+    public Func<RunRequest, IRunView, CancellationToken, Task<int>> Run { get; init; } =
         RunExecutor.ExecuteAsync;
 
     public Func<CompareOptions, IRunView, CancellationToken, Task<int>> Compare { get; init; } =
         CompareExecutor.ExecuteAsync;
 
     /// <summary>Searches for the highest request rate at which a run meets its thresholds.</summary>
-    public Func<RunOptions, IRunView, CancellationToken, Task<int>> FindRate { get; init; } =
+    public Func<RunRequest, IRunView, CancellationToken, Task<int>> FindRate { get; init; } =
         FindRateExecutor.ExecuteAsync;
 
     public Func<GateOptions, IRunView, CancellationToken, Task<int>> Gate { get; init; } =
@@ -92,7 +92,7 @@ internal sealed record CliContext
     /// <param name="run">Provides the verbosity and the results directory.</param>
     /// <param name="note">An optional message to print before the first run starts.</param>
     public async Task<int> MakeAsync(
-        RunOptions run, Func<Task<int>> show, Func<IRunView, Task<int>> make, string? note = null)
+        RunRequest run, Func<Task<int>> show, Func<IRunView, Task<int>> make, string? note = null)
     {
         OutputOptions.Check(run.Spec);
         if (run.Spec.Get(Flags.DryRun))
@@ -100,8 +100,8 @@ internal sealed record CliContext
             return await show();
         }
 
-        ResultsRoot.RequireWritable(run.ResultsRoot);
-        await using var view = CreateView(run.Quiet, run.Verbose);
+        ResultsRoot.RequireWritable(run.Output.ResultsRoot);
+        await using var view = CreateView(run.Output.Quiet, run.Output.Verbose);
         if (note is not null)
         {
             view.Note(note);

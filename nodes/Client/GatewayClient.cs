@@ -62,7 +62,8 @@ internal sealed class GatewayClient : IKvClient
                 : Outcome.Unknown;
             operation.Reason = isConnected ? refused.Status.Detail : $"no connection to {_address}";
             if (isConnected && refused.Status.DebugException is HttpRequestException
-                && await ClusterCertificate.RefusalAsync(_address, _certificates, CancellationToken.None) is { } refusal)
+                && await ClusterCertificate.RefusalAsync(_address, _certificates, CancellationToken.None)
+                    is { } refusal)
             {
                 // The TLS mismatch means that the node never received the request.
                 operation.Outcome = Outcome.Failed;

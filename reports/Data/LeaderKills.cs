@@ -22,7 +22,7 @@ internal static class LeaderKills
     public static IEnumerable<FaultRow> WithoutSuccessor(RunData run) =>
         from kill in Of(run)
         let down = Kills(run).Count(each => each.AppliedNs < kill.HealRequestedNs && !(each.HealedNs < kill.AppliedNs))
-        where kill.HealRequestedNs is not null && down <= run.Manifest.Tolerance
+        where kill.HealRequestedNs is not null && run.Manifest.MayTolerate(down)
         let until = kill.HealRequestedNs + SampleAgeNanos
         where !Leaders(run).Any(row => row.Node != kill.Node && row.TNs > kill.AppliedNs && row.TNs <= until)
         select kill;

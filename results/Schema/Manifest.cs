@@ -96,6 +96,10 @@ public sealed record Manifest
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public AttachedStore? Attached { get; init; }
 
+    /// <summary>Returns false only if the store is known not to survive this many nodes being down.</summary>
+    public bool MayTolerate(int down) =>
+        Attached is { Tolerance: null } ? down < Nodes : down <= Tolerance;
+
     public required string Workload { get; init; }
     public required IReadOnlyDictionary<string, string> WorkloadProperties { get; init; }
     public required ulong Seed { get; init; }

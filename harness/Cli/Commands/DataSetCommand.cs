@@ -57,15 +57,15 @@ internal static class DataSetCommand
             context, cancel));
     }
 
-    private static async Task<int> ExecuteAsync(RunOptions run, CliContext context, CancellationToken cancel)
+    private static async Task<int> ExecuteAsync(RunRequest run, CliContext context, CancellationToken cancel)
     {
-        UsageException.ThrowIf(run.DataSet is null, "the data set needs a name; add --data-set NAME");
+        UsageException.ThrowIf(run.Data.DataSet is null, "the data set needs a name; add --data-set NAME");
         UsageException.ThrowIf(run.Spec.Get(Force) && !run.Spec.Get(Remove), "--force applies only to --remove", Force);
-        var workload = WorkloadChoice.Resolve(run, context.DirectoryPath).Spec;
+        var workload = run.Data.Workload;
         DataSetRules.Check(run);
         UsageException.ThrowIf(workload.HasTransactions,
             $"workload {workload.Name} has no records to load; omit --workload", Flags.Workload);
-        await using var view = (context with { Interactive = false }).CreateView(run.Quiet);
+        await using var view = (context with { Interactive = false }).CreateView(run.Output.Quiet);
         if (run.Spec.Get(Prefix) is { } prefix)
         {
             UsageException.ThrowIf(!run.Spec.Get(Remove), "--prefix applies only to --remove", Prefix);
@@ -78,18 +78,18 @@ internal static class DataSetCommand
         }
 
         // All records are loaded, so no warning may say that some will be missing.
-        var whole = new Dictionary<string, string>(run.Properties)
+        var whole = new Dictionary<string, string>(run.Data.Properties)
         {
             ["insertstart"] = "0", ["insertcount"] = FormattableString.Invariant($"{workload.RecordCount}"),
         };
         var wholeRun = run.With(run.Spec.With(Flags.Properties, whole));
-        var warnings = WorkloadChoice.Resolve(wholeRun, context.DirectoryPath).Warnings;
-        foreach (var note in warnings.Concat(run.Notes))
+        var warnings = wholeRun.Data.Warnings;
+        foreach (var note in warnings.Concat(run.Spec.Notes))
         {
             view.Note(note);
         }
 
         var set = await DataSetLoader.LoadAsync(run, view, cancel);
-        return context.Say($"data set '{run.DataSet}': {set.LoadText}");
+        return context.Say($"data set '{run.Data.DataSet}': {set.LoadText}");
     }
 }

@@ -7,6 +7,7 @@ using Testbed.Harness.Clusters.Docker.Images;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Doctor;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 
@@ -56,7 +57,7 @@ internal static class DoctorCommand
             Diagnosis[] findings = spec.Get(Flags.Cluster) == ClusterKind.Kubernetes ?
             [
                 Writable(root),
-                .. (await KubeChecks.FindAsync(RunOptions.Unchecked(spec).Kube, cancel))
+                .. (await KubeChecks.FindAsync(new RunRequest(spec, RunContext.None).Place.Kube, cancel))
                     .Select(found => new Diagnosis(
                         found.IsOk ? Severity.Ok : found.IsFatal ? Severity.Fail : Severity.Warn, found.Text)),
             ]

@@ -25,7 +25,7 @@ internal static class ReportCommand
                 if (spec.Values.Count > 0)
                 {
                     OutputOptions.Check(spec);
-                    Print(RunData.Load(run.FullPath), RunOptions.Unchecked(spec), context);
+                    Print(RunData.Load(run.FullPath), new OutputSettings(spec), context);
                     return ExitCodes.Ok;
                 }
 
@@ -38,14 +38,14 @@ internal static class ReportCommand
             });
     }
 
-    private static void Print(RunData run, RunOptions options, CliContext context)
+    private static void Print(RunData run, OutputSettings output, CliContext context)
     {
-        if (options.Form != SummaryForm.Text)
+        if (output.Form != SummaryForm.Text)
         {
-            context.Out.Write(SummaryForms.Render(run, options.Form));
+            context.Out.Write(SummaryForms.Render(run, output.Form));
         }
 
-        if (options.JUnitPath is { } path)
+        if (output.JUnitPath is { } path)
         {
             SummaryForms.WriteJUnit(run, path);
         }

@@ -27,7 +27,7 @@ internal static class RerunCommand
             ],
         };
         return Does(command.With(Flags.All), context, (_, run, differences, cancel) => RunCommand.MakeAsync(
-            differences is null ? run : run.With(run.Spec.WithNotes([differences, .. run.Notes])),
+            differences is null ? run : run.With(run.Spec.WithNotes([differences, .. run.Spec.Notes])),
             context, null, cancel));
     }
 
@@ -37,7 +37,7 @@ internal static class RerunCommand
     /// </summary>
     public static CliCommand Does(
         CliCommand command, CliContext context,
-        Func<RunDirectory, RunOptions, string?, CancellationToken, Task<int>> action)
+        Func<RunDirectory, RunRequest, string?, CancellationToken, Task<int>> action)
     {
         var name = new Argument<string>("run") { HelpName = "RUN", Description = $"The run to repeat. Accepts {RunChoice.Forms}." };
         return command.With(name).With([OptionSources.File]).Does((parse, cancel) =>

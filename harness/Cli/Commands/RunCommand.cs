@@ -47,7 +47,7 @@ internal static class RunCommand
 
     /// <summary>Executes a run, or prints its plan if <c>--dry-run</c> is set.</summary>
     public static Task<int> MakeAsync(
-        RunOptions run, CliContext context, string? note, CancellationToken cancel) => context.MakeAsync(
+        RunRequest run, CliContext context, string? note, CancellationToken cancel) => context.MakeAsync(
         run, () => DryRun.ShowAsync(run, context, cancel),
         view => context.Run(
             run.With(run.Context with { Argv = [.. context.Argv.Select(Passwords.Hide)] }), view, cancel),

@@ -25,9 +25,9 @@ internal static class StoreDoctor
         var faults = Abilities.Faults(run)
             .Select(each => (each.Kind.Name, each.WhyNot ?? trial.Limits.Faults.GetValueOrDefault(each.Kind)));
         List("faults", faults, context.Out);
-        if (run.Nodes > 0)
+        if (run.Store.Nodes > 0)
         {
-            context.Out.WriteLine($"  {run.ClusterName} tolerates {run.Tolerance} of its nodes being down at once; to take down more, add --allow-outage");
+            context.Out.WriteLine($"  {run.Store.Name} tolerates {run.Store.Tolerance} of its nodes being down at once; to take down more, add --allow-outage");
         }
 
         List("workloads", Abilities.Workloads(run, [.. trial.Limits.Operations.Keys]), context.Out);

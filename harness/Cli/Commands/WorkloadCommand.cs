@@ -1,5 +1,4 @@
 using Testbed.Harness.Cli.Sources;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Workloads;
 using Testbed.Workloads;
@@ -21,8 +20,7 @@ internal static class WorkloadCommand
             "harness workload dump --workload b --count 20 --seed 1");
         dump.With([Flags.Workload, Flags.Properties]).With(count, seed).Does((parse, cancel) =>
         {
-            var (spec, warnings) = WorkloadChoice.Resolve(
-                RunOptions.Unchecked(OptionSources.Read(parse, context)), context.DirectoryPath);
+            var (spec, warnings) = WorkloadChoice.Resolve(OptionSources.Read(parse, context), context.DirectoryPath);
             foreach (var warning in warnings)
             {
                 context.Error.WriteLine("warning: " + warning);

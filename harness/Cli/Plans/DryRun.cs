@@ -19,10 +19,10 @@ namespace Testbed.Harness.Cli.Plans;
 /// </summary>
 internal static class DryRun
 {
-    public static async Task<int> ShowAsync(RunOptions options, CliContext context, CancellationToken cancel)
+    public static async Task<int> ShowAsync(RunRequest options, CliContext context, CancellationToken cancel)
     {
-        ResultsRoot.RequireReachable(options.ResultsRoot);
-        var run = await PreparedRun.OfAsync(options, cancel);
+        ResultsRoot.RequireReachable(options.Output.ResultsRoot);
+        var run = await RunPlanner.PlanAsync(options, cancel);
         Write(context, [.. PlanText.Of(run), ("directory", PlanText.DirectoryOf(run)),
             ("takes", PlanText.Time(PlanText.SecondsOf(run)))]);
         return await JudgeAsync(run, context, cancel);
@@ -31,32 +31,33 @@ internal static class DryRun
     /// <summary>Prints a gate's plan: the run of a main round, and the duration of each kind of round.</summary>
     public static async Task<int> ShowAsync(GateOptions options, CliContext context, CancellationToken cancel)
     {
-        ResultsRoot.RequireReachable(options.Run.ResultsRoot);
+        ResultsRoot.RequireReachable(options.Run.Output.ResultsRoot);
         var plan = options.RoundsOf(options.Run, options.Run);
-        var main = await PreparedRun.OfAsync(plan.Shape(options.Run, RoundKind.Main, 0), cancel);
+        var main = await RunPlanner.PlanAsync(plan.Shape(options.Run, RoundKind.Main, 0), cancel);
         Write(context,
         [
             .. PlanText.Of(main),
             .. plan.Kinds.Prepend(RoundKind.Trial).Select(kind => ("rounds", Round(plan.Shape(options.Run, kind, 0)))),
-            ("directory", Path.Combine(options.Run.ResultsRoot, "gate-TIME")),
+            ("directory", Path.Combine(options.Run.Output.ResultsRoot, "gate-TIME")),
             ("takes", $"until the result is conclusive, or --budget {DurationText.Format(options.BudgetNanos)} is spent"),
         ]);
         return await JudgeAsync(main, context, cancel);
 
-        static string Round(RunOptions run) => $"{JsonNamingPolicy.SnakeCaseLower.ConvertName(run.Round.ToString())}: "
-            + (run.Precondition > 0 ? $"up to {Units.Count(run.Precondition, "operation")} at full speed, then " : "")
-            + $"{Units.Seconds(run.WarmupNanos / 1e9)} of warm-up and {Units.Seconds(run.DurationNanos / 1e9)} per side"
-            + (run.Faults.IsEmpty ? "" : $", with {Units.Count(run.CompilePlan().Faults.Count, "kill")}");
+        string Round(RunRequest run) => $"{JsonNamingPolicy.SnakeCaseLower.ConvertName(run.Context.Round.ToString())}: "
+            + (run.Load.Precondition > 0 ? $"up to {Units.Count(run.Load.Precondition, "operation")} at full speed, then " : "")
+            + $"{Units.Seconds(run.Load.WarmupNanos / 1e9)} of warm-up and {Units.Seconds(run.Load.DurationNanos / 1e9)} per side"
+            + (run.Faults.Request.IsEmpty ? "" : $", with {Units.Count(run.CompileFaults(main.Store).Faults.Count, "kill")}");
     }
 
     /// <summary>Prints the first run of a rate search. The other runs differ only in rate and seed.</summary>
     public static async Task<int> ShowSearchAsync(
-        RunOptions options, CliContext context, CancellationToken cancel)
+        RunRequest options, CliContext context, CancellationToken cancel)
     {
-        ResultsRoot.RequireReachable(options.ResultsRoot);
-        var directory = Path.Combine(options.ResultsRoot, "find-rate-TIME");
-        var first = SearchedRun.At(options, SearchedRun.FirstRate(options), 0, Path.Combine(directory, "runs"));
-        var run = await PreparedRun.OfAsync(first, cancel);
+        ResultsRoot.RequireReachable(options.Output.ResultsRoot);
+        var directory = Path.Combine(options.Output.ResultsRoot, "find-rate-TIME");
+        var found = await StoreSurvey.ForFaultsAsync(options, cancel);
+        var first = SearchedRun.At(options, SearchedRun.FirstRate(options), 0, Path.Combine(directory, "runs"), found);
+        var run = await RunPlanner.PlanAsync(first, cancel);
         Write(context, [.. PlanText.Of(run),
             ("runs", FormattableString.Invariant(
                 $"about {SearchedRun.TypicalCount}; this is the first, the others differ in rate and seed")),
@@ -70,13 +71,13 @@ internal static class DryRun
     public static async Task<int> ShowAsync(HuntOptions options, CliContext context, CancellationToken cancel)
     {
         const int shown = 30;
-        ResultsRoot.RequireReachable(options.Run.ResultsRoot);
+        ResultsRoot.RequireReachable(options.Run.Output.ResultsRoot);
         var order = new HuntOrder(options.Scope, options.Run.Seed);
         var trials = Enumerable.Range(0, shown).Select(_ => order.Next(new StoreKnowledge())).ToList();
-        var first = await PreparedRun.OfAsync(options.RunOf(trials[0]), cancel);
+        var first = await RunPlanner.PlanAsync(options.RunOf(trials[0]), cancel);
         Write(context, [.. trials.Select(trial => ("runs", trial.ToString())), ("runs", "and so on; the plan adapts to the results of the trial and of earlier runs"),
             .. HuntReport.NotGiven(options.Refused).Select(line => ("skipped", line)),
-            ("directory", Path.Combine(options.Run.ResultsRoot, "hunt-TIME"))]);
+            ("directory", Path.Combine(options.Run.Output.ResultsRoot, "hunt-TIME"))]);
         return await JudgeAsync(first, context, cancel);
     }
 
@@ -84,7 +85,7 @@ internal static class DryRun
     public static async Task<int> ShowAsync(
         CompareOptions options, CliContext context, CancellationToken cancel)
     {
-        var root = options.Run.ResultsRoot;
+        var root = options.Run.Output.ResultsRoot;
         ResultsRoot.RequireReachable(root);
         var directory = ("directory", Path.Combine(root, "compare-TIME"));
         if (options.Charted.Count > 0)
@@ -103,10 +104,10 @@ internal static class DryRun
             return refusal is null ? ExitCodes.Ok : ExitCodes.Usage;
         }
 
-        var runs = new List<PreparedRun>();
+        var runs = new List<RunPlan>();
         foreach (var run in FirstRuns(options))
         {
-            runs.Add(await PreparedRun.OfAsync(run, cancel));
+            runs.Add(await RunPlanner.PlanAsync(run, cancel));
         }
 
         foreach (var run in runs)
@@ -144,16 +145,16 @@ internal static class DryRun
     }
 
     /// <summary>Returns the first run of each compared configuration, for every sweep cell or kind of round.</summary>
-    private static IEnumerable<RunOptions> FirstRuns(CompareOptions options) => options.Rounds is { } plan
+    private static IEnumerable<RunRequest> FirstRuns(CompareOptions options) => options.Rounds is { } plan
         ? plan.Kinds.SelectMany(kind => plan.Sides.Select(side => plan.Shape(side, kind, index: 0)))
         : options.Cells.SelectMany(cell => cell);
 
     /// <summary>Checks whether the cluster could start, and reports a failure as a real run would.</summary>
-    private static async Task<int> JudgeAsync(PreparedRun run, CliContext context, CancellationToken cancel)
+    private static async Task<int> JudgeAsync(RunPlan run, CliContext context, CancellationToken cancel)
     {
         try
         {
-            await run.CheckAsync(cancel);
+            await RunPlanner.CheckStartAsync(run, cancel);
             return ExitCodes.Ok;
         }
         catch (ClusterStartException e)

@@ -1,7 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
@@ -22,29 +21,28 @@ internal static class PlanText
     private const double RecordsPerSecond = 10_000;
 
     /// <summary>Returns the plan as labelled lines. Consecutive lines with the same label belong together.</summary>
-    public static IEnumerable<(string Label, string Text)> Of(PreparedRun run)
+    public static IEnumerable<(string Label, string Text)> Of(RunPlan run)
     {
-        var o = run.Options;
-        yield return ("cluster", o.Nodes == 0 ? o.ClusterName + "; only its client is started"
-            : Text($"{o.ClusterName}, tolerates {o.Tolerance}; durability {o.Cluster.Attached?.Durability ?? o.Level.Word()}; ")
-                + Nodes(o));
+        yield return ("cluster", run.Store.Nodes == 0 ? run.Store.Name + "; only its client is started"
+            : Text($"{run.Store.Name}, {Tolerance(run.Store)}; durability {run.Store.Attached?.Durability ?? run.Store.Level.Word()}; ")
+                + Nodes(run));
         yield return ("workload", Workload(run.Workload));
-        yield return ("load", (o.Shape is LoadShape.Constant(var rate)
-                ? Text($"{rate:#,0.##} operations/s, {o.Arrival}") : "as fast as possible")
-            + (o.Generators == 0 ? "" : Text($", from {o.Generators} generator{(o.Generators == 1 ? "" : "s")}"))
-            + Text($"; {o.Clients} clients") + (o.Connections == 1 ? "" : Text($" on {o.Connections} connections"))
-            + Text($"; timeout {DurationText.Format(o.TimeoutNanos)}; seed {o.Seed}")
-            + (o.SeedGiven ? "" : Text($" (random; repeat with --seed {o.Seed})")));
-        if (o.Precondition > 0)
+        yield return ("load", (run.Load.Shape is LoadShape.Constant(var rate)
+                ? Text($"{rate:#,0.##} operations/s, {run.Load.Arrival}") : "as fast as possible")
+            + (run.Load.Generators == 0 ? "" : Text($", from {run.Load.Generators} generator{(run.Load.Generators == 1 ? "" : "s")}"))
+            + Text($"; {run.Load.Clients} clients") + (run.Load.Connections == 1 ? "" : Text($" on {run.Load.Connections} connections"))
+            + Text($"; timeout {DurationText.Format(run.Load.TimeoutNanos)}; seed {run.Seed}")
+            + (run.Request.SeedGiven ? "" : Text($" (random; repeat with --seed {run.Seed})")));
+        if (run.Load.Precondition > 0)
         {
-            yield return ("load", Text($"first {o.Precondition:N0} operations as fast as possible"));
+            yield return ("load", Text($"first {run.Load.Precondition:N0} operations as fast as possible"));
         }
 
         yield return ("phases", string.Join(", ",
-            PlannedPhases.Of(run.Plan, o.WarmupNanos, o.DurationNanos, o.UpgradeAtNanos)
+            PlannedPhases.Of(run.Schedule, run.Load.WarmupNanos, run.Load.DurationNanos, run.Faults.UpgradeAtNanos)
                 .Select(phase => $"{phase.Name} from {Seconds(phase.FromNanos)}")
-                .Append("end at " + Seconds(o.DurationNanos))));
-        foreach (var fault in run.Plan.Faults)
+                .Append("end at " + Seconds(run.Load.DurationNanos))));
+        foreach (var fault in run.Schedule.Faults)
         {
             if (fault.Trigger is not null || fault.Kind.IsAction || fault.FailoverWaitNanos > 0)
             {
@@ -54,31 +52,31 @@ internal static class PlanText
 
             yield return ("faults", $"{fault.Kind} {fault.Target} at {Seconds(fault.AtNanos)}{PhaseOf(fault)}, undone "
                 + (fault.HealAtNanos is { } heal ? "at " + Seconds(heal)
-                    : fault.Phase == FaultPhase.Measured ? "at " + Seconds(o.DurationNanos) : "at the end of that phase")
+                    : fault.Phase == FaultPhase.Measured ? "at " + Seconds(run.Load.DurationNanos) : "at the end of that phase")
                 + (fault.IfPossible ? ", if possible" : ""));
         }
 
-        if (run.Plan.Faults.Count == 0)
+        if (run.Schedule.Faults.Count == 0)
         {
-            yield return ("faults", o.UpgradeTo is { } build
+            yield return ("faults", run.Faults.UpgradeTo is { } build
                 ? $"each node is restarted once with {build}" : "none");
         }
 
-        if (o.Spec.Has(Flags.Promises))
+        if (run.Store.ChosenPromises is not null)
         {
-            yield return ("promises", PromiseText.Of(o.Promises));
+            yield return ("promises", PromiseText.Of(run.Store.Promises));
         }
 
-        yield return ("limits", Limits(o));
-        yield return ("disk", o.Shape is LoadShape.Closed
+        yield return ("limits", Limits(run));
+        yield return ("disk", run.Load.Shape is LoadShape.Closed
             ? "usage depends on throughput; the workload stops before the disk is full"
-            : $"at least {Units.Bytes(RunSize.Planned(o, run.Workload).DiskBytes)} to record and check the history");
+            : $"at least {Units.Bytes(run.Size.DiskBytes)} to record and check the history");
         foreach (var note in run.Notes)
         {
             yield return ("note", note);
         }
 
-        if (o.Spec.PlacesLine is { } places)
+        if (run.Request.Spec.PlacesLine is { } places)
         {
             yield return ("options", places);
         }
@@ -87,27 +85,30 @@ internal static class PlanText
     /// <summary>
     /// Returns the run's directory, with placeholders for the time and id that are chosen at the start.
     /// </summary>
-    public static string DirectoryOf(PreparedRun run) => Path.Combine(run.Options.ResultsRoot,
-        RunDirectory.NameOf("TIME", run.Options.Strategy, run.Workload.Name, run.FaultWord, "ID"));
+    public static string DirectoryOf(RunPlan run) => Path.Combine(run.Output.ResultsRoot,
+        RunDirectory.NameOf("TIME", run.System.Name, run.Workload.Name, run.FaultWord, "ID"));
 
     /// <summary>Estimates how long a run takes.</summary>
-    public static double SecondsOf(PreparedRun run) =>
-        ((run.Options.WarmupNanos + run.Options.DurationNanos) / 1e9) + DefaultSeconds
+    public static double SecondsOf(RunPlan run) =>
+        ((run.Load.WarmupNanos + run.Load.DurationNanos) / 1e9) + DefaultSeconds
         + (run.DataSet is not null ? 0 : 2 * run.Workload.InsertCount / RecordsPerSecond);
 
     public static string Time(double seconds) => seconds < 120
         ? Text($"about {seconds:F0} s") : Text($"about {seconds / 60:F0} minutes");
 
-    private static string Nodes(RunOptions o) => o.Kind switch
+    private static string Tolerance(StoreFacts store) =>
+        store.Tolerance is { } nodes ? Text($"tolerates {nodes}") : "tolerance unknown";
+
+    private static string Nodes(RunPlan run) => run.Place.Kind switch
     {
-        ClusterKind.Attach => "already running at " + string.Join(",", o.AttachTo)
-            + (o.Cluster.Attached?.Members is { } members && members > o.Nodes ? Text($", with {members} members") : "")
-            + (o.Cluster.Attached?.Encryption is { } encryption ? "; " + encryption : ""),
-        ClusterKind.Docker => (o.NodeImage ?? o.System.Launcher.Image) is { } image ? "containers of " + image
-            : "containers with " + (o.System.Launcher.Program ?? o.NodeProgram ?? "the node program next to the harness"),
-        ClusterKind.Kubernetes => "Pods of " + (o.NodeImage ?? o.System.Launcher.Image ?? o.Kube.Image),
-        _ => "processes of " + (o.System.Launcher.Program ?? o.NodeProgram ?? "the node program next to the harness")
-            + (o.BasePort == 0 ? "" : Text($" starting at port {o.BasePort}")),
+        ClusterKind.Attach => "already running at " + string.Join(",", run.Store.AttachTo)
+            + (run.Store.Attached?.Members is { } members && members > run.Store.Nodes ? Text($", with {members} members") : "")
+            + (run.Store.Attached?.Encryption is { } encryption ? "; " + encryption : ""),
+        ClusterKind.Docker => run.Place.Image is { } image ? "containers of " + image
+            : "containers with " + (run.System.Launcher.Program ?? run.Place.NodeProgram ?? "the node program next to the harness"),
+        ClusterKind.Kubernetes => "Pods of " + (run.Place.Image ?? run.Place.Kube.Image),
+        _ => "processes of " + (run.System.Launcher.Program ?? run.Place.NodeProgram ?? "the node program next to the harness")
+            + (run.Place.BasePort == 0 ? "" : Text($" starting at port {run.Place.BasePort}")),
     };
 
     private static string Workload(WorkloadSpec w)
@@ -123,12 +124,12 @@ internal static class PlanText
                 + (min == max ? Text($"{max:N0} bytes") : Text($"{min:N0} to {max:N0} bytes")));
     }
 
-    private static string Limits(RunOptions o)
+    private static string Limits(RunPlan run)
     {
-        List<string> limits = [.. o.Thresholds.All.Select(limit => limit.Text)];
-        if (o.Shape is LoadShape.Open)
+        List<string> limits = [.. run.Thresholds.All.Select(limit => limit.Text)];
+        if (run.Load.Shape is LoadShape.Open)
         {
-            limits.Add("schedule lag p99 at most " + DurationText.Format(o.MaxLagNanos));
+            limits.Add("schedule lag p99 at most " + DurationText.Format(run.Load.MaxLagNanos));
         }
 
         return limits.Count == 0 ? "none" : string.Join(", ", limits);

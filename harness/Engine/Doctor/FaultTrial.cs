@@ -11,13 +11,13 @@ namespace Testbed.Harness.Doctor;
 /// store's reaction is not checked. Both families of faults change how nodes start, so each gets a new cluster.
 /// </summary>
 internal sealed class FaultTrial(
-    RunOptions run, ClusterOptions options, StoreLimits limits, Action<Diagnosis> report, CancellationToken cancel)
+    SurveyedRun run, ClusterOptions options, StoreLimits limits, Action<Diagnosis> report, CancellationToken cancel)
 {
     private static readonly FaultKind[] OnLinks = [.. FaultKinds.All.Where(kind => kind.NeedsLinkProxy)];
 
     public async Task RunAsync(IReadOnlyList<FaultKind> wanted)
     {
-        var canPartition = run.Nodes > 1 && FaultSupport.WhyNot(FaultKinds.Partition, run) is null;
+        var canPartition = run.Store.Nodes > 1 && FaultSupport.WhyNot(FaultKinds.Partition, run.Request) is null;
         Sample link = canPartition
             ? new(TrialStep.LinkFault, FaultKinds.Partition, [.. OnLinks.Where(kind => !kind.Links!.Clients)])
             : new(TrialStep.LinkFault, FaultKinds.Isolate, OnLinks);
@@ -33,7 +33,7 @@ internal sealed class FaultTrial(
 
     private async Task TryAsync(List<Sample> samples)
     {
-        samples.RemoveAll(sample => FaultSupport.WhyNot(sample.Kind, run) is not null);
+        samples.RemoveAll(sample => FaultSupport.WhyNot(sample.Kind, run.Request) is not null);
         if (samples.Count == 0)
         {
             return;
@@ -42,9 +42,9 @@ internal sealed class FaultTrial(
         try
         {
             var prepared = options with { Faults = [.. samples.Select(sample => sample.Kind)] };
-            await using var cluster = await ClusterFactory.StartAsync(run.Kind, prepared, cancel);
+            await using var cluster = await ClusterFactory.StartAsync(run.Place.Kind, prepared, cancel);
             await using var client = run.System.Client.Connect(
-                LoadSource.ClientOptionsOf(run, cluster, run.Certificates), run.Settings, cluster.FurtherAddresses);
+                run.ForClient(cluster), run.Store.Settings, cluster.FurtherAddresses);
             var requests = new RequestTrial(client, run.System.Launcher.StartTimeout / 2, cancel);
             if (await requests.WriteAsync('a') is { } why)
             {
@@ -68,7 +68,7 @@ internal sealed class FaultTrial(
     {
         // Target the leader if there is one, because it always has network traffic and fsync calls to intercept.
         var node = await cluster.LeaderAsync(cancel) ?? writtenNode;
-        var fault = Abilities.PlanOf(sample.Kind, run).Faults[0];
+        var fault = Abilities.PlanOf(sample.Kind, run.Request).Faults[0];
         string? failure = null;
         FaultEvidence? evidence = null;
         try

@@ -11,7 +11,7 @@ using Testbed.Operations;
 namespace Testbed.Harness.Doctor;
 
 /// <summary>Smoke-tests a store on the same cluster that a run would use, stopping at the first failed step.</summary>
-internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, CancellationToken cancel)
+internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, CancellationToken cancel)
 {
     private const int LinesOfOne = 12;
     private const int LinesOfEach = 4;
@@ -34,18 +34,21 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
     /// </summary>
     public bool IsForHunt { get; init; }
 
-    private bool IsStarted => run.Kind != ClusterKind.Attach && run.Nodes > 0;
+    /// <summary>The run with the facts known so far. The first step surveys an attached store.</summary>
+    private SurveyedRun Run { get; set; } = new(request, new StoreFacts(request.Store));
 
-    private SystemDescription Store => run.System;
+    private bool IsStarted => Run.Place.Kind != ClusterKind.Attach && Run.Store.Nodes > 0;
+
+    private SystemDescription Store => Run.System;
 
     /// <summary>Runs all steps. Returns false if one failed.</summary>
     public async Task<bool> RunAsync()
     {
         var directory = Directory.CreateTempSubdirectory("testbed-doctor-").FullName;
-        var options = run.ForCluster() with
+        var options = Run.ForCluster() with
         {
             LogDirectory = Path.Combine(directory, "logs"), DataDirectory = Path.Combine(directory, "data"),
-            Certificates = run.Certificates, Owner = "doctor", Warn = text => _crash ??= text,
+            Owner = "doctor", Warn = text => _crash ??= text,
             Progress = text => Say(Severity.Info, text),
         };
         try
@@ -53,7 +56,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             await TryAsync(options);
             if (IsStarted && !Store.UsesBundledNode)
             {
-                await new FaultTrial(run, options, Limits, report, cancel).RunAsync(Faults);
+                await new FaultTrial(Run, options, Limits, report, cancel).RunAsync(Faults);
             }
 
             return true;
@@ -79,7 +82,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             (_crash, _node) = (_crash ?? failure.What, failure.Node < 0 ? null : failure.Node);
         _step = TrialStep.Write;
         await using (var client = Store.Client.Connect(
-            LoadSource.ClientOptionsOf(run, cluster, run.Certificates), run.Settings, cluster.FurtherAddresses))
+            Run.ForClient(cluster), Run.Store.Settings, cluster.FurtherAddresses))
         {
             var requests = new RequestTrial(client, Store.Launcher.StartTimeout / 2, cancel);
             await RequireAsync(TrialStep.Write, () => requests.WriteAsync('a'), "a value is stored");
@@ -107,7 +110,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
 
             // Test transactions last. A client program that does not support them is marked as failed and cannot be
             // used again.
-            if (Store.Client.CanTransact && run.Promises.Isolation is not null)
+            if (Store.Client.CanTransact && Run.Store.Promises.Isolation is not null)
             {
                 await OfferAsync(TrialStep.Transaction, requests, () => requests.TransactAsync('e'), "an append is committed")
                     ;
@@ -125,16 +128,16 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
 
     private async Task CheckProgramsAsync()
     {
-        var image = run.NodeImage ?? Store.Launcher.Image;
-        if (run.Kind == ClusterKind.Attach)
+        var image = Run.Place.Image;
+        if (Run.Place.Kind == ClusterKind.Attach)
         {
             _step = TrialStep.Ready;
-            run = await Attachment.ResolveAsync(run, cancel);
+            Run = await StoreSurvey.MakeAsync(request, cancel);
             Say(Severity.Ok, "all attached nodes are ready");
             return;
         }
 
-        var isImage = image is not null && run.Kind != ClusterKind.Process;
+        var isImage = image is not null && Run.Place.Kind != ClusterKind.Process;
         Require(!isImage && Store.Launcher.Missing is { } missing ? OfficialImages.Offer(Store, missing) : null);
         Say(Severity.Ok, isImage ? "in the image " + image
             : Store.Launcher.Program is not { Length: > 0 } program ? "found"
@@ -146,7 +149,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         Begin(TrialStep.Start);
         try
         {
-            var cluster = await ClusterFactory.StartAsync(run.Kind, options, cancel);
+            var cluster = await ClusterFactory.StartAsync(Run.Place.Kind, options, cancel);
             SayUpTo(IsStarted ? TrialStep.Write : TrialStep.Start);
             return cluster;
         }
@@ -168,8 +171,8 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             {
                 Say(Severity.Ok, _step switch
                 {
-                    TrialStep.Start => $"{run.ClusterName}, durability {run.Level.Word()}"
-                        + (run.Kind == ClusterKind.Process && NodeUser.Of(Store.Launcher.User) is { } user ? $", as {user.Name}" : ""),
+                    TrialStep.Start => $"{Run.Store.Name}, durability {Run.Store.Level.Word()}"
+                        + (Run.Place.Kind == ClusterKind.Process && NodeUser.Of(Store.Launcher.User) is { } user ? $", as {user.Name}" : ""),
                     TrialStep.Ready => "every node passes its readiness probe",
                     _ => "the cluster is formed" + Took,
                 });
@@ -320,7 +323,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
 
     private List<(string Log, IReadOnlyList<string> Lines)> LastLines(ClusterOptions options) =>
     [
-        .. from node in _node is { } one ? [one] : Enumerable.Range(0, run.Nodes)
+        .. from node in _node is { } one ? [one] : Enumerable.Range(0, Run.Store.Nodes)
            let name = LinkPlan.NodeName(node)
            let log = Store.Redact(LogTail.Read(Path.Combine(options.LogDirectory, name + ".log")))
            let lines = LogExcerpt.Of(log, _node is null ? LinesOfEach : LinesOfOne)

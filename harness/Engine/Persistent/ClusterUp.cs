@@ -64,7 +64,7 @@ internal static class ClusterUp
         try
         {
             return new PersistentCluster(await Cluster.StartAsync(
-                state.ForCluster() with { BasePort = run.BasePort },
+                state.ForCluster() with { BasePort = run.Place.BasePort },
                 _ => new PersistentHost(path, state) { Start = kept is null ? StartMode.New : StartMode.Resume },
                 cancel));
         }
@@ -79,7 +79,7 @@ internal static class ClusterUp
     public static void RefuseElsewhere(string directory) => UsageException.ThrowIf(IsUpIn(directory),
         $"the cluster in {directory} is already up, with another state file; stop it first");
 
-    private static void Check(RunOptions run, ClusterState? kept)
+    private static void Check(RunRequest run, ClusterState? kept)
     {
         var system = run.System;
         UsageException.ThrowIf(system.Client.IsEmbedded,
@@ -114,36 +114,37 @@ internal static class ClusterUp
         return state is null ? null : state with { DataDirectory = data, LogDirectory = logs };
     }
 
-    private static ClusterState New(RunOptions run, string directory, ClusterState? former) => new()
+    private static ClusterState New(RunRequest run, string directory, ClusterState? former) => new()
     {
         Cluster = NewName(),
         StartedUtc = DateTimeOffset.UtcNow.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
-        Strategy = run.Strategy,
+        Strategy = run.System.Name,
         Description = run.System.File?.Path,
         Marks = ProcessMark.NewPrefix(),
-        DataElements = run.DataElements,
-        Settings = run.Settings,
-        Durability = run.Level.Word(),
+        DataElements = run.Store.DataElements,
+        Settings = run.Store.Settings,
+        Durability = run.Store.Level.Word(),
         Seed = run.Seed,
         NodeProgram = run.Spec.Get(Flags.NodeProgram),
         LogDirectory = Path.Combine(directory, "logs"),
         DataDirectory = Path.Combine(directory, "data"),
         IsUsersDirectory = former?.IsUsersDirectory ?? Directory.Exists(directory),
-        Tls = run.Tls,
-        Members = [.. Enumerable.Repeat(MemberState.New(run.System, () => 0), run.Nodes)],
+        Tls = run.Place.Tls,
+        Members = [.. Enumerable.Repeat(MemberState.New(run.System, () => 0), run.Store.Nodes)],
     };
 
     /// <summary>
     /// Applies the options that may change between starts. Rejects options that conflict with the stored data.
     /// </summary>
-    private static ClusterState Resumed(ClusterState state, RunOptions run)
+    private static ClusterState Resumed(ClusterState state, RunRequest run)
     {
         var (code, level) = (run.Spec.Find(Flags.Code), run.Spec.Find(Flags.Level));
         var nodes = run.Spec.Nodes ?? code?.Nodes;
         int[] counts = [state.Members.Count, state.Members.Count(m => !m.Removed), state.Founders];
         var isCoded = state.System.Facts.Redundancy == Redundancy.ErasureCoding;
         var isOtherCount = nodes is { } count && !counts.Contains(count);
-        var wrong = run.Strategy != state.Strategy ? $"--system {run.Strategy}"
+        var asked = run.System.Name;
+        var wrong = asked != state.Strategy ? $"--system {asked}"
             : code?.DataElements is { } k && (isOtherCount || !isCoded || k != state.DataElements) ? $"--code {nodes},{k}"
             : isOtherCount ? $"--nodes {nodes}"
             : level == Durability.Memory ? "--durability memory"
@@ -155,12 +156,12 @@ internal static class ClusterUp
         {
             Cluster = state.Cluster ?? NewName(),
             Durability = level?.Word() ?? state.Durability,
-            Settings = state.Settings.With(run.Settings),
+            Settings = state.Settings.With(run.Store.Settings),
             Seed = run.SeedGiven ? run.Seed : state.Seed,
             Description = run.System.File?.Path,
             Marks = ProcessMark.NewPrefix(),
             NodeProgram = run.Spec.Get(Flags.NodeProgram) ?? state.NodeProgram,
-            Tls = run.Tls || state.Tls,
+            Tls = run.Place.Tls || state.Tls,
         };
     }
 

@@ -20,8 +20,7 @@ internal sealed class ClusterWatch : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
-    private readonly RunOptions _options;
-    private readonly FaultPlan _plan;
+    private readonly RunPlan _run;
     private readonly ICluster _cluster;
     private readonly bool _watchesPeaks;
     private readonly RunRecording _recording;
@@ -33,14 +32,15 @@ internal sealed class ClusterWatch : IDisposable
     private Task _sampling = Task.CompletedTask;
 
     public ClusterWatch(
-        RunOptions options, FaultPlan plan, ICluster cluster, RunRecording recording, OutageWatch outages,
-        IRunView view)
+        RunPlan run, ICluster cluster, RunRecording recording, OutageWatch outages, IRunView view)
     {
-        (_options, _recording, _view) = (options, recording, view);
-        _plan = plan;
+        var plan = run.Schedule;
+        _run = run;
+        _recording = recording;
+        _view = view;
         _cluster = cluster;
         _outages = outages;
-        _watchesPeaks = options.Thresholds.All.Any(SamplePace.IsOnPeak);
+        _watchesPeaks = run.Thresholds.All.Any(SamplePace.IsOnPeak);
         var (clock, recorder) = (recording.Clock, recording.Recorder);
         _catchUpEnd = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock.Time);
         CatchUp = new CatchUpWatch(cluster, clock)
@@ -50,14 +50,14 @@ internal sealed class ClusterWatch : IDisposable
                 Tracker!.Records.FirstOrDefault(record => record.Fault.Id == id)?.AppliedNanos,
         };
         Tracker = new PhaseTracker(
-            options.UpgradeTo is null ? plan : RollingUpgrade.PlanOf(options), view, recorder.SetPhase,
+            run.Faults.UpgradeTo is null ? plan : RollingUpgrade.PlanOf(run), view, recorder.SetPhase,
             recording.DirectoryPath,
-            record => record.Away(options.Nodes).ToList().ForEach(node => Healed(record.Fault.Id, node)),
+            record => record.Away(run.Store.Nodes).ToList().ForEach(node => Healed(record.Fault.Id, node)),
             recorder.CountSuccesses)
         {
             AllCaughtUpNanos = CatchUp.AllCaughtUpNanos,
         };
-        _budget = new BudgetWatch(options, () => cluster.LastStatuses, () => Tracker.Records);
+        _budget = new BudgetWatch(run.Store, () => cluster.LastStatuses, () => Tracker.Records);
         Sampler = new NodeSampler(cluster, clock, rows =>
         {
             _budget.Add(rows);
@@ -65,22 +65,22 @@ internal sealed class ClusterWatch : IDisposable
             recording.Add(rows);
         });
         Cpu = new CpuWatch(cluster.MeterCpu(), clock);
-        var guard = options.AllowOutage ? null : new ToleranceGuard(
-            options.MaxDown, options.Level == Durability.Memory,
+        var guard = run.Faults.AllowOutage ? null : new ToleranceGuard(
+            run.Store.MaxDown, run.Store.Level == Durability.Memory,
             id => CatchUp.CaughtUpNanos(id) is not null);
         Faults = new PhaseFaults(plan, cluster, () => clock.NowNanos, Tracker, guard, Healed, clock.Time);
-        if (options.WaitsForFailovers)
+        if (run.WaitsForFailovers)
         {
             Hold = new ScheduleHold(
-                options.FailoverWaitNanos, () => clock.NowNanos, clock.Time, recorder.CountSuccesses, HasRecovered)
+                run.Faults.FailoverWaitNanos, () => clock.NowNanos, clock.Time, recorder.CountSuccesses, HasRecovered)
             {
-                HasSuccessor = options.System.Facts.HasLeader && options.Tolerance > 0 ? HasSuccessor : null,
+                HasSuccessor = run.Store.MayFailOver ? HasSuccessor : null,
             };
         }
 
-        Slices = clock is SliceClock sliced ? new SlicedRun(options, plan, sliced, this) : null;
-        Upgrade = options.UpgradeTo is null ? null
-            : new RollingUpgrade(options, (IStartedCluster)cluster, Tracker, CatchUp, () => clock.NowNanos, clock.Time);
+        Slices = clock is SliceClock sliced ? new SlicedRun(run, sliced, this) : null;
+        Upgrade = run.Faults.UpgradeTo is null ? null
+            : new RollingUpgrade(run, (IStartedCluster)cluster, Tracker, CatchUp, () => clock.NowNanos, clock.Time);
     }
 
     public CatchUpWatch CatchUp { get; }
@@ -97,7 +97,7 @@ internal sealed class ClusterWatch : IDisposable
     public ScheduleHold? Hold { get; }
 
     /// <summary>The most time that <see cref="Hold"/> can add to the measurement.</summary>
-    public long MaxHeldNanos => Hold?.MaxNanos(_plan) ?? 0;
+    public long MaxHeldNanos => Hold?.MaxNanos(_run.Schedule) ?? 0;
 
     private long HeldNanos => Hold?.HeldNanos ?? 0;
 
@@ -133,7 +133,7 @@ internal sealed class ClusterWatch : IDisposable
         {
             MeasuredFromNanos = MeasuredFromNanos,
             FaultRows = MeasuredFromNanos is { } origin ? Tracker.Rows(origin) : null,
-            Usage = [.. Enumerable.Range(0, _options.Nodes).Select(Sampler.Of)],
+            Usage = [.. Enumerable.Range(0, _run.Store.Nodes).Select(Sampler.Of)],
             Budget = _budget.Finish(),
             Upgrade = Upgrade?.Metrics,
         };
@@ -154,7 +154,7 @@ internal sealed class ClusterWatch : IDisposable
         }
 
         // A gate reads CPU time and memory from the second after a recovery, however late that comes.
-        if (_options.Round == RoundKind.Kill && Hold is null && Tracker.Phase == PhaseNames.Recovered)
+        if (_run.Context.Round == RoundKind.Kill && Hold is null && Tracker.Phase == PhaseNames.Recovered)
         {
             return SamplePace.Frequent;
         }
@@ -164,10 +164,11 @@ internal sealed class ClusterWatch : IDisposable
             record is { TookEffect: true, HealedNanos: null } && record.Fault.HealAtNanos <= measuredNanos);
         var caughtUpNanos = CatchUp.AllCaughtUpNanos();
         var isCatchingUp = caughtUpNanos is null || caughtUpNanos > Sampler.LastBeganNanos;
-        var isElecting = _options.System.Facts.HasLeader && Tracker.Records.Any(record => record.TookEffect)
+        var isElecting = _run.System.Facts.HasLeader && Tracker.Records.Any(record => record.TookEffect)
             && !Sampler.Last.Any(row => row.Role == "leader");
-        var interval = SamplePace.At(measuredNanos - HeldNanos, _plan, isStarting || isCatchingUp || isElecting);
-        return _options.Round == RoundKind.Soak && interval > SamplePace.OfSoak ? SamplePace.OfSoak : interval;
+        var interval = SamplePace.At(
+            measuredNanos - HeldNanos, _run.Schedule, isStarting || isCatchingUp || isElecting);
+        return _run.Context.Round == RoundKind.Soak && interval > SamplePace.OfSoak ? SamplePace.OfSoak : interval;
     }
 
     /// <summary>
@@ -177,12 +178,12 @@ internal sealed class ClusterWatch : IDisposable
     private bool HasRecovered(int fault) =>
         CatchUp.CaughtUpNanos(fault) is { } caughtUp
         && Sampler.Last.All(row => row.TNs > caughtUp + SamplePace.Frequent.TotalNanoseconds)
-        && (_options.System.Facts.IsSharded || Sampler.Last.Count(row => row.Role == "leader") <= 1);
+        && (_run.System.Facts.IsSharded || Sampler.Last.Count(row => row.Role == "leader") <= 1);
 
     private bool HasSuccessor()
     {
         var away = Tracker.Records.Where(record => record is { State: FaultState.Applied, Fault.Kind.TakesAway: true })
-            .SelectMany(record => record.Away(_options.Nodes));
+            .SelectMany(record => record.Away(_run.Store.Nodes));
         return Sampler.Last.Where((row, node) => row.Role == "leader" && !away.Contains(node)).Any();
     }
 
@@ -198,13 +199,13 @@ internal sealed class ClusterWatch : IDisposable
         _view.Status(new LiveStatus
         {
             Seconds = (now - origin) / 1e9,
-            TotalSeconds = _options.UntilInterrupted ? double.PositiveInfinity
-                : (_options.DurationNanos + HeldNanos) / 1e9,
-            WarmupSeconds = _options.WarmupNanos / 1e9,
+            TotalSeconds = _run.Load.UntilInterrupted ? double.PositiveInfinity
+                : (_run.Load.DurationNanos + HeldNanos) / 1e9,
+            WarmupSeconds = _run.Load.WarmupNanos / 1e9,
             Phase = live.Phase,
             OkPerSecond = live.GoodputPerSecond,
             Ok = live.Ok,
-            OfferedPerSecond = PhaseNames.IsShown(live.Phase) ? (_options.Shape as LoadShape.Constant)?.Rate : null,
+            OfferedPerSecond = PhaseNames.IsShown(live.Phase) ? (_run.Load.Shape as LoadShape.Constant)?.Rate : null,
             ReadP99Micros = live.ReadP99Us,
             WriteP99Micros = live.WriteP99Us,
             Failures = live.Failures + live.Shed,

@@ -45,25 +45,26 @@ internal class LoadSource : IAsyncDisposable
         Client.Counters().TryGetValue("network_tx_bytes", out var bytes) ? bytes : null;
 
     public static LoadSource Of(
-        RunOptions options, IWorkload workload, ICluster cluster, string? certificates,
+        RunPlan run, IWorkload workload, ICluster cluster, string? certificates,
         RunRecording recording)
     {
-        var plan = ConnectionPlan.Of(options, workload.Spec);
-        var clientOptions = ClientOptionsOf(options, cluster, certificates) with
+        var plan = ConnectionPlan.Of(run.Load, run.Store, workload.Spec);
+        var clientOptions = run.ForClient(cluster) with
         {
+            Certificates = certificates,
             MaxConnections = plan.Limit,
-            Isolation = workload.Spec.HasTransactions ? options.Promises.Isolation.ToString() : null,
+            Isolation = workload.Spec.HasTransactions ? run.Store.Promises.Isolation.ToString() : null,
             MaxValueBytes = workload.Spec.MaxValueBytes,
         };
-        var load = LoadOptionsOf(options, workload, cluster, plan);
+        var load = LoadOptionsOf(run, workload, cluster, plan);
         var (clock, recorder) = (recording.Clock, recording.Recorder);
-        var client = new Connections(options.Connections, clientOptions,
-            one => options.System.Client.Connect(one, options.Settings, cluster.FurtherAddresses), options.PinsClients)
+        var client = new Connections(run.Load.Connections, clientOptions,
+            one => run.System.Client.Connect(one, run.Store.Settings, cluster.FurtherAddresses), run.Load.PinsClients)
         {
             KeyPrefix = workload.Spec.KeyPrefix,
         };
         var sink = new RecorderSink(recorder.CreateWorker(), recording.History);
-        if (options.Generators == 0)
+        if (run.Load.Generators == 0)
         {
             return new LoadSource(client, new LoadGenerator(client, workload, load, sink, clock), clock)
             {
@@ -72,13 +73,13 @@ internal class LoadSource : IAsyncDisposable
         }
 
         var places = cluster.Generators
-            ?? new GeneratorProcesses(options.Generators, recording.DirectoryPath.LogDirectory, certificates);
+            ?? new GeneratorProcesses(run.Load.Generators, recording.DirectoryPath.LogDirectory, certificates);
         var group = new GeneratorGroup(
-            options.Generators, places, () => clock.NowNanos, recorder.CreateWorker(), recording.History,
+            run.Load.Generators, places, () => clock.NowNanos, recorder.CreateWorker(), recording.History,
             workload.Spec.DataSetWriter);
         var own = new LoadGenerator(client, workload, load, group.Over(sink), clock);
         group.Written = own.MarkWritten;
-        var job = JobOf(options, workload.Spec, cluster, clientOptions, load);
+        var job = JobOf(run, workload.Spec, cluster, clientOptions, load);
         return new Shared(client, own, clock, group, job) { Certificates = certificates };
     }
 
@@ -130,58 +131,41 @@ internal class LoadSource : IAsyncDisposable
 
     public virtual ValueTask DisposeAsync() => Client.DisposeAsync();
 
-    public static KvClientOptions ClientOptionsOf(
-        RunOptions options, ICluster cluster, string? certificates) => new()
-    {
-        CodecKernel = CodecKernel.Forced,
-        Strategy = options.Strategy,
-        Nodes = cluster.Addresses,
-        Founders = options.Founders,
-        DataElements = options.DataElements,
-        Certificates = certificates,
-        RoundTrip = options.Context.Distance?.Farthest ?? TimeSpan.Zero,
-
-        // Attached nodes remember clients from earlier runs, and reusing a client identity would break the uniqueness
-        // of versions. The offered operations still depend only on the run's seed.
-        Seed = options.Kind == ClusterKind.Attach ? (ulong)Random.Shared.NextInt64() : options.Seed,
-        TestPlant = options.Plant,
-    };
-
     private static LoadOptions LoadOptionsOf(
-        RunOptions options, IWorkload workload, ICluster cluster, ConnectionPlan plan) => new()
+        RunPlan run, IWorkload workload, ICluster cluster, ConnectionPlan plan) => new()
     {
-        Shape = options.Shape,
-        OperationCount = options.OperationCount,
-        Arrival = options.Arrival == "constant" ? ArrivalKind.Constant : ArrivalKind.Poisson,
-        Clients = options.Clients,
-        Connections = options.Connections,
-        PinnedNodes = options.PinsClients ? cluster.Addresses.Count : 0,
-        ReadsReplicas = options.System.Client.ReadsReplicas,
-        TimeoutMicros = options.TimeoutNanos / 1000,
+        Shape = run.Load.Shape,
+        OperationCount = run.Load.OperationCount,
+        Arrival = run.Load.Arrival == "constant" ? ArrivalKind.Constant : ArrivalKind.Poisson,
+        Clients = run.Load.Clients,
+        Connections = run.Load.Connections,
+        PinnedNodes = run.Load.PinsClients ? cluster.Addresses.Count : 0,
+        ReadsReplicas = run.System.Client.ReadsReplicas,
+        TimeoutMicros = run.Load.TimeoutNanos / 1000,
         OpenConnections = plan.Open,
         ConnectionsForReads = plan.ForReads,
         LoadConcurrency = (int)Math.Min(
             plan.MaxAtOnce,
             Math.Clamp(LoadedAtOnceBytes / workload.Spec.MaxValueBytes, MinLoadedAtOnce, MaxLoadedAtOnce)),
-        MaxInsertsAtOnce = options.Clients,
-        StoreInFlight = options.Cluster.MaxInFlight ?? int.MaxValue,
-        InsertPatienceNanos = options.CompilePlan().Faults.Any(fault => fault.Phase == FaultPhase.Load)
+        MaxInsertsAtOnce = run.Load.Clients,
+        StoreInFlight = run.MaxInFlight ?? int.MaxValue,
+        InsertPatienceNanos = run.Schedule.Faults.Any(fault => fault.Phase == FaultPhase.Load)
             ? null : InsertPatienceNanos,
-        Seed = options.Seed,
+        Seed = run.Seed,
     };
 
     private static GeneratorJob JobOf(
-        RunOptions options, WorkloadSpec workload, ICluster cluster, KvClientOptions client, LoadOptions load) => new()
+        RunPlan run, WorkloadSpec workload, ICluster cluster, KvClientOptions client, LoadOptions load) => new()
     {
-        SystemName = options.System.File?.Path is { } file ? Path.GetFullPath(file) : options.Strategy,
-        Description = options.System.File is { Path: not null, Secrets.Exist: false } described ? described.Text : null,
-        Settings = KnownSystems.Options.Where(option => options.Settings.Said(option) is not null)
-            .ToDictionary(option => option.Key, option => options.Settings.Said(option)!),
+        SystemName = run.System.File?.Path is { } file ? Path.GetFullPath(file) : run.System.Name,
+        Description = run.System.File is { Path: not null, Secrets.Exist: false } described ? described.Text : null,
+        Settings = KnownSystems.Options.Where(option => run.Store.Settings.Said(option) is not null)
+            .ToDictionary(option => option.Key, option => run.Store.Settings.Said(option)!),
         Client = client,
 
         // A generator cannot know the password that this process has generated.
-        ClientSettings = options.System.File is { IsOfficialImage: true } image
-            ? image.CommonClientSettings() : options.ClientSettings,
+        ClientSettings = run.System.File is { IsOfficialImage: true } image
+            ? image.CommonClientSettings() : run.Store.ClientSettings,
         Further = cluster.FurtherAddresses,
         Workload = workload,
         Load = load,

@@ -14,13 +14,13 @@ namespace Testbed.Harness.Runs;
 internal static class RunExecutor
 {
     /// <summary>Executes one run and returns its exit code.</summary>
-    public static async Task<int> ExecuteAsync(RunOptions options, IRunView view, CancellationToken cancel)
+    public static async Task<int> ExecuteAsync(RunRequest options, IRunView view, CancellationToken cancel)
     {
         var result = await MakeAsync(options, view, cancel);
-        var isText = options.Form == SummaryForm.Text;
+        var isText = options.Output.Form == SummaryForm.Text;
         var text = isText && view.IsScreen ? SummaryForms.ForScreen(result.Run, view.Width) : result.Text;
         view.Done(text, isText ? result.DirectoryPath : null, isText ? result.Line : result.Text);
-        if (options.JUnitPath is { } path)
+        if (options.Output.JUnitPath is { } path)
         {
             SummaryForms.WriteJUnit(result.Run, path);
         }
@@ -29,64 +29,63 @@ internal static class RunExecutor
     }
 
     internal static Task<FinishedRun> MakeAsync(
-        RunOptions options, IRunView view, CancellationToken cancel) =>
+        RunRequest options, IRunView view, CancellationToken cancel) =>
         MakeAsync(options, view, TimeProvider.System, host: null, cancel);
 
     /// <summary>
-    /// Executes a run with the given clock and node host. If the host is null, the options select it.
+    /// Executes a run with the given clock and node host. If the host is null, the request selects it.
     /// </summary>
     internal static async Task<FinishedRun> MakeAsync(
-        RunOptions options, IRunView view, TimeProvider time, Func<ClusterOptions, INodeHost>? host,
+        RunRequest request, IRunView view, TimeProvider time, Func<ClusterOptions, INodeHost>? host,
         CancellationToken cancel)
     {
-        var run = await PreparedRun.OfAsync(options, cancel);
-        (options, var workload, var plan) = (run.Options, run.Workload, run.Plan);
+        var run = await RunPlanner.PlanAsync(request, cancel);
+        var workload = run.Workload;
         foreach (var note in run.Notes)
         {
             view.Note(note);
         }
 
-        var dataSet = run.DataSet is { } set ? await DataSetRun.BeginAsync(options, set, workload, cancel) : null;
+        var dataSet = run.DataSet is { } set ? await DataSetRun.BeginAsync(run, set, workload, cancel) : null;
         var started = DateTimeOffset.UtcNow;
         var directory = RunDirectory.Create(
-            options.ResultsRoot, started, options.Strategy, workload.Name, run.FaultWord);
+            run.Output.ResultsRoot, started, run.System.Name, workload.Name, run.FaultWord);
         if (dataSet is not null)
         {
             workload = workload with { DataSetWriter = dataSet.Shared.Writer };
         }
-        else if (options.MayHoldOthersKeys)
+        else if (run.Store.MayHoldOthersKeys)
         {
             workload = workload with { KeyPrefix = KeyPrefix(directory.RunId) };
         }
 
-        var manifest = RunManifest.Build(options, directory.RunId, started, workload, plan.ToJson()) with
+        var manifest = RunManifest.Build(run, directory.RunId, started, workload.KeyPrefix) with
         {
-            CodecKernel = run.CodecKernel,
+            CodecKernel = run.System.Facts.Redundancy == Redundancy.ErasureCoding ? CodecKernel.OfClients() : null,
         };
         directory.Write(manifest);
-        options.System.File?.Save(directory.In(RunManifest.DescriptionName));
-        view.RunBegins(directory, options.Seed);
-        if (options.MayHoldOthersKeys)
+        run.System.File?.Save(directory.In(RunManifest.DescriptionName));
+        view.RunBegins(directory, run.Seed);
+        if (run.Store.MayHoldOthersKeys)
         {
             view.Note($"the keys of this run begin with '{workload.KeyPrefix}'");
         }
 
-        var clock = options.Slices ?? new RunClock(time);
-        var session = new RunSession(
-            options, KnownWorkloads.Of(workload), plan, directory, manifest, view, clock, host, dataSet);
+        var clock = run.Context.Slices ?? new RunClock(time);
+        var session = new RunSession(run, KnownWorkloads.Of(workload), directory, manifest, view, clock, host, dataSet);
         Summary summary;
         List<string> warnings = [];
         try
         {
             summary = await session.RunAsync(cancel);
-            warnings.AddRange(CapacityWatch.WarningsOfLogs(directory.In("logs"), options.RoomOf(directory.FullPath)));
+            warnings.AddRange(CapacityWatch.WarningsOfLogs(directory.In("logs"), run.Context.RoomOf(directory.FullPath)));
         }
         finally
         {
-            warnings.AddRange(options.System.File?.Secrets.RedactLogs(directory.In("logs")) ?? []);
+            warnings.AddRange(run.System.File?.Secrets.RedactLogs(directory.In("logs")) ?? []);
         }
 
-        return Report(options, manifest, summary with { Notes = [.. warnings, .. summary.Notes] }, directory, view);
+        return Report(run.Output, manifest, summary with { Notes = [.. warnings, .. summary.Notes] }, directory, view);
     }
 
     /// <summary>
@@ -94,7 +93,7 @@ internal static class RunExecutor
     /// was deleted.
     /// </summary>
     private static FinishedRun Report(
-        RunOptions options, Manifest manifest, Summary summary, RunDirectory directory, IRunView view)
+        OutputSettings output, Manifest manifest, Summary summary, RunDirectory directory, IRunView view)
     {
         var kept = new DiskGuard();
         kept.Try(() => directory.Write(summary));
@@ -103,7 +102,7 @@ internal static class RunExecutor
         {
             summary = RunVerdict.NotKept(summary, problem);
         }
-        else if (options.Report)
+        else if (output.Report)
         {
             view.Phase("report");
             kept.Try(() => RunReport.Write(directory.FullPath, view.Painter));
@@ -118,7 +117,7 @@ internal static class RunExecutor
         run = run with { Summary = summary with { Notes = notes } };
         kept.Try(() => directory.WriteSummaryText(SummaryForms.Render(run)));
         return new FinishedRun(
-            directory.FullPath, summary, SummaryForms.Render(run, options.Form, view.Width), SummaryLine.Of(run),
+            directory.FullPath, summary, SummaryForms.Render(run, output.Form, view.Width), SummaryLine.Of(run),
             run);
     }
 

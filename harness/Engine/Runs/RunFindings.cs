@@ -2,7 +2,6 @@ using Testbed.Checker;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -154,18 +153,18 @@ internal sealed record RunFindings
     public RunFindings With(CauseKind kind, params IEnumerable<string?> details) =>
         this with { Causes = [.. Causes, .. details.OfType<string>().Select(detail => new Cause(kind, detail))] };
 
-    public PromiseCheck Judge(RunOptions options, HistoryCheck check)
+    public PromiseCheck Judge(StoreSetup store, HistoryCheck check)
     {
         var readBack = Interrupted ? null : ReadBack;
         var scope = new PromiseScope
         {
-            ArePromisesRequested = options.Spec.Get(Flags.Promises) is not null,
-            IsUnreplicated = options.Nodes == 1,
+            ArePromisesRequested = store.ChosenPromises is not null,
+            IsUnreplicated = store.Nodes == 1,
             FinalReadFromNanos = readBack?.FromNs,
             DurabilityDoubt = DurabilityDoubt,
-            WeakSettings = ConfiguredPromises.WhyNotLinearizable(options.Cluster.Caveats),
+            WeakSettings = ConfiguredPromises.WhyNotLinearizable(store.Caveats),
         };
-        return new PromiseCheck(check, options.Promises, Replicas, PromiseCheck.WhyNotReadBack(readBack), scope);
+        return new PromiseCheck(check, store.Promises, Replicas, PromiseCheck.WhyNotReadBack(readBack), scope);
     }
 
     public RunFindings WithFaults(IReadOnlyList<FaultRecord> faults, CatchUpWatch watch) => this with

@@ -2,8 +2,6 @@ using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs.Chaos;
-using Testbed.Harness.Runs.DataSets;
-using Testbed.Harness.Runs.Planning;
 using Testbed.Injectors;
 using Testbed.Operations;
 using Testbed.Results;
@@ -15,7 +13,7 @@ namespace Testbed.Harness.Runs;
 /// The run loop. Drives a started cluster through the load, warm-up, measurement (with faults) and drain phases.
 /// </summary>
 internal sealed class RunPhases(
-    RunOptions options, ICluster cluster, LoadSource load, ClusterWatch watch, RunRecording recording,
+    RunPlan run, ICluster cluster, LoadSource load, ClusterWatch watch, RunRecording recording,
     NodeCrashes crashes, IRunView view)
 {
     /// <summary>
@@ -31,7 +29,7 @@ internal sealed class RunPhases(
     private readonly RunClock _clock = recording.Clock;
     private readonly CancellationToken _violation = recording.FailFast?.Stop ?? CancellationToken.None;
     private readonly TrafficMeter _traffic = new(watch.Sampler, load.Client);
-    private readonly FootprintMeter _footprint = new(options, cluster, watch.Sampler, recording.Clock);
+    private readonly FootprintMeter _footprint = new(run, cluster, watch.Sampler, recording.Clock);
     private long _measuredFrom;
     private long _sentBefore;
 
@@ -45,9 +43,9 @@ internal sealed class RunPhases(
 
     /// <summary>A last-resort timeout for a fault that hangs despite the timeouts of its individual steps.</summary>
     private TimeSpan FaultDeadline =>
-        TimeSpan.FromMinutes(options.Kind == ClusterKind.Process ? 1 : 10) + (4 * options.System.Launcher.StartTimeout);
+        TimeSpan.FromMinutes(run.Place.Kind == ClusterKind.Process ? 1 : 10) + (4 * run.System.Launcher.StartTimeout);
 
-    private long PlannedUntil => _measuredFrom + options.DurationNanos;
+    private long PlannedUntil => _measuredFrom + run.Load.DurationNanos;
 
     /// <summary>The latest end of the measurement. A schedule that waits for failovers ends the load itself.</summary>
     private long MeasuredUntil => PlannedUntil + watch.MaxHeldNanos;
@@ -57,7 +55,7 @@ internal sealed class RunPhases(
     /// </summary>
     private bool IsBroken => watch.CatchUp.IsLost || cluster.HasTooFewLeft;
 
-    private bool SharesRecords => DataSetRules.SharesRecords(options, load.Own.Spec);
+    private bool SharesRecords => run.DataSet is not null;
 
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -74,7 +72,7 @@ internal sealed class RunPhases(
         finally
         {
             Found = Found with { Causes = [.. Found.Causes, .. cluster.Flaws] };
-            Found = watch.Cpu.AddTo(load.Report(await watch.StopAsync(Found)), options) with
+            Found = watch.Cpu.AddTo(load.Report(await watch.StopAsync(Found)), run) with
             {
                 Traffic = _traffic.Phases, ClusterNotes = cluster.Notes, Losses = cluster.Losses,
                 DurabilityDoubt = cluster.Syncs?.Doubt, Reordering = cluster.Syncs?.Reordering,
@@ -87,8 +85,8 @@ internal sealed class RunPhases(
     /// <summary>Runs the phases, but stops them before they fill an attached store.</summary>
     private async Task RunGuardedAsync(CancellationToken cancel)
     {
-        var writes = RunSize.Planned(options, load.Own.Spec).Writes;
-        using var guard = await SpaceFit.OpenGuardAsync(options, cancel);
+        var writes = (run.Size with { Workload = load.Own.Spec }).Writes;
+        using var guard = await SpaceFit.OpenGuardAsync(run, cancel);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var phases = RunPhasesAsync(stop.Token);
         if (await guard.WatchAsync(writes, phases, stop) is not { } why)
@@ -150,7 +148,7 @@ internal sealed class RunPhases(
     /// </summary>
     private async Task<bool> TryFirstRecordsAsync(CancellationToken cancel)
     {
-        if (options.System.UsesBundledNode || load.Own.Spec.InsertCount == 0)
+        if (run.System.UsesBundledNode || load.Own.Spec.InsertCount == 0)
         {
             return true;
         }
@@ -169,7 +167,7 @@ internal sealed class RunPhases(
             return VoidAfterLoading(report.Ok);
         }
 
-        var first = new FirstRecords(options, load.Client, _clock);
+        var first = new FirstRecords(run.Store, run.Load.TimeoutNanos, load.Client, _clock);
         if (await first.ReadBackAsync(load.Own.FirstRecords, cancel) is not { } cause)
         {
             return true;
@@ -218,7 +216,7 @@ internal sealed class RunPhases(
 
     private bool VoidAfterLoading(long loaded)
     {
-        if (loaded > 0 && options.Clients > 1)
+        if (loaded > 0 && run.Load.Clients > 1)
         {
             Note("records are loaded concurrently; if the store allows only one writer at a time, use --clients 1");
         }
@@ -230,13 +228,13 @@ internal sealed class RunPhases(
     /// <summary>Ages the store by running the workload's operations. Returns false if the run must stop.</summary>
     private async Task<bool> PreconditionAsync(CancellationToken cancel)
     {
-        if (options.Precondition == 0)
+        if (run.Load.Precondition == 0)
         {
             return true;
         }
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, crashes.TooMany, _violation);
-        var report = await load.Own.PreconditionAsync(options.Precondition, options.DurationNanos, end.Token);
+        var report = await load.Own.PreconditionAsync(run.Load.Precondition, run.Load.DurationNanos, end.Token);
         cancel.ThrowIfCancellationRequested();
         _footprint.AddPrecondition(report);
         if (!report.CountReached && !end.IsCancellationRequested)
@@ -255,15 +253,15 @@ internal sealed class RunPhases(
         await load.OpenForMeasuringAsync(cancel);
         if (watch.Faults.AreIn(FaultPhase.Measured))
         {
-            FaultWarmUp.Run(load, options.CompilePlan());
+            FaultWarmUp.Run(load, run.Schedule);
         }
-        else if (options.UntilInterrupted)
+        else if (run.Load.UntilInterrupted)
         {
             load.Client.PrecompileFailurePaths();
         }
 
         recording.Recorder.WriteEndedWindows();
-        if (options.Context.OwnsProcess)
+        if (run.Context.OwnsProcess)
         {
             // Promote the objects that survived startup now, one generation per call. Otherwise the first GC during the
             // measurement would spend 10 ms on them.
@@ -272,38 +270,38 @@ internal sealed class RunPhases(
         }
 
         await (watch.Slices?.JoinAsync() ?? Task.CompletedTask);
-        await (options.Context.SideBySide?.JoinAsync() ?? Task.CompletedTask);
+        await (run.Context.SideBySide?.JoinAsync() ?? Task.CompletedTask);
         return await load.AgreeAsync(cancel);
     }
 
     /// <summary>Runs the warm-up and the measurement with their faults. Returns false if the run must stop.</summary>
     private async Task<bool> MeasureAsync(long agreedNanos, CancellationToken cancel)
     {
-        if (options.WarmupNanos == 0)
+        if (run.Load.WarmupNanos == 0)
         {
             BeginCounting();
         }
 
         // The phases count from the actual start of the load. Otherwise its delay would be measured as idle time.
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation, EndOfLoad);
-        var loadNanos = options.WarmupNanos + options.DurationNanos + watch.MaxHeldNanos;
-        var (warmupFrom, running) = await load.BeginAsync(agreedNanos, loadNanos, options.WarmupNanos, end.Token);
+        var loadNanos = run.Load.WarmupNanos + run.Load.DurationNanos + watch.MaxHeldNanos;
+        var (warmupFrom, running) = await load.BeginAsync(agreedNanos, loadNanos, run.Load.WarmupNanos, end.Token);
         recording.Recorder.SetPhase(PhaseNames.WarmUp, warmupFrom);
         view.Phase(PhaseNames.WarmUp);
-        watch.MeasuredFromNanos = _measuredFrom = warmupFrom + options.WarmupNanos;
+        watch.MeasuredFromNanos = _measuredFrom = warmupFrom + run.Load.WarmupNanos;
         var executor = watch.Faults.Measured(_measuredFrom, PlannedUntil, watch.Hold);
         using var restarts = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _clock.Time);
         using var faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(end.Token, restarts.Token);
         var faults = Task.WhenAll(
             watch.Faults.WarmUpAsync(warmupFrom, _measuredFrom, faultsEnd.Token),
             BeginMeasuringAsync(executor, faultsEnd.Token));
-        var room = new CapacityWatch(options, load.Own, recording).WatchAsync(running, end);
-        var futility = new FutilityWatch(options, cluster, load, watch.Tracker, recording).WatchAsync(running, end);
+        var room = new CapacityWatch(run.Load, run.Context.RoomOf, load.Own, recording).WatchAsync(running, end);
+        var futility = new FutilityWatch(run, cluster, load, watch.Tracker, recording).WatchAsync(running, end);
         var held = EndHeldLoadAsync(faults, running, end);
         await Task.WhenAll(held, EndMeasuringAsync(running), _footprint.WatchDataAsync(running));
 
         // After Ctrl-C, active faults need healing only in an attached cluster. Any other cluster is torn down.
-        var healing = options.Kind == ClusterKind.Attach ? CancellationToken.None : cancel;
+        var healing = run.Place.Kind == ClusterKind.Attach ? CancellationToken.None : cancel;
         if (await AwaitLoadAndFaultsAsync(running, faults, restarts, healing) is not { } report)
         {
             return false;
@@ -362,7 +360,7 @@ internal sealed class RunPhases(
     {
         if (shortage is not null)
         {
-            var duration = DurationText.Format(options.DurationNanos);
+            var duration = DurationText.Format(run.Load.DurationNanos);
             Found = Found.With(CauseKind.EndedEarly, $"the load ended before --duration {duration}: {shortage}");
             if (watch.Faults.IsOneMissing(executor.Records))
             {
@@ -378,7 +376,7 @@ internal sealed class RunPhases(
         if (report.CountReached && watch.Faults.IsOneMissing(executor.Records))
         {
             Void(CauseKind.FaultHadNoEffect,
-                Invariant($"the run ended after {options.OperationCount} operations, before all faults were injected; ")
+                Invariant($"the run ended after {run.Load.OperationCount} operations, before all faults were injected; ")
                 + "raise the count, or remove the limit with -p operationcount=0");
         }
     }
@@ -391,7 +389,7 @@ internal sealed class RunPhases(
             _footprint.AddHandles();
         }
 
-        await (options.Context.SideBySide?.LeaveAsync() ?? Task.CompletedTask);
+        await (run.Context.SideBySide?.LeaveAsync() ?? Task.CompletedTask);
     }
 
     /// <summary>Heals the faults that are still active. Returns false if the run must stop.</summary>
@@ -421,7 +419,7 @@ internal sealed class RunPhases(
         await ReachAsync(_measuredFrom - FirstSampleLeadNanos, cancel);
         await Task.WhenAll(BeginPhaseAsync(cancel), watch.Sampler.SampleAsync(cancel));
         watch.Sampler.Measuring = true;
-        if (options.WarmupNanos > 0)
+        if (run.Load.WarmupNanos > 0)
         {
             BeginCounting();
         }
@@ -465,7 +463,7 @@ internal sealed class RunPhases(
         Found = Found with { ClientSentBytes = load.SentBytes - _sentBefore, Syncs = cluster.Syncs?.Take() };
     }
 
-    private bool ComparesLast => watch.Faults.AreIn(FaultPhase.Drain) || ReplicaCheck.MayChangeData(options);
+    private bool ComparesLast => watch.Faults.AreIn(FaultPhase.Drain) || ReplicaCheck.MayChangeData(run);
 
     /// <summary>
     /// Waits for the quiet period and for nodes to catch up, compares the replicas and reads every key.
@@ -494,7 +492,7 @@ internal sealed class RunPhases(
     {
         view.Detail(Invariant(
             $"waiting up to {CatchUpTimeout.TotalSeconds} s for recovering nodes to catch up"));
-        await _clock.DelayUntilAsync(_clock.NowNanos + options.QuietNanos, cancel);
+        await _clock.DelayUntilAsync(_clock.NowNanos + run.Context.QuietNanos, cancel);
         await watch.WaitForCatchUpAsync(CatchUpTimeout, cancel);
         if (!ComparesLast)
         {
@@ -525,24 +523,24 @@ internal sealed class RunPhases(
         view.Detail("comparing the replicas until they agree");
         var replicas = IsBroken ? ReplicaComparison.NotCompared("the cluster no longer serves requests")
             : load.Own.Spec.HasTransactions ? ReplicaComparison.NotCompared("the workload has transactions")
-            : await ReplicaCheck.RunAsync(options, cluster, load, _clock, cancel);
+            : await ReplicaCheck.RunAsync(run, cluster, load, _clock, cancel);
         Found = Found with { Replicas = replicas };
-        if (replicas.State == ReplicaState.NotCompared && options.Promises.MaxStalenessNanos is { } lag)
+        if (replicas.State == ReplicaState.NotCompared && run.Store.Promises.MaxStalenessNanos is { } lag)
         {
-            await _clock.DelayUntilAsync(_clock.NowNanos + lag - options.QuietNanos, cancel);
+            await _clock.DelayUntilAsync(_clock.NowNanos + lag - run.Context.QuietNanos, cancel);
         }
     }
 
     /// <summary>Deletes or reports the records left in a store that outlives the run. Also runs after Ctrl-C.</summary>
     private async Task CleanUpAsync()
     {
-        if (!options.MayHoldOthersKeys || SharesRecords || load.Own.WrittenKeyCount == 0)
+        if (!run.Store.MayHoldOthersKeys || SharesRecords || load.Own.WrittenKeyCount == 0)
         {
             return;
         }
 
-        var cleanUp = new CleanUp(load, _clock, options.TimeoutNanos);
-        var cleansUp = options.CleansUp || Found.Causes.Any(cause => cause.Kind == CauseKind.StoreFull);
+        var cleanUp = new CleanUp(load, _clock, run.Load.TimeoutNanos);
+        var cleansUp = run.Data.CleansUp || Found.Causes.Any(cause => cause.Kind == CauseKind.StoreFull);
         Note(cleansUp ? await cleanUp.DeleteAsync() : cleanUp.Left);
     }
 

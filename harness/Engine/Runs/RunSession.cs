@@ -1,4 +1,3 @@
-using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Generators;
 using Testbed.Harness.Load;
@@ -16,19 +15,19 @@ namespace Testbed.Harness.Runs;
 /// the data recorded so far is still saved and checked.
 /// </summary>
 internal sealed class RunSession(
-    RunOptions options, IWorkload workload, FaultPlan plan, RunDirectory directory, Manifest manifest,
+    RunPlan run, IWorkload workload, RunDirectory directory, Manifest manifest,
     IRunView view, RunClock clock, Func<ClusterOptions, INodeHost>? host, DataSetRun? dataSet)
 {
-    private readonly NodeCrashes _crashes = new(options.Tolerance);
+    private readonly NodeCrashes _crashes = new(run.Store.Tolerance ?? run.Store.MaxDown);
     private readonly DiskGuard _disk = new();
 
     /// <summary>Executes the run and returns its summary, even if it ended early.</summary>
     public async Task<Summary> RunAsync(CancellationToken ctrlC)
     {
-        using var recording = new RunRecording(options, workload, plan, directory, clock, _disk, dataSet?.Shared);
+        using var recording = new RunRecording(run, workload, directory, clock, _disk, dataSet?.Shared);
         using var interruption = new Interruption(
-            () => options.UntilInterrupted && PhaseNames.IsMeasured(recording.Recorder.Phase), ctrlC);
-        var outages = new OutageWatch(options, recording, view);
+            () => run.Load.UntilInterrupted && PhaseNames.IsMeasured(recording.Recorder.Phase), ctrlC);
+        var outages = new OutageWatch(run.Load, run.Context.Argv is not null, recording, view);
         var found = await DriveAsync(recording, outages, interruption);
         var metrics = recording.Finish();
         view.Phase("check");
@@ -38,7 +37,7 @@ internal sealed class RunSession(
         {
             found = await dataSet.EndAsync(found, view);
         }
-        else if (DataSetRules.OwnKeysNote(options, workload.Spec) is { } note)
+        else if (DataSetRules.OwnKeysNote(run.Data, workload.Spec) is { } note)
         {
             found = found with { Notes = [note, .. found.Notes] };
         }
@@ -47,29 +46,29 @@ internal sealed class RunSession(
         {
             Metrics = metrics with { Outages = [.. metrics.Outages.Select(outages.Describe)] },
             FillsMisses = workload.Spec.FillsMisses,
-            Schedule = plan.Faults,
+            Schedule = run.Schedule.Faults,
             Interrupted = interruption.OfRun.IsCancellationRequested,
             StoppedBy = recording.FailFast?.Found,
-            LinkProxy = options.Containers is null && plan.Faults.Any(fault => fault.Kind.NeedsLinkProxy),
+            LinkProxy = run.Place.Containers is null && run.Schedule.Faults.Any(fault => fault.Kind.NeedsLinkProxy),
         }, metrics.Corrupt);
-        return RunSummary.Build(options, directory, Reactions.Add(options, found, _crashes.All), _disk);
+        return RunSummary.Build(run, directory, Reactions.Add(run.Store, found, _crashes.All), _disk);
     }
 
     /// <summary>Starts the cluster, runs all phases and tears the cluster down.</summary>
     private async Task<RunFindings> DriveAsync(RunRecording recording, OutageWatch outages, Interruption interruption)
     {
         var cancel = interruption.OfRun;
-        using var ownCertificates = options.Tls ? new CertificateDirectory() : null;
-        var certificates = options.Certificates ?? ownCertificates?.Path;
+        using var ownCertificates = run.Place.Tls ? new CertificateDirectory() : null;
+        var certificates = run.Place.Certificates ?? ownCertificates?.Path;
         RunPhases? phases = null;
         try
         {
             view.Phase("start");
             await using var cluster = await StartClusterAsync(certificates, cancel);
             await DescribeAsync(cluster, cancel);
-            await using var load = LoadSource.Of(options, workload, cluster, certificates, recording);
-            using var watch = new ClusterWatch(options, plan, cluster, recording, outages, view);
-            phases = new RunPhases(options, cluster, load, watch, recording, _crashes, view)
+            await using var load = LoadSource.Of(run, workload, cluster, certificates, recording);
+            using var watch = new ClusterWatch(run, cluster, recording, outages, view);
+            phases = new RunPhases(run, cluster, load, watch, recording, _crashes, view)
             {
                 EndOfLoad = interruption.OfLoad,
             };
@@ -109,23 +108,23 @@ internal sealed class RunSession(
         {
             history = history.InRun(
                 workload.Spec.CreateKeyFormat(), found.Metrics!.Phases, found.FaultRows ?? [], found.Metrics.Outages);
-            history = history with { AllowsMisses = options.Promises.AllowsMisses };
+            history = history with { AllowsMisses = run.Store.Promises.AllowsMisses };
 
             // A scan may have seen writes that a lost generator never reported.
             var isWhole = found.FinalRead is not null && found.Causes.All(one => one.Kind != CauseKind.GeneratorFailed);
             history = history.WithClockError(isWhole ? found.ClockErrorNanos : null);
             check = _disk.Try(() => ClockUncertainty.Settle(
                 workload.Check(history) with { CorruptReads = corruptReads }, found.ClockErrorNanos,
-                options.Generators, history, workload)) ?? check;
+                run.Load.Generators, history, workload)) ?? check;
             wrongBeforeLoss = check.HasViolations
-                && RunVerdict.BeyondLevel(options, found)?.AppliedNanos is { } lossAt
+                && RunVerdict.BeyondLevel(run.Store, found)?.AppliedNanos is { } lossAt
                 && _disk.Try(() => workload.Check(check.Before(history, lossAt))) is { } before
-                && new PromiseCheck(before, options.Promises, null, "the run went on").Broken.Count > 0;
+                && new PromiseCheck(before, run.Store.Promises, null, "the run went on").Broken.Count > 0;
         }
 
         _disk.Try(() =>
         {
-            directory.Write(check.ToFile() with { Promises = found.Judge(options, check).Findings });
+            directory.Write(check.ToFile() with { Promises = found.Judge(run.Store, check).Findings });
             CsvRows.Write(directory.StalenessPath, check.Staleness);
             CsvRows.Write(directory.AnomaliesPath, check.Anomalies);
         });
@@ -136,17 +135,17 @@ internal sealed class RunSession(
     private async Task DescribeAsync(ICluster cluster, CancellationToken cancel)
     {
         var facts = cluster.Facts.ToDictionary();
-        if (await options.System.IdentifyAsync(cluster.Addresses, facts.GetValueOrDefault("version"), cancel)
+        if (await run.System.IdentifyAsync(cluster.Addresses, facts.GetValueOrDefault("version"), cancel)
              is var (system, version))
         {
-            var identified = options.Cluster with { System = system };
-            options = options.With(options.Context with { RunningCluster = identified });
+            // The server's own name replaces the title in messages. Nothing that was planned depends on it.
+            run = run with { Store = run.Store with { System = system } };
             facts["store"] = version;
         }
 
         directory.Write(manifest with
         {
-            SystemFacts = options.System.Facts,
+            SystemFacts = run.System.Facts,
             ClusterFacts = facts,
             NodeBuild = cluster.NodeBuild ?? manifest.NodeBuild,
             NodeSource = await NodeBuild.SourceAsync(cluster, cancel),
@@ -158,8 +157,8 @@ internal sealed class RunSession(
 
     private async Task<ICluster> StartClusterAsync(string? certificates, CancellationToken cancel)
     {
-        RunNeeds.Require(options, workload.Spec);
-        var cluster = await ClusterFactory.StartAsync(options.Kind, options.ForCluster(plan) with
+        RunNeeds.Require(run);
+        var cluster = await ClusterFactory.StartAsync(run.Place.Kind, run.ForCluster(run.Schedule) with
         {
             Certificates = certificates,
             LogDirectory = directory.LogDirectory,

@@ -63,13 +63,13 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
     public void Resume(string directory) => _directory = directory;
 
     /// <summary>Pulls the runs' images ahead, so that no download spends the budget or disturbs a run.</summary>
-    public async Task PullImagesAsync(IEnumerable<RunOptions> runs)
+    public async Task PullImagesAsync(IEnumerable<RunRequest> runs)
     {
         foreach (var run in runs)
         {
-            if (run.System.Launcher.PullsImage && run.Platform is { } platform)
+            if (run.System.Launcher.PullsImage && run.Place.Platform is { } platform)
             {
-                await platform.PullAsync(run.NodeImage ?? run.System.Launcher.Image!, View.Note, Cancel);
+                await platform.PullAsync(run.Place.NodeImage ?? run.System.Launcher.Image!, View.Note, Cancel);
             }
         }
     }
@@ -138,7 +138,7 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
     }
 
     private static async Task<IReadOnlyList<FinishedRun>> MakeInOrderAsync(
-        IReadOnlyList<RunOptions> runs, IRunView view, SeriesHost host)
+        IReadOnlyList<RunRequest> runs, IRunView view, SeriesHost host)
     {
         List<FinishedRun> finished = [];
         foreach (var run in runs)

@@ -13,18 +13,18 @@ namespace Testbed.Harness.Series;
 /// share a data set if their records have the same number, names and sizes.
 /// </summary>
 /// <param name="runs">One run of each configuration in the series.</param>
-internal sealed class SeriesRecords(IReadOnlyList<RunOptions> runs, RunSeries series) : IAsyncDisposable
+internal sealed class SeriesRecords(IReadOnlyList<RunRequest> runs, RunSeries series) : IAsyncDisposable
 {
     private readonly List<string> _layouts = [];
 
     /// <summary>The options that reach each loaded data set, by the prefix of its keys.</summary>
-    private readonly Dictionary<string, RunOptions> _loaded = [];
+    private readonly Dictionary<string, RunRequest> _loaded = [];
 
     /// <summary>Says how the runs get their records. Returns nothing if the series loads no running store.</summary>
-    public static IEnumerable<string> Plan(IReadOnlyList<RunOptions> runs) => runs.Where(NeedsRecords)
+    public static IEnumerable<string> Plan(IReadOnlyList<RunRequest> runs) => runs.Where(NeedsRecords)
         .Select(run => WhyNotShared(run, runs) is { } why
             ? $"each run loads records of its own{(run.System.Client.CanDelete ? " and deletes them" : "")}, because {why}"
-            : "the records are loaded once, and " + (run.CleansUp ? "removed at the end"
+            : "the records are loaded once, and " + (run.Data.CleansUp ? "removed at the end"
                 : "stay in the store as a data set; --clean-up removes them at the end"))
         .Distinct();
 
@@ -37,15 +37,15 @@ internal sealed class SeriesRecords(IReadOnlyList<RunOptions> runs, RunSeries se
 
         // A client setting may select another database, so each variant is tried. A loaded data set is left as it is.
         var loads = runs.Where(run => NeedsRecords(run) && WhyNotShared(run, runs) is null).Select(Supply)
-            .OrderByDescending(run => run.Clients)
-            .DistinctBy(run => (run.DataSet, run.System.File?.Path,
-                string.Join(',', run.AttachTo), string.Join(',', run.ClientSettings)));
+            .OrderByDescending(run => run.Load.Clients)
+            .DistinctBy(run => (run.Data.DataSet, run.System.File?.Path,
+                string.Join(',', run.Store.AttachTo), string.Join(',', run.Store.ClientSettings)));
         foreach (var run in loads)
         {
             var set = await DataSetLoader.LoadAsync(run, series.View, series.Cancel);
             if (_loaded.TryAdd(set.Prefix, run))
             {
-                series.View.Note($"{run.Strategy}: {set.LoadText}");
+                series.View.Note($"{run.System.Name}: {set.LoadText}");
             }
         }
     }
@@ -54,7 +54,7 @@ internal sealed class SeriesRecords(IReadOnlyList<RunOptions> runs, RunSeries se
     /// Makes a run use the loaded records. Its saved arguments do not name them, so that it can be repeated after they
     /// are removed.
     /// </summary>
-    public RunOptions Supply(RunOptions run)
+    public RunRequest Supply(RunRequest run)
     {
         if (!NeedsRecords(run))
         {
@@ -87,7 +87,7 @@ internal sealed class SeriesRecords(IReadOnlyList<RunOptions> runs, RunSeries se
     /// </summary>
     public async Task CleanUpAsync()
     {
-        foreach (var run in _loaded.Values.Where(run => run.CleansUp))
+        foreach (var run in _loaded.Values.Where(run => run.Data.CleansUp))
         {
             try
             {
@@ -96,23 +96,23 @@ internal sealed class SeriesRecords(IReadOnlyList<RunOptions> runs, RunSeries se
             }
             catch (Exception e) when (e is UsageException or AttachException)
             {
-                series.View.Note($"data set '{run.DataSet}' was not removed: {e.Message}");
+                series.View.Note($"data set '{run.Data.DataSet}' was not removed: {e.Message}");
             }
         }
 
         _loaded.Clear();
     }
 
-    private static bool NeedsRecords(RunOptions run) => run is { Kind: ClusterKind.Attach, DataSet: null };
+    private static bool NeedsRecords(RunRequest run) => run is { Place.Kind: ClusterKind.Attach, Data.DataSet: null };
 
-    private static string? WhyNotShared(RunOptions run, IReadOnlyList<RunOptions> all)
+    private static string? WhyNotShared(RunRequest run, IReadOnlyList<RunRequest> all)
     {
-        if (all.Any(each => !each.Faults.IsEmpty))
+        if (all.Any(each => each.Faults.AreAsked))
         {
             return "a fault may destroy records that later runs would need";
         }
 
-        if (run.Promises.AllowsMisses)
+        if (run.Store.Promises.AllowsMisses)
         {
             return "a cache may evict them";
         }
@@ -122,6 +122,6 @@ internal sealed class SeriesRecords(IReadOnlyList<RunOptions> runs, RunSeries se
             : $"workload {workload.Name} cannot share them";
     }
 
-    private static WorkloadSpec WorkloadOf(RunOptions run) =>
-        WorkloadChoice.Resolve(run, run.Context.DirectoryPath).Spec;
+    private static WorkloadSpec WorkloadOf(RunRequest run) =>
+        run.Data.Workload;
 }

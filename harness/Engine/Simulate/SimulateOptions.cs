@@ -107,7 +107,7 @@ internal sealed class SimulateOptions
 
     public bool Shrinks => !_spec.Get(NoShrink);
 
-    private ChaosLevel? Chaos => RandomFaults.LevelOf(_spec.Get(Flags.Chaos));
+    private ChaosLevel? Chaos => new FaultSettings(_spec).Chaos;
 
     /// <summary>
     /// Returns the options for one simulation. With <c>--chaos</c>, the faults match those of a real run with default
@@ -134,10 +134,10 @@ internal sealed class SimulateOptions
     /// <summary>Generates a random fault plan that does not depend on the tools installed on this machine.</summary>
     private static FaultPlan Random(ChaosLevel level, SystemDescription system, ulong seed)
     {
-        var run = new RunOptions(RunSpec.Empty.With(Flags.Strategy, system), RunContext.None with { Seed = seed });
-        var limits = run.FaultLimits with
+        var run = new RunRequest(RunSpec.Empty.With(Flags.Strategy, system), RunContext.None with { Seed = seed });
+        var limits = FaultRules.LimitsOf(run, run.KnownStore!) with
         {
-            WhyNot = kind => FaultSupport.WhyNot(kind, run.System, run.Kind, run.Level),
+            WhyNot = kind => FaultSupport.WhyNot(kind, run.System, run.Place.Kind, run.Store.Level),
         };
         return FaultPlanCompiler.Compile(new() { Faults = RandomFaults.Draw(level, run, limits) }, limits, run.Seed);
     }

@@ -4,7 +4,6 @@ using Testbed.Benchmarks.Support;
 using Testbed.Checker;
 using Testbed.Harness;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Workloads;
@@ -18,8 +17,8 @@ internal static class SoakCommand
     public static void Run(
         TextWriter output, string workload, int operations, string? baseline, CancellationToken cancel)
     {
-        var run = RunOptions.Unchecked(RunSpec.Empty.With(Flags.Workload, workload));
-        var spec = WorkloadChoice.Resolve(run, Environment.CurrentDirectory).Spec;
+        var spec = WorkloadChoice.Resolve(
+            RunSpec.Empty.With(Flags.Workload, workload), Environment.CurrentDirectory).Spec;
         var table = new MetricTable(1, "program", "seconds", "CPU s", "CPU ns/operation", "peak MB");
         CheckerCommand.WithFile(Draw(spec, operations, cancel), path =>
         {

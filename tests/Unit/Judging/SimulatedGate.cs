@@ -88,7 +88,7 @@ internal static class SimulatedGate
 
     private static RoundShare[] PlanRounds()
     {
-        RunOptions run = new TestRun { Strategy = "raft", Faults = new() { Kill = 1 } };
+        RunRequest run = new TestRun { Strategy = "raft", Faults = new() { Kill = 1 } };
         RoundPlan plan = new([run, run], ["baseline", "candidate"])
         {
             IsGate = true, HasLeaderRounds = true, Connections = 16, Soak = new SoakPlan(SoakPlan.DefaultNanos),

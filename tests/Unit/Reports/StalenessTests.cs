@@ -62,7 +62,7 @@ public sealed class StalenessTests
     {
         var spec = new RunSpec(StoreSpec.Named("raft")) { Promises = ["converges", "staleness<=1s"] };
         Assert.Equal(["staleness <= 1s", "converges"], spec.Promises);
-        Assert.Equal(Second, RunOptions.Unchecked(spec).Promises.MaxStalenessNanos);
+        Assert.Equal(Second, StoreSetup.Of(spec).Promises.MaxStalenessNanos);
         Assert.Throws<UsageException>(() => spec with { Promises = ["causal"] });
     }
 

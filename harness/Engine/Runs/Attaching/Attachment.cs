@@ -9,8 +9,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Discovers the configuration of a running cluster. The nodes are authoritative; the user's options are only checked
-/// against their reports.
+/// Discovers the configuration of running built-in nodes. The nodes are authoritative; the user's options are only
+/// checked against their reports.
 /// </summary>
 internal static class Attachment
 {
@@ -19,35 +19,30 @@ internal static class Attachment
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// Returns the options with the strategy, code, durability and build that the nodes report, and with the addresses
+    /// Returns the strategy, code, durability and build that the nodes report, and the addresses
     /// in node order. Throws <see cref="AttachException"/> if a node does not respond, and <see cref="UsageException"/>
     /// if the nodes contradict each other or the user's options. Both messages are one line.
     /// </summary>
-    public static async Task<RunOptions> ResolveAsync(RunOptions options, CancellationToken cancel)
+    public static async Task<StoreFacts> FindAsync(RunRequest options, CancellationToken cancel)
     {
-        if (!options.System.UsesBundledNode)
-        {
-            return await ExternalAttachment.ResolveAsync(options, cancel);
-        }
-
-        using var probe = new GrpcNodeProbe(options.Certificates);
-        var resolved = await ResolveAsync(options, probe, AnswerTimeout, cancel);
-        await WireCheck.RequireAsync(resolved.System, resolved.AttachTo, options.Certificates, any: true, cancel);
-        return resolved;
+        using var probe = new GrpcNodeProbe(options.Place.Certificates);
+        var store = await FindAsync(options, probe, AnswerTimeout, cancel);
+        await WireCheck.RequireAsync(store.System, store.AttachTo, options.Place.Certificates, any: true, cancel);
+        return store;
     }
 
-    /// <summary>Resolves the options with the given probe, which tests can replace.</summary>
-    internal static async Task<RunOptions> ResolveAsync(
-        RunOptions options, INodeProbe probe, TimeSpan timeout, CancellationToken cancel)
+    /// <summary>Asks the nodes with the given probe, which tests can replace.</summary>
+    internal static async Task<StoreFacts> FindAsync(
+        RunRequest options, INodeProbe probe, TimeSpan timeout, CancellationToken cancel)
     {
         var statuses = await Task.WhenAll(
-            options.AttachTo.Select(a => AskAsync(a, probe, options.Certificates, timeout, cancel)));
-        var strategy = Agreed(options.AttachTo, statuses, "strategy");
-        var durability = Agreed(options.AttachTo, statuses, "durability");
-        var build = Agreed(options.AttachTo, statuses, "build");
-        var founders = Number(Agreed(options.AttachTo, statuses, "founders"));
-        var elements = Number(Agreed(options.AttachTo, statuses, "data_elements"));
-        MatchCount(options.AttachTo, strategy, founders);
+            options.Store.AttachTo.Select(a => AskAsync(a, probe, options.Place.Certificates, timeout, cancel)));
+        var strategy = Agreed(options.Store.AttachTo, statuses, "strategy");
+        var durability = Agreed(options.Store.AttachTo, statuses, "durability");
+        var build = Agreed(options.Store.AttachTo, statuses, "build");
+        var founders = Number(Agreed(options.Store.AttachTo, statuses, "founders"));
+        var elements = Number(Agreed(options.Store.AttachTo, statuses, "data_elements"));
+        MatchCount(options.Store.AttachTo, strategy, founders);
         var spec = options.Spec;
         Match("--system", spec.Has(Flags.Strategy) ? spec.Store.Name : null, strategy);
         Match("--durability", spec.Find(Flags.Level)?.Word(), durability);
@@ -58,18 +53,17 @@ internal static class Attachment
         UsageException.ThrowIf(spec.Find(Flags.Code) is { } code && code.DataElements != elements,
             $"--code: k = {spec.Get(Flags.Code).DataElements} does not match the cluster, which reports {elements}; "
             + "omit the option", Flags.Code);
-        var reported = options.Cluster with
+        return new StoreFacts(options.Store)
         {
-            System = strategy == options.Strategy ? options.System : system,
-            Nodes = options.AttachTo.Count,
+            System = system,
+            Nodes = options.Store.AttachTo.Count,
             Founders = founders,
-            DataElements = isCoded ? elements : options.DataElements,
-            Settings = Agreed(system, options.Settings, system.SettingsIn(statuses[0])),
+            DataElements = isCoded ? elements : options.Store.DataElements,
+            Settings = Agreed(system, options.Store.Settings, system.SettingsIn(statuses[0])),
             Level = DurabilityWords.Parse(durability),
             NodeBuild = build,
-            AttachTo = InNodeOrder(options.AttachTo, statuses),
+            AttachTo = InNodeOrder(options.Store.AttachTo, statuses),
         };
-        return options.With(options.Context with { RunningCluster = reported });
     }
 
     private static async Task<NodeStatus> AskAsync(

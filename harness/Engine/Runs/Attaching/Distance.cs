@@ -2,7 +2,6 @@ using System.Text;
 using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Clients.Connections;
-using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 
@@ -43,10 +42,11 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
 
     /// <summary>Measures all nodes. Returns null if the client cannot, or if no node responds.</summary>
     public static async Task<Distance?> MeasureAsync(
-        ResolvedCluster cluster, SystemClient client, ExternalProbe probe, CancellationToken cancel)
+        StoreSetup store, ExternalProbe probe, CancellationToken cancel)
     {
+        var client = store.System.Client;
         var kind = client.Kind!;
-        var asked = await Task.WhenAll(cluster.AttachTo.Select(address =>
+        var asked = await Task.WhenAll(store.AttachTo.Select(address =>
         {
             if (kind.OpenQueries is not null)
             {
@@ -54,7 +54,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
             }
 
             var readsCheaply = kind.HasDescribedRequests;
-            return readsCheaply ? OrNullAsync(_ => ReadAsync(cluster, address), cancel) : Task.FromResult<Node?>(null);
+            return readsCheaply ? OrNullAsync(_ => ReadAsync(store, address), cancel) : Task.FromResult<Node?>(null);
         }));
         var nodes = asked.OfType<Node>().ToList();
         if (nodes.Count == 0)
@@ -80,10 +80,10 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
     }
 
     /// <summary>Times reads of a key that is never written, for clients that have no cheaper request.</summary>
-    private static async Task<Node?> ReadAsync(ResolvedCluster cluster, string address)
+    private static async Task<Node?> ReadAsync(StoreSetup store, string address)
     {
-        var options = new KvClientOptions { Strategy = cluster.System.Name, Nodes = [address], Seed = 0 };
-        await using var client = cluster.System.Client.Connect(options, cluster.Settings);
+        var options = new KvClientOptions { Strategy = store.System.Name, Nodes = [address], Seed = 0 };
+        await using var client = store.System.Client.Connect(options, store.Settings);
         var key = Encoding.UTF8.GetBytes("testbed-round-trip");
         var roundTrip = await RoundTrips.MeasureAsync(async () =>
         {

@@ -11,59 +11,54 @@ internal static class ExternalAttachment
 {
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(20);
 
-    public static Task<RunOptions> ResolveAsync(RunOptions options, CancellationToken cancel) =>
-        ResolveAsync(options, discovers: true, cancel);
+    public static Task<StoreFacts> FindAsync(RunRequest request, CancellationToken cancel) =>
+        FindAsync(request, new StoreFacts(request.Store), discovers: true, cancel);
 
-    private static async Task<RunOptions> ResolveAsync(RunOptions options, bool discovers, CancellationToken cancel)
+    private static async Task<StoreFacts> FindAsync(
+        RunRequest request, StoreFacts store, bool discovers, CancellationToken cancel)
     {
-        var store = TitleOf(options.Spec, options.System);
-        var probe = options.System.CreateProbe(NodePlace.Of(options.AttachTo));
+        var title = NodeChoice.InferredTitle(request.Spec) ?? store.System.Facts.Title;
+        var probe = store.System.CreateProbe(NodePlace.Of(store.AttachTo));
         using var connections = probe as IDisposable;
-        options = await MemberDiscovery.KeepReadyAsync(options, store, probe, cancel);
-        var cluster = options.Cluster with { Level = options.Spec.Find(Flags.Level) };
-        if (options.System is not { File: { } file } system || probe is not ExternalProbe external)
+        var hasContainers = request.Place.Containers is not null;
+        store = await MemberDiscovery.KeepReadyAsync(store, title, hasContainers, probe, cancel);
+        if (store.System.File is not { } file || probe is not ExternalProbe external)
         {
-            return options.With(options.Context with { RunningCluster = cluster });
+            return store;
         }
 
-        cluster = cluster with { Attached = FoundConfiguration.Of([], external.ProvenSecurity) };
+        store = store with { Attached = FoundConfiguration.Of([], external.ProvenSecurity) };
         if (file.Client.Kind.OpenQueries is not null)
         {
-            var named = options.AttachTo;
+            var ready = store.AttachTo;
             if (discovers)
             {
-                options = await MemberDiscovery.CompleteAsync(options, store, external, cancel);
+                store = await MemberDiscovery.CompleteAsync(store, request.Store.AttachTo, title, external, cancel);
             }
 
-            if (!options.AttachTo.SequenceEqual(named))
+            if (!store.AttachTo.SequenceEqual(ready))
             {
-                return await ResolveAsync(options, discovers: false, cancel);
+                return await FindAsync(request, store, discovers: false, cancel);
             }
 
-            cluster = await SurveyAsync(cluster, options.Spec, file, external, cancel);
-
-            // The survey replaces the notes on the configuration.
-            var discovered = options.Context.RunningCluster?.Notes ?? [];
-            cluster = cluster with { Notes = [.. discovered.Union(cluster.Notes)] };
+            store = await SurveyAsync(store, request.Store.AttachTo, title, file, external, cancel);
         }
 
-        var distance = await Distance.MeasureAsync(cluster, system.Client, external, cancel);
-        cluster = cluster with { System = system.WithRoundTrip(distance?.Farthest ?? TimeSpan.Zero) };
-        return options.With(options.Context with { RunningCluster = cluster, Distance = distance });
+        var distance = await Distance.MeasureAsync(store, external, cancel);
+        var system = store.System.WithRoundTrip(distance?.Farthest ?? TimeSpan.Zero);
+        return store with { System = system, Distance = distance };
     }
 
-    private static string TitleOf(RunSpec spec, SystemDescription system) =>
-        NodeChoice.InferredTitle(spec) ?? system.Facts.Title;
-
-    private static async Task<ResolvedCluster> SurveyAsync(
-        ResolvedCluster cluster, RunSpec spec, SystemFile file, ExternalProbe probe, CancellationToken cancel)
+    private static async Task<StoreFacts> SurveyAsync(
+        StoreFacts store, IReadOnlyList<string> typed, string title, SystemFile file, ExternalProbe probe,
+        CancellationToken cancel)
     {
         List<string> notes = [];
         List<Caveat> caveats = [];
         List<NodeSurvey> surveys = [];
         Dictionary<string, string> primaries = [];
         Dictionary<string, NodeSurvey> standbys = [];
-        foreach (var address in cluster.AttachTo)
+        foreach (var address in store.AttachTo)
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             limit.CancelAfter(SilenceTimeout);
@@ -83,8 +78,7 @@ internal static class ExternalAttachment
             }
             catch (StoreFaultException e) when (e.Fault.Mistake is { } mistake)
             {
-                var store = TitleOf(spec, cluster.System);
-                throw new AttachException($"cannot attach to {store} at {address}: {Shown(mistake)}");
+                throw new AttachException($"cannot attach to {title} at {address}: {Shown(mistake)}");
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
@@ -103,15 +97,15 @@ internal static class ExternalAttachment
             notes.Add($"WARNING: {nodes} each accept writes, and may be separate primaries");
         }
 
-        var down = (spec.Get(Flags.Nodes)?.Addresses ?? []).Except(cluster.AttachTo).ToList();
-        if (standbys.Count == cluster.AttachTo.Count && down.Count > 0)
+        var down = typed.Except(store.AttachTo).ToList();
+        if (standbys.Count == store.AttachTo.Count && down.Count > 0)
         {
             throw new AttachException(
                 $"only replicas respond, and no node became ready at {string.Join(" or ", down)}; is the primary up?");
         }
 
         var primary = standbys.Values.Select(survey => survey.Primary).FirstOrDefault(named => named is not null);
-        if (standbys.Count == cluster.AttachTo.Count && primary is not null && !standbys.ContainsKey(primary))
+        if (standbys.Count == store.AttachTo.Count && primary is not null && !standbys.ContainsKey(primary))
         {
             throw new UsageException($"--nodes names only replicas; add their primary, {Shown(primary)}", Flags.Nodes);
         }
@@ -119,17 +113,16 @@ internal static class ExternalAttachment
         foreach (var (arbiter, _) in standbys.Where(each => each.Value.IsArbiter))
         {
             // Fault commands refer to nodes by their position.
-            UsageException.ThrowIf(file.Faults.Count > 0 || cluster.Nodes == 1,
+            UsageException.ThrowIf(file.Faults.Count > 0 || store.Nodes == 1,
                 $"--nodes: {arbiter} is an arbiter; name only the nodes that hold data", Flags.Nodes);
             notes.Add($"{arbiter} is left out, because it is an arbiter and holds no data");
-            cluster = cluster with { AttachTo = [.. cluster.AttachTo.Except([arbiter])], Nodes = cluster.Nodes - 1 };
+            store = store with { AttachTo = [.. store.AttachTo.Except([arbiter])], Nodes = store.Nodes - 1 };
         }
 
         notes.AddRange(surveys.Select(survey => survey.Doubt).OfType<string>().Distinct());
         var attached = FoundConfiguration.Of(surveys, probe.ProvenSecurity);
-        cluster = cluster with { Caveats = [], Notes = notes, Attached = attached };
-        return cluster.Weakened([.. caveats.Distinct()], spec);
+        return store with { Caveats = [.. caveats.Distinct()], Remarks = notes, Attached = attached };
 
-        string Shown(string text) => ErrorPhrases.Printable(cluster.System.Redact(text));
+        string Shown(string text) => ErrorPhrases.Printable(store.System.Redact(text));
     }
 }

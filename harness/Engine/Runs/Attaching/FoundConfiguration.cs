@@ -10,7 +10,7 @@ internal static class FoundConfiguration
     /// <param name="security">The client's TLS settings, or null if the harness does not know them.</param>
     public static AttachedStore Of(IReadOnlyList<NodeSurvey> surveys, ClientSecurity? security) => new(
         surveys.Min(survey => survey.Level)?.Word(), surveys.Max(survey => survey.Members),
-        EncryptionOf(surveys, security));
+        EncryptionOf(surveys, security), (surveys.Max(survey => survey.Voters) - 1) / 2);
 
     private static string? EncryptionOf(IReadOnlyList<NodeSurvey> surveys, ClientSecurity? security)
     {

@@ -16,47 +16,48 @@ internal static class MemberDiscovery
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// Waits for the nodes, and returns the options without those that are down. Throws <see cref="AttachException"/>
+    /// Waits for the nodes, and returns the store without those that are down. Throws <see cref="AttachException"/>
     /// if all are down, or if the run needs every one.
     /// </summary>
-    public static async Task<RunOptions> KeepReadyAsync(
-        RunOptions options, string store, INodeProbe probe, CancellationToken cancel)
+    public static async Task<StoreFacts> KeepReadyAsync(
+        StoreFacts store, string title, bool hasContainers, INodeProbe probe, CancellationToken cancel)
     {
         // Faults refer to nodes by their position, and a user's own client may do so too.
-        var needsAll = options.AwaitsContainers || options.System.FaultCommands.Count > 0
-            || options.System.Client.Kind?.OpenQueries is null;
+        var hasFaults = hasContainers || store.System.FaultCommands.Count > 0;
+        var needsAll = hasFaults || store.System.Client.Kind?.OpenQueries is null;
         List<(string Address, string Why)> down = [];
 
         // The nodes are asked in turn, so that a wrong password is tried only once.
-        foreach (var address in options.AttachTo)
+        foreach (var address in store.AttachTo)
         {
-            if (await NodeReadiness.AwaitAsync(store, probe, address, cancel) is not { } why)
+            if (await NodeReadiness.AwaitAsync(title, probe, address, cancel) is not { } why)
             {
                 continue;
             }
 
             down.Add((address, why));
-            if (needsAll || down.Count == options.AttachTo.Count)
+            if (needsAll || down.Count == store.AttachTo.Count)
             {
-                var advice = options.AwaitsContainers ? "; if a killed run left a fault behind: harness cluster prune" : "";
+                var advice = hasFaults ? "; if a killed run left a fault behind: harness cluster prune" : "";
                 throw new AttachException(down[0].Why + advice);
             }
         }
 
         var notes = down.ConvertAll(each =>
             $"WARNING: {Shown([each.Address])} is left out, and a failover to it may look like an outage: {each.Why}");
-        return down.Count == 0 ? options
-            : With(options, [.. options.AttachTo.Except(down.Select(each => each.Address))], notes);
+        return down.Count == 0 ? store
+            : store.WithAddresses([.. store.AttachTo.Except(down.Select(each => each.Address))], notes);
     }
 
-    /// <summary>Returns the options with all nodes, and with the settings that a client needs to follow them.</summary>
-    public static async Task<RunOptions> CompleteAsync(
-        RunOptions options, string store, ExternalProbe probe, CancellationToken cancel)
+    /// <summary>Returns the store with all nodes, and with the settings that a client needs to follow them.</summary>
+    /// <param name="typed">The user's addresses, including those that are down.</param>
+    public static async Task<StoreFacts> CompleteAsync(
+        StoreFacts store, IReadOnlyList<string> typed, string title, ExternalProbe probe, CancellationToken cancel)
     {
         List<Discovery> found = [];
-        foreach (var address in options.AttachTo)
+        foreach (var address in store.AttachTo)
         {
-            if (await AskAsync(options.System, store, probe, address, cancel) is { } discovery)
+            if (await AskAsync(store.System, title, probe, address, cancel) is { } discovery)
             {
                 found.Add(discovery);
             }
@@ -64,21 +65,20 @@ internal static class MemberDiscovery
 
         if (found.Find(each => each.Self is null) is { } directory)
         {
-            return Following(options, directory);
+            return Following(store, directory);
         }
 
-        var named = options.AttachTo.Union(options.Spec.Get(Flags.Nodes)?.Addresses ?? []);
         var missing = found.SelectMany(each => each.Members)
-            .Except([.. found.Select(each => each.Self!), .. named], StringComparer.OrdinalIgnoreCase)
+            .Except([.. found.Select(each => each.Self!), .. typed], StringComparer.OrdinalIgnoreCase)
             .Where(Forms.IsAddress).ToList();
         if (missing.Count == 0)
         {
-            return options;
+            return store;
         }
 
         // Fault commands refer to nodes by their position, and must touch only those that the user named.
-        var reached = options.System.FaultCommands.Count > 0 ? []
-            : await ReachableAsync(options.System, store, missing, cancel);
+        var reached = store.System.FaultCommands.Count > 0 ? []
+            : await ReachableAsync(store.System, title, missing, cancel);
         List<string> notes = reached.Count == 0 ? [] : [$"the store named further members: {Shown(reached)}"];
         if (missing.Except(reached).ToList() is [_, ..] others)
         {
@@ -86,11 +86,11 @@ internal static class MemberDiscovery
                 + "like an outage; add an address for each to --nodes");
         }
 
-        return With(options, [.. options.AttachTo, .. reached], notes);
+        return store.WithAddresses([.. store.AttachTo, .. reached], notes);
     }
 
     private static async Task<Discovery?> AskAsync(
-        SystemDescription system, string store, ExternalProbe probe, string address, CancellationToken cancel)
+        SystemDescription system, string title, ExternalProbe probe, string address, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(Patience);
@@ -101,7 +101,7 @@ internal static class MemberDiscovery
         catch (StoreFaultException e) when (e.Fault.Mistake is { } mistake)
         {
             throw new AttachException(
-                $"cannot attach to {store} at {address}: {ErrorPhrases.Printable(system.Redact(mistake))}");
+                $"cannot attach to {title} at {address}: {ErrorPhrases.Printable(system.Redact(mistake))}");
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -111,44 +111,32 @@ internal static class MemberDiscovery
         }
     }
 
-    private static RunOptions Following(RunOptions options, Discovery directory)
+    private static StoreFacts Following(StoreFacts store, Discovery directory)
     {
-        UsageException.ThrowIf(options.System.FaultCommands.Count > 0,
+        UsageException.ThrowIf(store.System.FaultCommands.Count > 0,
             "--nodes names a Sentinel, but fault commands need the servers; name those, and put the Sentinels in the "
             + "client setting 'sentinels'", Flags.Nodes);
         var service = directory.Settings[RespClient.ServiceSetting];
-        UsageException.ThrowIf(options.ClientSettings.GetValueOrDefault(RespClient.ServiceSetting, service) != service,
+        UsageException.ThrowIf(store.ClientSettings.GetValueOrDefault(RespClient.ServiceSetting, service) != service,
             $"the Sentinel monitors only '{ErrorPhrases.Printable(service)}'; correct the client setting 'service'",
             Flags.ClientSetting);
-        var settings = directory.Settings.UnionBy(options.ClientSettings, each => each.Key).ToDictionary();
-        var cluster = options.Cluster with { System = options.System.WithClient(directory.Settings) };
-        options = options.With(options.Spec.Derive(Flags.ClientSetting, settings))
-            .With(options.Context with { RunningCluster = cluster });
-        return With(options, directory.Members, [$"the Sentinel named the servers {Shown(directory.Members)}"]);
+        var settings = directory.Settings.UnionBy(store.ClientSettings, each => each.Key).ToDictionary();
+        store = store with { System = store.System.WithClient(directory.Settings), ClientSettings = settings };
+        return store.WithAddresses(directory.Members, [$"the Sentinel named the servers {Shown(directory.Members)}"]);
     }
 
     /// <summary>
     /// Returns the members that respond. A store may know them by names that only its own network has.
     /// </summary>
     private static async Task<List<string>> ReachableAsync(
-        SystemDescription system, string store, List<string> members, CancellationToken cancel)
+        SystemDescription system, string title, List<string> members, CancellationToken cancel)
     {
         var probe = system.CreateProbe(NodePlace.Of(members));
         using var connections = probe as IDisposable;
-        var tries = members.ConvertAll(member => NodeReadiness.AwaitAsync(store, probe, member, cancel));
+        var tries = members.ConvertAll(member => NodeReadiness.AwaitAsync(title, probe, member, cancel));
         await ((Task)Task.WhenAll(tries)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancel.ThrowIfCancellationRequested();
         return [.. members.Where((_, index) => tries[index] is { IsCompletedSuccessfully: true, Result: null })];
-    }
-
-    private static RunOptions With(RunOptions options, IReadOnlyList<string> addresses, List<string> notes)
-    {
-        var cluster = options.Cluster with
-        {
-            AttachTo = addresses, Nodes = addresses.Count, Notes = [.. options.Cluster.Notes, .. notes],
-        };
-        return options.With(options.Spec.WithNotes([.. options.Notes, .. notes]))
-            .With(options.Context with { RunningCluster = cluster });
     }
 
     private static string Shown(IEnumerable<string> addresses) => ErrorPhrases.Printable(string.Join(", ", addresses));

@@ -13,7 +13,7 @@ namespace Testbed.Harness.Runs.Budgets;
 /// <param name="statuses">Returns the node statuses from the latest sample.</param>
 /// <param name="faults">Returns the current fault records.</param>
 internal sealed class BudgetWatch(
-    RunOptions options, Func<IReadOnlyList<NodeStatus?>> statuses,
+    StoreSetup store, Func<IReadOnlyList<NodeStatus?>> statuses,
     Func<IReadOnlyList<FaultRecord>> faults)
 {
     /// <summary>
@@ -23,9 +23,9 @@ internal sealed class BudgetWatch(
     private const int KnownAfter = 40;
 
     // External stores do not report which data their nodes hold.
-    private readonly bool _isKnown = options.System.UsesBundledNode;
-    private readonly FaultBudget _shown = new(options.System, options.Layout, IsVolatile(options));
-    private readonly FaultBudget _kept = new(options.System, options.Layout, IsVolatile(options));
+    private readonly bool _isKnown = store.System.UsesBundledNode;
+    private readonly FaultBudget _shown = new(store.System, store.Layout, IsVolatile(store));
+    private readonly FaultBudget _kept = new(store.System, store.Layout, IsVolatile(store));
     private readonly Queue<Sample> _waiting = [];
     private readonly List<BudgetRow> _rows = [];
     private volatile BudgetRow? _last;
@@ -36,7 +36,7 @@ internal sealed class BudgetWatch(
     public void Add(IReadOnlyList<NodeRow> sample)
     {
         var said = statuses();
-        if (!_isKnown || said.Count != options.Nodes || sample.Count != options.Nodes)
+        if (!_isKnown || said.Count != store.Nodes || sample.Count != store.Nodes)
         {
             return;
         }
@@ -71,14 +71,14 @@ internal sealed class BudgetWatch(
         return budget.Next([.. sample.States.Select((state, node) => new SeenNode(
             state, sample.Said[node],
             inForce.Exists(f => f.Fault.Kind.TakesAway && f.Fault.Target.Kind != TargetKind.Ring
-                && f.Away(options.Nodes).Contains(node)),
+                && f.Away(store.Nodes).Contains(node)),
             inForce.Exists(f => f.Node == node && Empties(f.Fault.Kind))))]) with { TNs = sample.TNs };
     }
 
-    private bool Empties(FaultKind kind) => kind.Empties || (IsVolatile(options) && kind.EndsNode);
+    private bool Empties(FaultKind kind) => kind.Empties || (IsVolatile(store) && kind.EndsNode);
 
     /// <summary>Returns true if a node loses all its data when it exits.</summary>
-    private static bool IsVolatile(RunOptions options) => options.Level == Durability.Memory;
+    private static bool IsVolatile(StoreSetup store) => store.Level == Durability.Memory;
 
     private sealed record Sample(
         long TNs, IReadOnlyList<string> States, IReadOnlyList<NodeStatus?> Said);

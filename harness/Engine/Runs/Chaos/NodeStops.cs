@@ -28,7 +28,7 @@ internal static class NodeStops
     /// <summary>
     /// Returns the fault that caused the failure, or null if the failure is not a reaction to a fault.
     /// </summary>
-    public static FaultRecord? FaultBehind(NodeFailure failure, List<FaultRecord> faults, RunOptions options)
+    public static FaultRecord? FaultBehind(NodeFailure failure, List<FaultRecord> faults, StoreSetup store)
     {
         if (!failure.IsStoresOwn)
         {
@@ -36,7 +36,7 @@ internal static class NodeStops
         }
 
         var own = OwnFaults(failure, faults);
-        if (own.FindLast(fault => HarmOf(fault, options) == DataHarm.Damages) is { } damage)
+        if (own.FindLast(fault => HarmOf(fault, store) == DataHarm.Damages) is { } damage)
         {
             return damage;
         }
@@ -47,9 +47,9 @@ internal static class NodeStops
     }
 
     public static Reaction ReactionOf(
-        NodeFailure failure, FaultRecord fault, List<FaultRecord> faults, RunOptions options)
+        NodeFailure failure, FaultRecord fault, List<FaultRecord> faults, StoreSetup store)
     {
-        var harm = fault.Node == failure.Node ? HarmOf(fault, options) : DataHarm.None;
+        var harm = fault.Node == failure.Node ? HarmOf(fault, store) : DataHarm.None;
         var detail = failure.Exit?.ToString() ?? "the process is running but not ready";
         var stop = new Reaction(ReactionKind.Crashed, [LinkPlan.NodeName(failure.Node)], fault.Fault.Kind.Name, detail)
         {
@@ -70,7 +70,7 @@ internal static class NodeStops
 
         return stop with
         {
-            IsUnfair = MustStart(failure, own, harm, options),
+            IsUnfair = MustStart(failure, own, harm, store),
             Detail = startedLater ? detail + "; a later start worked" : detail,
         };
     }
@@ -80,14 +80,14 @@ internal static class NodeStops
     /// by a power failure or a kill. After a kill, the start counts as a defect only if the node exited, since a
     /// running node may just be waiting for its peers.
     /// </summary>
-    private static bool MustStart(NodeFailure failure, List<FaultRecord> own, DataHarm harm, RunOptions options)
+    private static bool MustStart(NodeFailure failure, List<FaultRecord> own, DataHarm harm, StoreSetup store)
     {
         if (harm != DataHarm.None)
         {
             return harm == DataHarm.DropsUnsynced;
         }
 
-        var hasItsData = options.Level > Durability.Memory
+        var hasItsData = store.Level > Durability.Memory
             && !own.Exists(each => each.Fault.Kind is { Empties: true } or { RunsOut: true });
         return hasItsData && failure.Exit is { IsOwn: true };
     }
@@ -108,8 +108,8 @@ internal static class NodeStops
     /// Returns how a fault affects the node's data. If the durability level is too low to survive the fault, the node's
     /// files may be corrupt.
     /// </summary>
-    private static DataHarm HarmOf(FaultRecord record, RunOptions options) =>
-        options.Level < record.Fault.Kind.SurvivedAt ? DataHarm.Damages : record.Fault.Kind.Harm;
+    private static DataHarm HarmOf(FaultRecord record, StoreSetup store) =>
+        store.Level < record.Fault.Kind.SurvivedAt ? DataHarm.Damages : record.Fault.Kind.Harm;
 
     private static List<FaultRecord> OwnFaults(NodeFailure failure, List<FaultRecord> faults) =>
         faults.FindAll(fault => fault.Node == failure.Node && CameBefore(fault, failure));

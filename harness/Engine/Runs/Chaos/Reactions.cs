@@ -16,7 +16,7 @@ internal static class Reactions
     /// Adds the store's reactions to faults to the findings, after the history has been checked. A node failure makes
     /// the run VOID if no fault preceded it or if the store did not cause it.
     /// </summary>
-    public static RunFindings Add(RunOptions options, RunFindings found, IReadOnlyList<NodeFailure> failures)
+    public static RunFindings Add(StoreSetup store, RunFindings found, IReadOnlyList<NodeFailure> failures)
     {
         var faults = found.Faults.Where(fault => fault.TookEffect).OrderBy(fault => fault.AppliedNanos).ToList();
         var stops = new List<Reaction>();
@@ -29,9 +29,9 @@ internal static class Reactions
                 var note = $"{LinkPlan.NodeName(failure.Node)} exited with {failure.Exit} when it was stopped; see its log";
                 found = found with { Notes = [.. found.Notes.Union([note])] };
             }
-            else if (NodeStops.FaultBehind(failure, faults, options) is { } fault)
+            else if (NodeStops.FaultBehind(failure, faults, store) is { } fault)
             {
-                var stop = NodeStops.ReactionOf(failure, fault, faults, options);
+                var stop = NodeStops.ReactionOf(failure, fault, faults, store);
                 stops.Add(stop);
                 if (!stop.NeededOthers && failure.During is NodeActivity.Serving or NodeActivity.Starting)
                 {
@@ -47,7 +47,7 @@ internal static class Reactions
         var wasNodeMissing = stoppedAfter < long.MaxValue;
         return found with
         {
-            Reactions = [.. stops.Concat(OfData(options, found, faults, stops)).OrderByDescending(each => each.Kind)],
+            Reactions = [.. stops.Concat(OfData(store, found, faults, stops)).OrderByDescending(each => each.Kind)],
 
             // Make the faults after a node failure optional. Their target may already have been down, or the cluster
             // may not have tolerated another failure.
@@ -61,7 +61,7 @@ internal static class Reactions
         new(failure.Kind, failure.What) { Node = failure.Node < 0 ? null : LinkPlan.NodeName(failure.Node) };
 
     private static List<Reaction> OfData(
-        RunOptions options, RunFindings found, List<FaultRecord> faults, List<Reaction> stops)
+        StoreSetup store, RunFindings found, List<FaultRecord> faults, List<Reaction> stops)
     {
         var harmful = faults.FindAll(fault => fault.Fault.Kind.Harm != DataHarm.None);
         if (harmful.Count == 0 || found is not { Check: { } check, WrongBeforeLoss: false })
@@ -92,10 +92,10 @@ internal static class Reactions
             reactions.Add(new(ReactionKind.ServedWrongData, served, kinds, "values that were never written"));
         }
         else if (reactions.Count == 0 && (found.Replicas?.State == ReplicaState.Differ || counts.SuspectWrites > 0
-            || (check.HasViolations && found.Judge(options, check).Broken.Count > 0)))
+            || (check.HasViolations && found.Judge(store, check).Broken.Count > 0)))
         {
             reactions.Add(new(ReactionKind.ServedWrongData, [], kinds, check.HasViolations
-                ? found.Judge(options, check).Anomalies() : "replicas " + found.Replicas?.Describe()));
+                ? found.Judge(store, check).Anomalies() : "replicas " + found.Replicas?.Describe()));
         }
 
         var back = damaged.FindAll(found.CaughtUp.ElementAtOrDefault);

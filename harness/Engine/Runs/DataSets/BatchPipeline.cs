@@ -50,7 +50,7 @@ internal sealed class BatchPipeline
     /// <summary>The size of the window. A batch is drawn only after the one this far before it has succeeded.</summary>
     public int RequestsAtOnce => Math.Clamp(
         _maxRecords / BatchRecords, 1,
-        Math.Min(BatchRecords > 1 ? MaxBatchesAtOnce : MaxRecordsAtOnce, _store.Options.Clients));
+        Math.Min(BatchRecords > 1 ? MaxBatchesAtOnce : MaxRecordsAtOnce, _store.Run.Load.Clients));
 
     private TimeSpan Timeout => BatchRecords > 1 ? 6 * _store.Timeout : _store.Timeout;
 

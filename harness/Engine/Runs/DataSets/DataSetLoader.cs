@@ -54,26 +54,28 @@ internal sealed class DataSetLoader
     private int RecordBytes => _keys.MaxKeyBytes + _workload.MaxValueBytes;
 
     /// <summary>Creates the data set that the options name, or loads the records that it still lacks.</summary>
-    public static async Task<DataSet> LoadAsync(RunOptions options, IRunView view, CancellationToken cancel)
+    public static async Task<DataSet> LoadAsync(RunRequest options, IRunView view, CancellationToken cancel)
     {
-        await using var store = await DataSetStore.ConnectAsync(options, cancel);
+        var run = await StoreSurvey.MakeAsync(options, cancel);
+        await using var store = await DataSetStore.ConnectAsync(run, cancel);
         var stored = await store.ReadAsync(cancel);
 
         // Even the description could evict a key, so the space is checked before it is written.
-        using var guard = await SpaceFit.OpenGuardAsync(store.Options, cancel);
-        var space = SpaceFit.Of(store.Options, guard.Survey);
+        using var guard = await SpaceFit.OpenGuardAsync(run, cancel);
+        run = SpaceFit.WithWarning(run, guard.Survey);
         if (stored is null or { IsRemoved: true })
         {
-            space = space.WithFewRecords(WorkloadChoice.Resolve(options, Environment.CurrentDirectory).Spec);
+            run = SpaceFit.WithFewRecords(run, guard.Survey);
         }
 
-        options = space.Options;
-        var workload = WorkloadChoice.Resolve(options, Environment.CurrentDirectory).Spec;
+        options = run.Request;
+        var workload = options.Data.Workload;
         var plan = PlanOf(options, workload, stored);
         if (plan.Records > 0)
         {
-            space = space.Admit(options, plan);
-            foreach (var note in space.Notes)
+            run = SpaceFit.Admit(run, plan, guard.Survey);
+            view.Note(SpaceFit.Announce(run.Store, plan, guard.Survey));
+            foreach (var note in run.Adjustments)
             {
                 view.Note(note);
             }
@@ -98,11 +100,11 @@ internal sealed class DataSetLoader
         view.Note(set.Load.Records == 0
             ? $"loading data set '{store.Name}', whose keys begin with '{set.Prefix}'"
             : $"resuming data set '{store.Name}' after {Units.Count(set.Load.Records, "record")}");
-        var loader = new DataSetLoader(store, set, workload, view, space.Options.Cluster.MaxInFlight);
+        var loader = new DataSetLoader(store, set, workload, view, run.MaxInFlight);
         return await loader.LoadGuardedAsync(guard, plan, cancel);
     }
 
-    private static WritePlan PlanOf(RunOptions options, WorkloadSpec workload, DataSet? stored) =>
+    private static WritePlan PlanOf(RunRequest options, WorkloadSpec workload, DataSet? stored) =>
         stored is null or { IsBeingRemoved: true } ? new WritePlan(workload, workload.RecordCount)
             : new WritePlan(DataSetRules.Fit(options, stored), stored.Records - stored.Load.Records);
 
@@ -223,7 +225,7 @@ internal sealed class DataSetLoader
         var rest = _workload with { InsertStart = first, InsertCount = _set.Records - first };
         var buffers = new byte[]?[_pipeline.RequestsAtOnce];
         long count = 0;
-        foreach (var inserts in OperationStream.Inserts(rest, _store.Options.Seed).Chunk(_pipeline.BatchRecords))
+        foreach (var inserts in OperationStream.Inserts(rest, _store.Run.Seed).Chunk(_pipeline.BatchRecords))
         {
             Memory<byte> free = buffers[count++ % buffers.Length] ??= new byte[_pipeline.BatchRecords * RecordBytes];
             var batch = new KvEntry[inserts.Length];

@@ -23,7 +23,7 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
     /// <summary>Removes the data set that the options name. Returns a message that describes the outcome.</summary>
     /// <param name="force">True to remove it even if a run may be using it.</param>
     public static async Task<string> RemoveAsync(
-        RunOptions options, IRunView view, bool force, CancellationToken cancel)
+        RunRequest options, IRunView view, bool force, CancellationToken cancel)
     {
         await using var store = await ConnectAsync(options, cancel);
         var set = await store.ReadAsync(cancel) ?? throw new UsageException(
@@ -77,7 +77,7 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
     /// Deletes the records that a load with these options wrote, after the store has evicted or lost their description.
     /// </summary>
     public static async Task<string> RemoveByPrefixAsync(
-        RunOptions options, WorkloadSpec workload, string prefix, IRunView view, CancellationToken cancel)
+        RunRequest options, WorkloadSpec workload, string prefix, IRunView view, CancellationToken cancel)
     {
         prefix = prefix.TrimEnd(':') + ":";
         UsageException.ThrowIf(!DataSet.IsPrefix(prefix),
@@ -121,11 +121,11 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
         }
     }
 
-    private static Task<DataSetStore> ConnectAsync(RunOptions options, CancellationToken cancel)
+    private static async Task<DataSetStore> ConnectAsync(RunRequest options, CancellationToken cancel)
     {
         UsageException.ThrowIf(!options.System.Client.CanDelete,
-            $"the {options.Strategy} client does not support deletes; add client.delete to the store description");
-        return DataSetStore.ConnectAsync(options, cancel);
+            $"the {options.System.Name} client does not support deletes; add client.delete to the store description");
+        return await DataSetStore.ConnectAsync(await StoreSurvey.MakeAsync(options, cancel), cancel);
     }
 
     /// <summary>Returns the number after that of the last record that exists in a range.</summary>

@@ -36,24 +36,20 @@ internal static class DataSetRules
         return workload.Weights[(int)OperationType.Delete] > 0 ? "would delete records that other runs need" : null;
     }
 
-    /// <summary>Returns true if the run uses the records of a data set, and false if it has keys of its own.</summary>
-    public static bool SharesRecords(RunOptions run, WorkloadSpec workload) =>
-        run.DataSet is not null && WhyNot(workload) is null;
-
     /// <summary>Says that a run does not use the records of its data set. Returns null for any other run.</summary>
-    public static string? OwnKeysNote(RunOptions run, WorkloadSpec workload)
+    public static string? OwnKeysNote(DataSettings data, WorkloadSpec workload)
     {
-        if (run.DataSet is null || WhyNot(workload) is not { } why)
+        if (data.DataSet is null || WhyNot(workload) is not { } why)
         {
             return null;
         }
 
-        return $"workload {workload.Name} {why}, so it runs beside data set '{run.DataSet}' on keys of its own"
-            + (run.CleansUp ? ", with --clean-up" : "");
+        return $"workload {workload.Name} {why}, so it runs beside data set '{data.DataSet}' on keys of its own"
+            + (data.CleansUp ? ", with --clean-up" : "");
     }
 
     /// <summary>Checks the rule that needs no connection to the store.</summary>
-    public static void Check(RunOptions run) => ThrowIf(run.DataSet is not null && !run.MayHoldOthersKeys,
+    public static void Check(RunRequest run) => ThrowIf(run.Data.DataSet is not null && !run.Store.MayHoldOthersKeys,
         "--data-set needs a store that is already running; give its URL with --nodes, or use --cluster attach",
         Flags.DataSet);
 
@@ -80,10 +76,10 @@ internal static class DataSetRules
     /// Resolves the workload for a data set, which supplies the number, names and size of the records unless the user
     /// gave them, as a property file always does. Throws <see cref="UsageException"/> if the two do not match.
     /// </summary>
-    public static WorkloadSpec Fit(RunOptions run, DataSet set)
+    public static WorkloadSpec Fit(RunRequest run, DataSet set)
     {
-        var workload = WorkloadChoice.Resolve(Inherit(run, set), Environment.CurrentDirectory).Spec;
-        var has = $"data set '{run.DataSet}' has";
+        var workload = Inherit(run, set).Data.Workload;
+        var has = $"data set '{run.Data.DataSet}' has";
         var sizes = RecordSizes.Of(workload);
         ThrowIf(sizes != set.Sizes,
             $"{has} records of {set.Sizes}, but the workload has {sizes}; use the same size, or load another data set",
@@ -100,31 +96,31 @@ internal static class DataSetRules
         return workload with { KeyPrefix = set.Prefix };
     }
 
-    public static string OtherCount(RunOptions run, DataSet set, WorkloadSpec workload) =>
-        $"data set '{run.DataSet}' has {Units.Count(set.Records, "record")}, but the workload has "
+    public static string OtherCount(RunRequest run, DataSet set, WorkloadSpec workload) =>
+        $"data set '{run.Data.DataSet}' has {Units.Count(set.Records, "record")}, but the workload has "
         + $"{Units.Count(workload.RecordCount)}; use the same number, or load another data set";
 
-    private static RunOptions Inherit(RunOptions run, DataSet set)
+    private static RunRequest Inherit(RunRequest run, DataSet set)
     {
-        if (WorkloadChoice.IsFile(run))
+        if (run.Data.IsFile)
         {
             return run;
         }
 
         var spec = run.Spec;
-        if (!spec.IsExplicit(Flags.Records) && !run.Properties.ContainsKey("recordcount"))
+        if (!spec.IsExplicit(Flags.Records) && !run.Data.Properties.ContainsKey("recordcount"))
         {
             spec = spec.Without(Flags.Records).With(Flags.Records, set.Records);
         }
 
-        var hasSize = spec.IsExplicit(Flags.ValueSize) || SizeProperties.Any(run.Properties.ContainsKey);
+        var hasSize = spec.IsExplicit(Flags.ValueSize) || SizeProperties.Any(run.Data.Properties.ContainsKey);
         if (!hasSize)
         {
             spec = spec.Without(Flags.ValueSize);
         }
 
         var inherited = set.Properties.Where(property => !hasSize || KeyProperties.Contains(property.Key));
-        var properties = run.Properties.Concat(inherited).DistinctBy(property => property.Key).ToDictionary();
+        var properties = run.Data.Properties.Concat(inherited).DistinctBy(property => property.Key).ToDictionary();
         return run.With(spec.Without(Flags.Properties).With(Flags.Properties, properties));
     }
 }

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text;
 using Testbed.Client;
 using Testbed.Clients.Connections;
-using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
@@ -14,7 +13,7 @@ namespace Testbed.Harness.Runs.DataSets;
 /// A connection to the store of a data set, which reads and updates the description. Its requests are neither measured
 /// nor recorded. If they keep failing, it throws <see cref="AttachException"/>.
 /// </summary>
-internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyncDisposable
+internal sealed class DataSetStore(SurveyedRun run, IKvClient client) : IAsyncDisposable
 {
     private const string Gone = "it was removed meanwhile, or the store lost it";
 
@@ -26,13 +25,13 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
 
     private int _refusals;
 
-    public RunOptions Options => options;
+    public SurveyedRun Run => run;
 
     public IKvClient Client => client;
 
-    public string Name => options.DataSet!;
+    public string Name => run.Data.DataSet!;
 
-    public TimeSpan Timeout { get; } = TimeSpan.FromSeconds(Math.Max(5, options.TimeoutNanos / 1e9));
+    public TimeSpan Timeout { get; } = TimeSpan.FromSeconds(Math.Max(5, run.Load.TimeoutNanos / 1e9));
 
     public string KeyText => "testbed-data-set:" + Name;
 
@@ -40,25 +39,19 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
 
     // A client program need not implement compare-and-set, and does not declare whether it does.
     private bool HasCompareAndSet =>
-        options.System.Client is { CanCompareAndSet: true, Kind: not { NeedsProgram: true } };
+        run.System.Client is { CanCompareAndSet: true, Kind: not { NeedsProgram: true } };
 
-    public static async Task<DataSetStore> ConnectAsync(RunOptions options, CancellationToken cancel)
+    public static async Task<DataSetStore> ConnectAsync(SurveyedRun run, CancellationToken cancel)
     {
-        if (options is { Kind: ClusterKind.Attach, Context.RunningCluster: null })
-        {
-            options = await Attachment.ResolveAsync(options, cancel);
-        }
-
-        var place = options.ForCluster() with { Certificates = options.Certificates };
-        await using var cluster = await ClusterFactory.StartAsync(options.Kind, place, cancel);
-        var spare = options.Context.Distance?.PoolLimit(pools: 1);
-        var settings = LoadSource.ClientOptionsOf(options, cluster, options.Certificates) with
+        await using var cluster = await ClusterFactory.StartAsync(run.Place.Kind, run.ForCluster(), cancel);
+        var spare = run.Store.Distance?.PoolLimit(pools: 1);
+        var settings = run.ForClient(cluster) with
         {
             MaxValueBytes = Flags.MaxValueBytes,
             MaxConnections = Math.Min(PoolSize.DefaultTotal, spare ?? int.MaxValue),
         };
-        var client = options.System.Client.Connect(settings, options.Settings, cluster.FurtherAddresses);
-        return new DataSetStore(options, client);
+        var client = run.System.Client.Connect(settings, run.Store.Settings, cluster.FurtherAddresses);
+        return new DataSetStore(run, client);
     }
 
     /// <summary>Returns the description, or null if the data set does not exist.</summary>
@@ -182,5 +175,5 @@ internal sealed class DataSetStore(RunOptions options, IKvClient client) : IAsyn
             Flags.DataSet);
 
     private AttachException Failure(string problem) =>
-        new($"data set '{Name}': {TableLayout.Printable(options.System.Redact(problem))}");
+        new($"data set '{Name}': {TableLayout.Printable(run.System.Redact(problem))}");
 }

@@ -7,7 +7,8 @@ namespace Testbed.Harness.Runs;
 /// <summary>
 /// Stops the load while enough memory and disk space remain for the final read, the check and the report.
 /// </summary>
-internal sealed class CapacityWatch(RunOptions options, LoadGenerator load, RunRecording recording)
+internal sealed class CapacityWatch(
+    LoadSettings settings, Func<string, MachineCapacity> roomOf, LoadGenerator load, RunRecording recording)
 {
     private const long IntervalNanos = 250_000_000;
 
@@ -69,13 +70,13 @@ internal sealed class CapacityWatch(RunOptions options, LoadGenerator load, RunR
         }
     }
 
-    private Usage Sample() => new(options.RoomOf(recording.DirectoryPath.FullPath), recording.History.Written / 2);
+    private Usage Sample() => new(roomOf(recording.DirectoryPath.FullPath), recording.History.Written / 2);
 
     private string? Shortage(Usage before, Usage now)
     {
         var keys = load.WrittenKeyCount;
         var operations = now.Operations + (IntervalsToStop * (now.Operations - before.Operations));
-        var size = new RunSize(options, load.Spec, keys, operations + keys);
+        var size = new RunSize(settings, load.Spec, keys, operations + keys);
         if (size.MemoryBytes * MemoryFactor > now.Room.MemoryBytes)
         {
             return $"checking a longer history would not fit into {Units.Bytes(now.Room.MemoryBytes)} of memory";

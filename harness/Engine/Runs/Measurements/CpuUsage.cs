@@ -65,31 +65,32 @@ internal sealed record CpuUsage(double All, double? Nodes, double Generator)
     /// <summary>
     /// Computes the CPU cost per operation of the generator and proxy. Returns null if no operation was sent.
     /// </summary>
-    public InstrumentMetrics? Of(RunOptions options, RunMetrics metrics) => metrics.Attempted == 0 ? null : new(
+    public InstrumentMetrics? Of(LoadSettings load, StoreSetup store, RunMetrics metrics) =>
+        metrics.Attempted == 0 ? null : new(
         Generator * Seconds * 1e6 / metrics.Attempted, Proxy * Seconds * 1e6 / metrics.Attempted,
-        Warning(options, metrics.ScheduleLagP99Ns));
+        Warning(load, store, metrics.ScheduleLagP99Ns));
 
     /// <summary>
     /// Returns a warning if the load generator may have been the bottleneck, or null. There is no warning if the load
     /// kept to its schedule, if the store has no nodes (it may run inside its client), or if a node was saturated.
     /// </summary>
-    internal string? Warning(RunOptions options, long? lagNanos)
+    internal string? Warning(LoadSettings load, StoreSetup store, long? lagNanos)
     {
-        var isClosed = options.Shape is LoadShape.Closed;
-        var isLate = lagNanos > Math.Min(options.MaxLagNanos, LateNanos);
-        var isSaturated = Generator >= Saturated * Math.Max(1, options.Generators);
+        var isClosed = load.Shape is LoadShape.Closed;
+        var isLate = lagNanos > Math.Min(load.MaxLagNanos, LateNanos);
+        var isSaturated = Generator >= Saturated * Math.Max(1, load.Generators);
 
         // In a closed loop, each client is either using the generator's CPU or waiting for the store.
-        var holdsClients = isClosed && Instrument > options.Clients / 2.0;
+        var holdsClients = isClosed && Instrument > load.Clients / 2.0;
         var isMost = Instrument > Nodes && (isSaturated || FillsMachine || holdsClients);
         var isMostOfRest = isClosed && Instrument > Nodes && Disturbance?.OtherCpus >= All / 2.0;
-        if (!(isClosed || isLate) || options.Nodes == 0 || BusiestNode >= Saturated
+        if (!(isClosed || isLate) || store.Nodes == 0 || BusiestNode >= Saturated
             || !(isMost || isSaturated || isMostOfRest || (holdsClients && Nodes is null)))
         {
             return null;
         }
 
-        return $"the load generator, not {options.System.Facts.Title}, {(isMost ? "was" : "may have been")} the bottleneck: "
+        return $"the load generator, not {store.System.Facts.Title}, {(isMost ? "was" : "may have been")} the bottleneck: "
             + $"{(Proxy is null ? "it" : "with the link proxy it")} used {NoiseText.Cpus(Instrument)} CPUs"
             + (Nodes is { } nodes ? $", the nodes {NoiseText.Cpus(nodes)}" : "");
     }

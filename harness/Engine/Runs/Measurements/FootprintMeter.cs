@@ -8,7 +8,7 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>Collects the <see cref="Footprint"/> of a run.</summary>
-internal sealed class FootprintMeter(RunOptions options, ICluster cluster, NodeSampler sampler, RunClock clock)
+internal sealed class FootprintMeter(RunPlan run, ICluster cluster, NodeSampler sampler, RunClock clock)
 {
     /// <summary>Compaction makes file sizes fluctuate, so a soak needs several samples.</summary>
     private const int SoakSamples = 15;
@@ -48,22 +48,23 @@ internal sealed class FootprintMeter(RunOptions options, ICluster cluster, NodeS
     public async Task WatchDataAsync(Task load)
     {
         // In a time-sliced round, listing files would disturb the other cluster, which is still under load.
-        if (Found is null || options.Kind != ClusterKind.Process || options.Slices is not null)
+        if (Found is null || run.Place.Kind != ClusterKind.Process || run.Context.Slices is not null)
         {
             return;
         }
 
         do
         {
-            var due = options.Round != RoundKind.Soak ? load
-                : clock.DelayUntilAsync(clock.NowNanos + (options.DurationNanos / SoakSamples), CancellationToken.None);
+            var due = run.Context.Round != RoundKind.Soak ? load
+                : clock.DelayUntilAsync(
+                    clock.NowNanos + (run.Load.DurationNanos / SoakSamples), CancellationToken.None);
             await Task.WhenAny(load, due);
             if (DataBytes(cluster.DataPaths) is { } bytes)
             {
                 Found = Found with { DataSizes = [.. Found.DataSizes, new DataSize(clock.NowNanos, bytes)] };
             }
 
-            if (options.Round == RoundKind.Soak)
+            if (run.Context.Round == RoundKind.Soak)
             {
                 AddHandles();
             }
@@ -74,7 +75,7 @@ internal sealed class FootprintMeter(RunOptions options, ICluster cluster, NodeS
     /// <summary>Adds a sample of the nodes' file descriptor and thread counts, if their processes are known.</summary>
     public void AddHandles()
     {
-        if (Found is not null && options.Kind == ClusterKind.Process && CountHandles() is { } handles)
+        if (Found is not null && run.Place.Kind == ClusterKind.Process && CountHandles() is { } handles)
         {
             Found = Found with { Handles = [.. Found.Handles ?? [], handles] };
         }

@@ -6,7 +6,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>Remembers when nodes did not answer, and shows each outage once it has ended.</summary>
-internal sealed class OutageWatch(RunOptions options, RunRecording recording, IRunView view)
+/// <param name="isWatched">True if a user follows the run, rather than a series or a program.</param>
+internal sealed class OutageWatch(LoadSettings load, bool isWatched, RunRecording recording, IRunView view)
 {
     private const long SecondNanos = 1_000_000_000;
 
@@ -62,8 +63,7 @@ internal sealed class OutageWatch(RunOptions options, RunRecording recording, IR
         _lastTickNanos = now;
 
         // A request that the store has dropped is recorded only when it times out.
-        var knownUntil = now - RecordingNanos - (inFlight == 0 ? 0 : options.TimeoutNanos);
-        var isWatched = options.Context.Argv is not null;
+        var knownUntil = now - RecordingNanos - (inFlight == 0 ? 0 : load.TimeoutNanos);
         if (isWatched && isMeasuring && measuredFrom is { } origin && knownUntil >= _searchedUntil + (SecondNanos / 2))
         {
             _searchedUntil = knownUntil;
@@ -117,7 +117,7 @@ internal sealed class OutageWatch(RunOptions options, RunRecording recording, IR
 
     private async Task ShowEndedAsync(long origin, long knownUntil, ICluster cluster)
     {
-        _feed ??= new OutageFeed(recording.Recorder.Outages, origin - options.WarmupNanos, origin);
+        _feed ??= new OutageFeed(recording.Recorder.Outages, origin - load.WarmupNanos, origin);
         if (_feed.Ended(knownUntil).Count == 0)
         {
             return;

@@ -1,5 +1,4 @@
 using Testbed.Checker;
-using Testbed.Faults;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs.DataSets;
 using Testbed.Results;
@@ -14,25 +13,25 @@ internal sealed class RunRecording : IDisposable
     private readonly DiskGuard _disk;
 
     public RunRecording(
-        RunOptions options, IWorkload workload, FaultPlan plan, RunDirectory directory, RunClock clock, DiskGuard disk,
+        RunPlan run, IWorkload workload, RunDirectory directory, RunClock clock, DiskGuard disk,
         SharedRecords? dataSet = null)
     {
         (DirectoryPath, Clock, _disk) = (directory, clock, disk);
-        if (options.FailFast)
+        if (run.Load.FailFast)
         {
-            var allowsMisses = options.Promises.AllowsMisses;
+            var allowsMisses = run.Store.Promises.AllowsMisses;
             var watch = workload.CreateWatch(allowsMisses);
             FailFast = new FailFast(dataSet is null ? watch : new DataSetWatch(dataSet, allowsMisses, watch).Take);
         }
 
         Recorder = new RunRecorder(directory, clock.StartedUtc, () => clock.NowNanos)
         {
-            KeepsOperations = plan.Faults.Count > 0 || options.UpgradeTo is not null,
-            IsClosedLoop = options.Shape is LoadShape.Closed,
+            KeepsOperations = run.Schedule.Faults.Count > 0 || run.Faults.UpgradeTo is not null,
+            IsClosedLoop = run.Load.Shape is LoadShape.Closed,
         };
         var spec = workload.Spec;
         var scans = spec.ScanProportion > 0
-            ? new ScanSetup(spec.OrderedKeys, spec.ZeroPadding, options.Generators) : null;
+            ? new ScanSetup(spec.OrderedKeys, spec.ZeroPadding, run.Load.Generators) : null;
         History = new HistoryWriter(directory.HistoryPath, FailFast, spec.HasTransactions, dataSet, scans);
         _nodes = new CsvAppender<NodeRow>(directory.NodesPath);
         Recorder.SetPhase(PhaseNames.Load, 0);

@@ -13,20 +13,20 @@ internal static class Abilities
     /// <summary>
     /// Lists the faults. A fault that causes an outage counts as supported, since the user can allow outages.
     /// </summary>
-    public static IEnumerable<(FaultKind Kind, string? WhyNot)> Faults(RunOptions run) =>
+    public static IEnumerable<(FaultKind Kind, string? WhyNot)> Faults(RunRequest run) =>
         FaultKinds.All.Select(kind => (kind, FaultSupport.WhyNot(kind, run) ?? WhyNot(() => PlanOf(kind, run))));
 
     /// <summary>Compiles a plan with a single fault of the given kind and default arguments.</summary>
-    public static FaultPlan PlanOf(FaultKind kind, RunOptions run) =>
-        run.With(run.Spec.With(Flags.AllowOutage, true).WithFaults([$"{kind}:any@0s"])).CompilePlan();
+    public static FaultPlan PlanOf(FaultKind kind, RunRequest run) =>
+        run.With(run.Spec.With(Flags.AllowOutage, true).WithFaults([$"{kind}:any@0s"])).CompileFaults();
 
     /// <param name="failed">The operation types that failed when tested against the store.</param>
     public static IEnumerable<(string Name, string? WhyNot)> Workloads(
-        RunOptions run, params IReadOnlyList<OperationType> failed) =>
+        RunRequest run, params IReadOnlyList<OperationType> failed) =>
         WorkloadChoice.Names.Select(name => (name, WhyNot(() =>
         {
             var with = run.With(run.Spec.With(Flags.Workload, name));
-            var workload = WorkloadChoice.Resolve(with, Environment.CurrentDirectory).Spec;
+            var workload = with.Data.Workload;
             RunRules.CheckLoad(with, workload);
             var needed = failed.Where(type => workload.Weights[(int)type] > 0).Select(OperationNames.Of).ToList();
             UsageException.ThrowIf(needed.Count > 0, string.Join(" and ", needed) + " failed");

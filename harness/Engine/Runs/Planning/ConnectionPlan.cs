@@ -2,7 +2,6 @@ using System.Globalization;
 using Testbed.Clients;
 using Testbed.Clients.Connections;
 using Testbed.Harness.Load;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Workloads;
 
@@ -64,16 +63,16 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
     /// </summary>
     public string? Shortage { get; private init; }
 
-    public static ConnectionPlan Of(RunOptions options, WorkloadSpec workload)
+    public static ConnectionPlan Of(LoadSettings load, StoreFacts store, WorkloadSpec workload)
     {
-        var client = options.System.File?.Client;
-        var needs = NeedsOf(options, workload, client?.Settings.GetValueOrDefault(RoutingClient.PoolSetting));
+        var client = store.System.File?.Client;
+        var needs = NeedsOf(load, store, workload, client?.Settings.GetValueOrDefault(RoutingClient.PoolSetting));
         if (client?.Kind.Settings.Contains(RoutingClient.PoolSetting) == true)
         {
             return Of(needs);
         }
 
-        var inFlight = LoadOptions.DefaultMaxInFlight * Math.Max(1, options.Generators);
+        var inFlight = LoadOptions.DefaultMaxInFlight * Math.Max(1, load.Generators);
         var rate = RateOf(inFlight, SecondsOf(needs));
         return new ConnectionPlan(PoolSize.DefaultTotal, 1, 1, rate)
         {
@@ -116,7 +115,8 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
     }
 
     /// <summary>Returns the mean number of round trips of the run's operations.</summary>
-    public static double TripsOf(RunOptions options, WorkloadSpec workload) => NeedsOf(options, workload, null).Trips;
+    public static double TripsOf(LoadSettings load, StoreFacts store, WorkloadSpec workload) =>
+        NeedsOf(load, store, workload, null).Trips;
 
     private static string ShortageOf(ConnectionNeeds needs, int limit, int wanted)
     {
@@ -137,22 +137,22 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
         wanted * needs.Pools >= needs.Distance?.FreeConnections
             ? "for more connections, raise the server's limit" : $"for more connections, use --client-setting pool_size={wanted}";
 
-    private static ConnectionNeeds NeedsOf(RunOptions options, WorkloadSpec workload, string? poolSize)
+    private static ConnectionNeeds NeedsOf(LoadSettings load, StoreFacts store, WorkloadSpec workload, string? poolSize)
     {
         double Share(OperationType type) => workload.Weights[(int)type] / workload.Weights.Sum();
 
         var twoTrips = Share(OperationType.ReadModifyWrite) + Share(OperationType.CompareAndSet);
-        var generators = Math.Max(1, options.Generators);
-        var isPinned = options.PinsClients;
-        return new ConnectionNeeds(options.Shape, options.Clients)
+        var generators = Math.Max(1, load.Generators);
+        var isPinned = load.PinsClients;
+        return new ConnectionNeeds(load.Shape, load.Clients)
         {
-            AreClientsChosen = options.Spec.IsExplicit(Flags.Clients),
+            AreClientsChosen = load.AreClientsChosen,
             PoolSize = int.TryParse(poolSize, CultureInfo.InvariantCulture, out var size) && size > 0 ? size : null,
-            Pools = generators * (isPinned ? Math.Max(1, options.Nodes) : options.Connections),
-            IdlePools = isPinned || options.Generators > 0 ? options.Connections : 0,
+            Pools = generators * (isPinned ? Math.Max(1, store.Nodes) : load.Connections),
+            IdlePools = isPinned || load.Generators > 0 ? load.Connections : 0,
             ReadShare = (Share(OperationType.Read) + Share(OperationType.Scan) + twoTrips) / (1 + twoTrips),
             Trips = workload.HasTransactions ? workload.MaxTransactionSteps + 2 : 1 + twoTrips,
-            Distance = options.Context.Distance,
+            Distance = store.Distance,
         };
     }
 

@@ -5,9 +5,8 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Planning;
 
-/// <summary>The options of a run, with the defaults fitted to the distance of its store.</summary>
-/// <param name="Notes">The lines that tell the user, before anything is loaded, what was measured and changed.</param>
-internal sealed record DistanceFit(RunOptions Options, IReadOnlyList<string> Notes)
+/// <summary>Fits the defaults of a run to the distance of its store.</summary>
+internal static class DistanceFit
 {
     /// <summary>A default timeout leaves an operation this many times its time on the network.</summary>
     private const int TimeoutFactor = 4;
@@ -18,23 +17,8 @@ internal sealed record DistanceFit(RunOptions Options, IReadOnlyList<string> Not
     /// </summary>
     private const double RateShare = 0.75;
 
-    public static DistanceFit Of(RunOptions options)
-    {
-        if (options.Context.Distance is not { } distance)
-        {
-            return new DistanceFit(options, []);
-        }
-
-        var workload = WorkloadChoice.Resolve(options, Environment.CurrentDirectory).Spec;
-        var roundTrip = Units.Micros(distance.RoundTrip.TotalMicroseconds);
-        var fit = new DistanceFit(options, []).WithTimeout(distance, workload).WithLoad(workload, roundTrip);
-
-        // The summary repeats the changes and the warnings.
-        var cluster = fit.Options.Cluster with { Notes = [.. fit.Options.Cluster.Notes, .. fit.Notes] };
-        return new DistanceFit(
-            fit.Options.With(fit.Options.Context with { RunningCluster = cluster }),
-            [$"the round trip to the store is {roundTrip}", .. fit.Notes]);
-    }
+    public static SurveyedRun Of(SurveyedRun run) =>
+        run.Store.Distance is { } distance ? WithLoad(WithTimeout(run, distance), distance) : run;
 
     /// <summary>Rounds down to two significant digits.</summary>
     private static double Rounded(double rate)
@@ -43,44 +27,47 @@ internal sealed record DistanceFit(RunOptions Options, IReadOnlyList<string> Not
         return Math.Max(1, Math.Floor(rate / unit) * unit);
     }
 
-    private DistanceFit WithTimeout(Distance distance, WorkloadSpec workload)
+    private static SurveyedRun WithTimeout(SurveyedRun run, Distance distance)
     {
-        var trips = workload.HasTransactions ? ConnectionPlan.TripsOf(Options, workload) : 1;
+        var workload = run.Data.Workload;
+        var trips = workload.HasTransactions ? ConnectionPlan.TripsOf(run.Load, run.Store, workload) : 1;
         var nanos = (long)Math.Ceiling(TimeoutFactor * trips * distance.Farthest.TotalSeconds) * 1_000_000_000;
-        if (nanos <= Options.TimeoutNanos || Options.Spec.IsExplicit(Flags.Timeout))
+        if (nanos <= run.Load.TimeoutNanos || run.IsChosen(Flags.Timeout))
         {
-            return this;
+            return run;
         }
 
-        return new DistanceFit(
-            Options.With(Options.Spec.Derive(Flags.Timeout, nanos)),
-            [.. Notes, $"the timeout is raised to {DurationText.Format(nanos)}, because the store is far away"]);
+        return run.Deriving(Flags.Timeout, nanos)
+            .Noting($"the timeout is raised to {DurationText.Format(nanos)}, because the store is far away");
     }
 
-    private DistanceFit WithLoad(WorkloadSpec workload, string roundTrip)
+    private static SurveyedRun WithLoad(SurveyedRun run, Distance distance)
     {
-        var plan = ConnectionPlan.Of(Options, workload);
-        if (Options.Shape is not LoadShape.Open { Peak: var rate })
+        var plan = ConnectionPlan.Of(run.Load, run.Store, run.Data.Workload);
+        if (plan.Shortage is null)
         {
-            return plan.Shortage is null ? this : Noting(
-                $"WARNING: {Units.Count(Options.Clients, "client")} must share connections, because {plan.Shortage}");
+            return run;
         }
 
-        if (rate <= plan.MaxRate || plan.Shortage is null)
+        if (run.Load.Shape is not LoadShape.Open { Peak: var rate })
         {
-            return this;
+            return run.Noting(
+                $"WARNING: {Units.Count(run.Load.Clients, "client")} must share connections, because {plan.Shortage}");
+        }
+
+        if (rate <= plan.MaxRate)
+        {
+            return run;
         }
 
         var fitting = Rounded(RateShare * plan.MaxRate);
+        var roundTrip = Units.Micros(distance.RoundTrip.TotalMicroseconds);
         var why = $"{Units.Rate(rate)} needs more connections at a round trip of {roundTrip}, and {plan.Shortage}";
-        if (Options.Spec.IsExplicit(Flags.Rate) || !Options.Context.IsSingle)
+        if (run.IsChosen(Flags.Rate) || !run.Context.IsSingle)
         {
-            return Noting($"WARNING: the rate of {why}, or use --rate {(long)fitting}");
+            return run.Noting($"WARNING: the rate of {why}, or use --rate {(long)fitting}");
         }
 
-        return new DistanceFit(Options.With(Options.Spec.Derive(Flags.Rate, fitting)), Notes)
-            .Noting($"the rate is lowered to {Units.Rate(fitting)}: the default of {why}");
+        return run.Deriving(Flags.Rate, fitting).Noting($"the rate is lowered to {Units.Rate(fitting)}: the default of {why}");
     }
-
-    private DistanceFit Noting(string note) => this with { Notes = [.. Notes, note] };
 }

@@ -37,25 +37,25 @@ internal static class FaultSupport
     /// <summary>
     /// Returns why the fault type is unsupported for the run on this machine, or null if it is supported.
     /// </summary>
-    public static string? WhyNot(FaultKind kind, RunOptions run)
+    public static string? WhyNot(FaultKind kind, RunRequest run)
     {
-        if (run.Containers is not null)
+        if (run.Place.Containers is not null)
         {
             return WhyNotInUserContainers(kind);
         }
 
-        return WhyNot(kind, run.System, run.Kind, run.Level) ?? OsSupport.WhyNot(kind, run)
+        return WhyNot(kind, run.System, run.Place.Kind, run.Store.Level) ?? OsSupport.WhyNot(kind, run)
             ?? WhyNotOnMachine(kind, run);
     }
 
     /// <summary>
     /// Returns true if the fault requires containers to keep their data in a bind mount instead of a volume.
     /// </summary>
-    public static bool MountsData(FaultKind kind, RunOptions run) =>
-        run.Kind == ClusterKind.Docker && (kind == FaultKinds.Corrupt || NeedsFilter(kind, run.System));
+    public static bool MountsData(FaultKind kind, RunRequest run) =>
+        run.Place.Kind == ClusterKind.Docker && (kind == FaultKinds.Corrupt || NeedsFilter(kind, run.System));
 
     /// <summary>Returns why the fault's arguments or trigger are unsupported, or null if they are supported.</summary>
-    public static string? WhyNot(PlannedFault fault, RunOptions run)
+    public static string? WhyNot(PlannedFault fault, RunRequest run)
     {
         if (FaultKinds.FailsWrites(fault) && !run.System.UsesBundledNode)
         {
@@ -66,15 +66,15 @@ internal static class FaultSupport
     }
 
     /// <summary>Returns why the event cannot trigger a fault in this run, or null if it can.</summary>
-    public static string? WhyNot(EventKind kind, RunOptions run)
+    public static string? WhyNot(EventKind kind, RunRequest run)
     {
         var word = EventKinds.WordOf(kind);
-        if (kind == EventKind.NodeStart && run.Kind == ClusterKind.Attach)
+        if (kind == EventKind.NodeStart && run.Place.Kind == ClusterKind.Attach)
         {
             return $"the event '{word}' can be observed only on nodes that the harness starts; use 'end-of kill' instead";
         }
 
-        if ((kind == EventKind.LogLine || kind.IsOnFile()) && run.Kind != ClusterKind.Process)
+        if ((kind == EventKind.LogLine || kind.IsOnFile()) && run.Place.Kind != ClusterKind.Process)
         {
             return $"the event '{word}' can be observed only on nodes that run as local processes; omit --cluster";
         }
@@ -127,10 +127,10 @@ internal static class FaultSupport
     /// Returns the custom faults and actions defined in the store description. Unless the cluster is attached, a
     /// built-in fault such as <c>partition</c> takes precedence over a custom fault of the same name.
     /// </summary>
-    public static IReadOnlyList<FaultKind> DescribedOf(RunOptions run) =>
+    public static IReadOnlyList<FaultKind> DescribedOf(RunRequest run) =>
     [
         .. run.System.FaultCommands.Select(each => each.Value.KindOf(each.Key)).Where(kind =>
-            kind.IsDescribed && (run.Kind == ClusterKind.Attach || FaultKinds.Find(kind.Name) is null)),
+            kind.IsDescribed && (run.Place.Kind == ClusterKind.Attach || FaultKinds.Find(kind.Name) is null)),
         .. run.System.File?.Actions.Keys.Select(FaultKinds.Action) ?? [],
     ];
 
@@ -138,14 +138,14 @@ internal static class FaultSupport
     public static string LevelsFor(FaultKind kind, SystemDescription system) => string.Join(" or ",
         Enum.GetValues<Durability>().Where(level => level >= MinLevel(kind, system)).Select(level => level.Word()));
 
-    private static string? WhyNotOnMachine(FaultKind kind, RunOptions run) => kind switch
+    private static string? WhyNotOnMachine(FaultKind kind, RunRequest run) => kind switch
     {
-        { ActsOnPackets: true } => TrafficControl.Missing(run.Kind),
+        { ActsOnPackets: true } => TrafficControl.Missing(run.Place.Kind),
         _ when MountsData(kind, run) && PacketRights.IsEngineElsewhere =>
             $"{kind} requires a Docker engine that shares this machine's file system; omit --cluster",
-        _ when MountsData(kind, run) && run.NodeDiskBytes is not null =>
+        _ when MountsData(kind, run) && run.Place.NodeDiskBytes is not null =>
             $"{kind} requires node data on the host's disk, so it cannot be combined with --node-disk or disk-full",
-        _ when NeedsRedirect(kind, run.System) && run.Kind == ClusterKind.Process
+        _ when NeedsRedirect(kind, run.System) && run.Place.Kind == ClusterKind.Process
             && !ConnectRedirect.IsPossible(NodeUser.Of(run.System.Launcher.User)) =>
             $"cannot redirect connections on this machine, so {kind} needs {{reach}} or {{peers}} in the store description; "
             + "in a container or under Yama, add the capability SYS_PTRACE",

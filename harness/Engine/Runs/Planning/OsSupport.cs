@@ -6,32 +6,32 @@ namespace Testbed.Harness.Runs.Planning;
 internal static class OsSupport
 {
     /// <summary>Returns why the operating system does not support the fault, or null if it does.</summary>
-    public static string? WhyNot(FaultKind kind, RunOptions run) =>
+    public static string? WhyNot(FaultKind kind, RunRequest run) =>
         FeatureFor(kind, run) is { } feature ? run.Context.Os.WhyNot(feature) : null;
 
     /// <summary>
     /// Returns a warning if the CPU and memory figures may omit part of the store or its client, otherwise null.
     /// </summary>
-    public static string? WhyIncomplete(RunOptions run)
+    public static string? WhyIncomplete(StoreSetup store, Placement place)
     {
-        var os = run.Context.Os;
-        var mayHaveChildren = run.System.File is { } file
-            && ((run.Kind == ClusterKind.Process && run.Nodes > 0) || file.Client.Program is not null);
+        var os = place.Os;
+        var mayHaveChildren = store.System.File is { } file
+            && ((place.Kind == ClusterKind.Process && store.Nodes > 0) || file.Client.Program is not null);
         return mayHaveChildren && !os.Has(OsFeature.ChildProcesses)
             ? $"CPU time and memory are incomplete on {os.Name}, where child processes are not measured; {HostOs.Remedy}"
             : null;
     }
 
-    private static OsFeature? FeatureFor(FaultKind kind, RunOptions run)
+    private static OsFeature? FeatureFor(FaultKind kind, RunRequest run)
     {
         // Simulated faults and the custom fault commands of attached clusters need no special OS features.
-        if (run.Kind is ClusterKind.Attach or ClusterKind.Simulated)
+        if (run.Place.Kind is ClusterKind.Attach or ClusterKind.Simulated)
         {
             return null;
         }
 
         var isExternal = !run.System.UsesBundledNode;
-        return run.Kind switch
+        return run.Place.Kind switch
         {
             _ when kind.ActsOnPackets => OsFeature.PacketLoss,
             _ when kind.NeedsLinkProxy && isExternal => OsFeature.ExternalLinks,

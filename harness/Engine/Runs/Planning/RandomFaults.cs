@@ -9,34 +9,45 @@ namespace Testbed.Harness.Runs.Planning;
 /// </summary>
 internal static class RandomFaults
 {
-    /// <summary>Returns the <c>--chaos</c> level with the given name, or null if there is none.</summary>
-    public static ChaosLevel? LevelOf(string? word) =>
-        ChaosLevel.All.FirstOrDefault(each => each.Name == word);
+    /// <summary>Throws <see cref="UsageException"/> if random faults are combined with other disturbances.</summary>
+    public static void CheckAlone(RunRequest run)
+    {
+        if (run.Faults.Chaos is null)
+        {
+            return;
+        }
+
+        UsageException.ThrowIf(!run.Faults.Request.IsEmpty,
+            "--chaos cannot be combined with --kill, --pause or --fault", Flags.Schedule);
+        UsageException.ThrowIf(run.Faults.UpgradeTo is not null,
+            "--upgrade-to already restarts every node; omit --chaos", Flags.UpgradeTo, Flags.Chaos);
+        var reasons = FaultKinds.All.Concat(FaultSupport.DescribedOf(run))
+            .Select(kind => FaultSupport.WhyNot(kind, run));
+        UsageException.ThrowIf(reasons.All(why => why is not null),
+            $"--chaos: no fault can be injected here; {reasons.First()}", Flags.Chaos);
+    }
 
     /// <summary>
     /// Adds random faults to the options. Throws <see cref="UsageException"/> if that is not possible.
     /// </summary>
-    public static RunOptions Add(ChaosLevel level, RunOptions options)
+    public static RunRequest Add(ChaosLevel level, RunRequest options, FaultLimits limits)
     {
-        UsageException.ThrowIf(!options.Faults.IsEmpty,
-            "--chaos cannot be combined with --kill, --pause or --fault", Flags.Schedule);
-        UsageException.ThrowIf(options.UpgradeTo is not null,
-            "--upgrade-to already restarts every node; omit --chaos", Flags.UpgradeTo, Flags.Chaos);
-        var faults = Draw(level, options, options.FaultLimits);
+        var faults = Draw(level, options, limits);
         var note = $"--chaos {level}: {faults.Count} random faults from seed {options.Seed}";
-        return options.With(options.Spec.Derive(Flags.Fault, faults).WithNotes([.. options.Notes, note]));
+        return options.With(options.Spec.Derive(Flags.Fault, faults).WithNotes([.. options.Spec.Notes, note]));
     }
 
     /// <summary>
     /// Generates a random schedule in <c>--fault</c> syntax, using only the fault types that are valid for this run.
     /// </summary>
-    public static IReadOnlyList<string> Draw(ChaosLevel level, RunOptions options, FaultLimits limits)
+    public static IReadOnlyList<string> Draw(ChaosLevel level, RunRequest options, FaultLimits limits)
     {
         // Skip faults that may legitimately lose data at this durability level, and faults that wipe a node if the
         // store cannot re-add an empty node. After such a fault, no anomaly could be blamed on the store.
         var (kinds, why) = (new List<FaultKind>(), "");
         foreach (var kind in limits.Described.UnionBy(FaultKinds.All, kind => kind.Name).Where(kind =>
-            !kind.IsAction && !(options.Level < kind.SurvivedAt) && (!kind.Empties || options.System.UsesBundledNode)))
+            !kind.IsAction && !(options.Store.Level < kind.SurvivedAt)
+                && (!kind.Empties || options.System.UsesBundledNode)))
         {
             try
             {

@@ -34,14 +34,6 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
     /// <summary>The command line, or null if another command started the run.</summary>
     public IReadOnlyList<string>? Argv { get; init; }
 
-    /// <summary>
-    /// The configuration reported by attached nodes, which overrides the spec. Null if no nodes were queried.
-    /// </summary>
-    public ResolvedCluster? RunningCluster { get; init; }
-
-    /// <summary>The measured distance to an attached store, or null if it was not measured.</summary>
-    public Distance? Distance { get; init; }
-
     /// <summary>True if the run stands alone, so that its defaults need not match those of other runs.</summary>
     public bool IsSingle { get; init; }
 

@@ -13,25 +13,21 @@ namespace Testbed.Harness.Runs.Planning;
 /// </summary>
 internal static class RunLength
 {
-    /// <summary>An internal option that is derived from the workload. Users cannot set it directly.</summary>
-    public static readonly Flag<long> OperationCount =
-        new("operationcount", Forms.Count(1, long.MaxValue), "The number of operations after which the measurement phase ends.");
-
     /// <summary>
     /// Returns the options with the duration and operation limit set, plus a message that explains when the run ends.
     /// At a fixed rate, the duration is capped at the time that the operations need, so that faults are scheduled
     /// within the run.
     /// </summary>
-    public static RunOptions Resolve(RunOptions options, WorkloadSpec workload)
+    public static RunRequest Resolve(RunRequest options, WorkloadSpec workload)
     {
-        var isDurationTyped = options.Spec.IsExplicit(Flags.Duration) || options.UntilInterrupted;
-        var notes = new List<string>(options.Notes);
-        if (options.UntilInterrupted)
+        var isDurationTyped = options.Spec.IsExplicit(Flags.Duration) || options.Load.UntilInterrupted;
+        var notes = new List<string>(options.Spec.Notes);
+        if (options.Load.UntilInterrupted)
         {
             notes.Add("Ctrl-C ends the measurement; the run then reads every key back and gives its verdict");
         }
 
-        var nanos = options.DurationNanos;
+        var nanos = options.Load.DurationNanos;
         if (workload.MaxExecutionSeconds > 0)
         {
             var max = workload.MaxExecutionSeconds * 1_000_000_000;
@@ -40,9 +36,9 @@ internal static class RunLength
             nanos = isDurationTyped ? nanos : max;
         }
 
-        long? count = WorkloadChoice.SaysOperationCount(options) && workload.OperationCount > 0
+        long? count = options.Data.SaysOperationCount && workload.OperationCount > 0
             ? workload.OperationCount : null;
-        if (count is { } ofFile && isDurationTyped && !options.Properties.ContainsKey("operationcount"))
+        if (count is { } ofFile && isDurationTyped && !options.Data.Properties.ContainsKey("operationcount"))
         {
             notes.Add(Overruled("operationcount", ofFile, nanos));
             count = null;
@@ -52,7 +48,7 @@ internal static class RunLength
         {
             var whole = operations.ToString("N0", CultureInfo.InvariantCulture);
             var end = DurationText.Format(nanos);
-            if (options.Shape is not LoadShape.Open open)
+            if (options.Load.Shape is not LoadShape.Open open)
             {
                 notes.Add($"the run ends after {whole} operations (operationcount) or {end}, "
                     + "whichever comes first");
@@ -69,10 +65,10 @@ internal static class RunLength
             }
         }
 
-        var spec = nanos == options.DurationNanos ? options.Spec : options.Spec.Derive(Flags.Duration, nanos);
+        var spec = nanos == options.Load.DurationNanos ? options.Spec : options.Spec.Derive(Flags.Duration, nanos);
         if (count is { } limit)
         {
-            spec = spec.Derive(OperationCount, limit);
+            spec = spec.Derive(LoadSettings.OperationCountFlag, limit);
         }
 
         return options.With(spec.WithNotes(notes));

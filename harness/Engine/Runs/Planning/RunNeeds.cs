@@ -22,28 +22,28 @@ internal static class RunNeeds
     /// <summary>
     /// Throws <see cref="ClusterStartException"/> if there is not enough memory or disk space for the run.
     /// </summary>
-    public static void Require(RunOptions options, WorkloadSpec workload)
+    public static void Require(RunPlan run)
     {
-        if (WhyNot(RunSize.Planned(options, workload), options.RoomOf(options.ResultsRoot)) is { } why)
+        if (WhyNot(run, run.Context.RoomOf(run.Output.ResultsRoot)) is { } why)
         {
             throw new ClusterStartException(why);
         }
     }
 
-    private static string? WhyNot(RunSize size, MachineCapacity room)
+    private static string? WhyNot(RunPlan run, MachineCapacity room)
     {
-        var options = size.Options;
-        var stored = StoredBytes(size);
-        var storedOnDisk = options.Level == Durability.Memory ? 0 : stored;
+        var size = run.Size;
+        var stored = StoredBytes(run);
+        var storedOnDisk = run.Store.Level == Durability.Memory ? 0 : stored;
         var memory = $"this machine has {Units.Bytes(room.MemoryBytes)}";
-        var disk = $"of disk space in {options.ResultsRoot}, but only {Units.Bytes(room.FreeDiskBytes ?? 0)} are free; "
+        var disk = $"of disk space in {run.Output.ResultsRoot}, but only {Units.Bytes(room.FreeDiskBytes ?? 0)} are free; "
             + "choose another disk with --results, or";
         var records = Invariant($"{size.Records:N0} records take at least");
         var shrink = size.Records > 2 * size.Workload.InsertCount
             ? Shorten + ", since the workload inserts them" : "use fewer --records or a smaller --value-size";
-        if (stored > MaxOfNode * options.Nodes)
+        if (stored > MaxOfNode * run.Store.Nodes)
         {
-            var each = Units.Bytes(stored / options.Nodes);
+            var each = Units.Bytes(stored / run.Store.Nodes);
             return $"{records} {each} per node, but a node holds at most 32 GiB; {shrink}";
         }
 
@@ -81,10 +81,10 @@ internal static class RunNeeds
     /// the container host is unknown here, an attached cluster is already provisioned, and the needs of external stores
     /// are unknown.
     /// </summary>
-    private static double StoredBytes(RunSize size)
+    private static double StoredBytes(RunPlan run)
     {
-        var (options, workload, records, _) = size;
-        if (options.Kind != ClusterKind.Process || !options.System.UsesBundledNode)
+        var workload = run.Workload;
+        if (run.Place.Kind != ClusterKind.Process || !run.System.UsesBundledNode)
         {
             return 0;
         }
@@ -92,6 +92,6 @@ internal static class RunNeeds
         var fields = workload.LengthIsOfRecord ? 1 : workload.FieldCount;
         var value = Math.Max(RecordValue.HeaderBytes, workload.Length.Min * fields);
         var tinyShare = value <= KvClientOptions.WholeValueBytes ? 1 : 0;
-        return records * value * options.System.StoredPerByte(options.Layout, tinyShare);
+        return run.Size.Records * value * run.System.StoredPerByte(run.Store.Layout, tinyShare);
     }
 }

@@ -5,7 +5,7 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Planning;
 
-/// <summary>Resolves a spec into run options: fills in defaults and applies <see cref="RunRules"/>.</summary>
+/// <summary>Resolves a spec into a request: fills in defaults, and checks what needs no running store.</summary>
 internal static class RunResolver
 {
     /// <summary>
@@ -23,8 +23,6 @@ internal static class RunResolver
 
     private const long LongestWatchNanos = 24 * 3_600_000_000_000;
 
-    private const long DiskToFillBytes = 128L << 20;
-
     /// <summary>The default duration of an upgrade run. Each node may take seconds to restart.</summary>
     private const long UpgradeNanos = 60_000_000_000;
 
@@ -32,7 +30,7 @@ internal static class RunResolver
     /// Resolves a run that stands alone. Only such a run takes its store's default rate, because the runs of a
     /// comparison must all have the same load.
     /// </summary>
-    public static RunOptions ResolveSingle(RunSpec spec, RunContext context)
+    public static RunRequest ResolveSingle(RunSpec spec, RunContext context)
     {
         spec = ConnectionResolver.Resolve(spec, context.DirectoryPath);
         if (!spec.Has(Flags.Rate) && spec.Has(Flags.Strategy) && spec.Get(Flags.Strategy).DefaultRate is { } rate)
@@ -44,53 +42,30 @@ internal static class RunResolver
     }
 
     /// <summary>Resolves and validates a spec. Throws <see cref="UsageException"/> with one line per error.</summary>
-    public static RunOptions Resolve(RunSpec spec, RunContext context)
+    public static RunRequest Resolve(RunSpec spec, RunContext context)
     {
         spec = ConnectionResolver.Resolve(spec, context.DirectoryPath);
         var run = ResolveCluster(ThresholdFile.Load(spec, context.DirectoryPath), context);
         RunRules.CheckUpgrade(run);
         RunRules.CheckPlace(run);
         RunRules.CheckPlant(run);
-        if (!spec.IsExplicit(Flags.Records) && WorkloadFile.Shipped(run.Workload) is null)
+        if (!spec.IsExplicit(Flags.Records) && WorkloadFile.Shipped(run.Data.WorkloadName) is null)
         {
             // The workload file's record count overrides a command's default.
             run = run.With(run.Spec.Without(Flags.Records));
         }
 
-        var workload = Blaming(
-            run, each => WorkloadChoice.Resolve(each, context.DirectoryPath).Spec, Flags.In(Flags.OfWorkload));
+        var workload = Blaming(run, Flags.In(Flags.OfWorkload), each => each.Data.Workload);
         run = RunLength.Resolve(run.With(WithDefaults(run, workload)), workload);
         RunRules.CheckLoad(run, workload);
         DataSetRules.Check(run);
         RunRules.CheckLyingNode(run);
-
-        // Random faults can be drawn only once the nodes are known.
-        return run.AwaitsContainers && spec.Has(Flags.Chaos) ? run : ResolveFaults(run, workload);
-    }
-
-    /// <summary>Draws random faults, and validates the plan.</summary>
-    public static RunOptions ResolveFaults(RunOptions run, WorkloadSpec workload)
-    {
-        if (RandomFaults.LevelOf(run.Spec.Get(Flags.Chaos)) is { } level)
-        {
-            run = RandomFaults.Add(level, run);
-        }
-
-        var plan = Blaming(run, each => each.CompilePlan(), [Flags.Duration, .. Flags.Schedule]);
-        var refusal = plan.Faults.Select(fault => FaultSupport.WhyNot(fault, run)).OfType<string>().FirstOrDefault();
-        UsageException.ThrowIf(refusal is not null, $"--fault: {refusal}", Flags.Fault);
-        RunRules.CheckThresholds(run, workload, plan);
-        run = SlowFailover.Resolve(run, plan);
-        if (run.NodeDiskBytes is null && plan.Faults.Any(fault => fault.Kind == FaultKinds.DiskFull))
-        {
-            run = run.With(run.Spec.Derive(Flags.NodeDisk, DiskToFillBytes));
-        }
-
-        return run;
+        FaultRules.CheckSyntax(run);
+        return run.AwaitsSurvey ? run : FaultRules.Resolve(run, found: null);
     }
 
     /// <summary>Resolves and validates only the options needed to start the cluster.</summary>
-    public static RunOptions ResolveCluster(RunSpec spec, RunContext context)
+    public static RunRequest ResolveCluster(RunSpec spec, RunContext context)
     {
         if (spec.Has(Flags.ImageTag) && !spec.Has(Flags.Cluster))
         {
@@ -118,24 +93,25 @@ internal static class RunResolver
                 .Derive(Flags.NodeProgram, Path.GetFullPath(program, context.DirectoryPath));
         }
 
-        var run = new RunOptions(spec, context);
+        var run = new RunRequest(spec, context);
         RunRules.CheckCluster(run);
         return run;
     }
 
-    private static RunSpec WithDefaults(RunOptions run, WorkloadSpec workload)
+    private static RunSpec WithDefaults(RunRequest run, WorkloadSpec workload)
     {
         var spec = run.Spec;
-        var isOnKubernetes = run.Kind == ClusterKind.Kubernetes;
-        Default(Flags.Rate, LowRate, workload.ScanProportion > 0 || (run.Shape is LoadShape.Open { Peak: > LowRate }
-            && isOnKubernetes && run.Generators == 0 && !run.Kube.IsDirect(run.NodeAccess)));
+        var isOnKubernetes = run.Place.Kind == ClusterKind.Kubernetes;
+        var isThroughApi = isOnKubernetes && run.Load.Generators == 0 && !run.Place.Kube.IsDirect(run.Place.NodeAccess);
+        var isFast = run.Load.Shape is LoadShape.Open { Peak: > LowRate };
+        Default(Flags.Rate, LowRate, workload.ScanProportion > 0 || (isFast && isThroughApi));
         Default(Flags.Rate, double.PositiveInfinity, workload.HasTransactions);
         Default(Flags.Clients, TransactionClients, workload.HasTransactions);
 
         // Enable TLS by default on Kubernetes, where other workloads in the cluster can reach the nodes.
         Default(Flags.Tls, true, isOnKubernetes && run.System.UsesBundledNode);
-        Default(Flags.Duration, LongestWatchNanos, run.UntilInterrupted);
-        Default(Flags.Duration, UpgradeNanos, run.UpgradeTo is not null);
+        Default(Flags.Duration, LongestWatchNanos, run.Load.UntilInterrupted);
+        Default(Flags.Duration, UpgradeNanos, run.Faults.UpgradeTo is not null);
         Default(Flags.NodeProgram, spec.Get(Flags.UpgradeFrom), spec.Has(Flags.UpgradeFrom));
         return spec;
 
@@ -147,7 +123,7 @@ internal static class RunResolver
     /// Runs a validation and, if it fails, determines which options caused the error. It retries without each option in
     /// <paramref name="suspects"/> and reports those whose removal fixes the error, or all of them if none does.
     /// </summary>
-    private static T Blaming<T>(RunOptions run, Func<RunOptions, T> check, Flag[] suspects)
+    public static T Blaming<T>(RunRequest run, Flag[] suspects, Func<RunRequest, T> check)
     {
         try
         {

@@ -17,16 +17,16 @@ namespace Testbed.Harness.Runs.Planning;
 /// </summary>
 internal static class RunRules
 {
-    public static void CheckCluster(RunOptions run)
+    public static void CheckCluster(RunRequest run)
     {
-        var (spec, system, name) = (run.Spec, run.System, run.Strategy);
-        var isAttached = run.Kind == ClusterKind.Attach;
+        var (spec, system, name) = (run.Spec, run.System, run.System.Name);
+        var isAttached = run.Place.Kind == ClusterKind.Attach;
         ThrowIf(!isAttached && spec.Get(Flags.Nodes) is { Url: not null },
             "this command starts its own nodes, so --nodes takes their number and not a URL", Flags.Nodes);
-        ThrowIf(!isAttached && run.AttachTo.Count > 0,
+        ThrowIf(!isAttached && run.Store.AttachTo.Count > 0,
             "--nodes takes addresses only with --cluster attach; otherwise it takes the number of nodes to start",
             Flags.Nodes, Flags.Cluster);
-        ThrowIf(isAttached && run.AttachTo.Count == 0,
+        ThrowIf(isAttached && run.Store.AttachTo.Count == 0,
             "--cluster attach needs the addresses of all nodes: --nodes host:port,host:port,...",
             Flags.Nodes, Flags.Cluster);
         if (!isAttached || system.UsesBundledNode)
@@ -42,8 +42,8 @@ internal static class RunRules
 
         if (spec.Find(Flags.Code) is var (n, k))
         {
-            ThrowIf(n != run.Nodes,
-                $"--nodes {run.Nodes} and --code {n},{k} contradict each other", Flags.Nodes, Flags.Code);
+            ThrowIf(n != run.Store.Nodes,
+                $"--nodes {run.Store.Nodes} and --code {n},{k} contradict each other", Flags.Nodes, Flags.Code);
             ThrowIf(system.Facts.Redundancy != Redundancy.ErasureCoding && spec.IsExplicit(Flags.Strategy),
                 "--code is for --system ecc; " + (system.UsesBundledNode
                     ? $"{name} keeps a full copy on every node" : $"{name} has no such option"), Flags.Code);
@@ -60,7 +60,7 @@ internal static class RunRules
         }
 
         var clientSettings = system.Client.Kind?.Settings ?? [];
-        var misplaced = run.NamedSettings.Keys.Except(system.Launcher.NamedSettings.Keys)
+        var misplaced = run.Place.NamedSettings.Keys.Except(system.Launcher.NamedSettings.Keys)
             .FirstOrDefault(clientSettings.Contains);
         ThrowIf(misplaced is not null, $"--setting {misplaced}: this is a setting of the client; use --client-setting", Flags.Setting);
         if (isAttached)
@@ -70,7 +70,7 @@ internal static class RunRules
             return;
         }
 
-        if (run.NamedSettings.Keys.Except(system.Launcher.NamedSettings.Keys).FirstOrDefault() is { } setting)
+        if (run.Place.NamedSettings.Keys.Except(system.Launcher.NamedSettings.Keys).FirstOrDefault() is { } setting)
         {
             var known = system.Launcher.NamedSettings.Count == 0 ? "none; add it to \"settings\" in the store description"
                 : string.Join(", ", system.Launcher.NamedSettings.Keys);
@@ -83,17 +83,17 @@ internal static class RunRules
                 Flags.Nodes, Flags.BasePort, Flags.NodeProgram);
         }
 
-        ThrowIf(run.Nodes > system.MaxNodes,
-            $"--nodes {run.Nodes}: {name} supports at most {system.MaxNodes}", Flags.Nodes);
-        ThrowIf(run.Nodes < system.MinNodes, $"--nodes {run.Nodes}: {name} needs at least {system.MinNodes}", Flags.Nodes);
+        ThrowIf(run.Store.Nodes > system.MaxNodes,
+            $"--nodes {run.Store.Nodes}: {name} supports at most {system.MaxNodes}", Flags.Nodes);
+        ThrowIf(run.Store.Nodes < system.MinNodes, $"--nodes {run.Store.Nodes}: {name} needs at least {system.MinNodes}", Flags.Nodes);
         ThrowIf(spec.Find(Flags.Level) is { } level && !system.DurabilityLevels.Contains(level),
-            $"--durability {run.Level.Word()}: {name} supports only {LevelsOf(system)}", Flags.Level);
+            $"--durability {run.Store.Level.Word()}: {name} supports only {LevelsOf(system)}", Flags.Level);
     }
 
     /// <summary>Validates the options for where the nodes run and how they are reached.</summary>
-    public static void CheckPlace(RunOptions run)
+    public static void CheckPlace(RunRequest run)
     {
-        var (spec, system, name, kind) = (run.Spec, run.System, run.Strategy, run.Kind);
+        var (spec, system, name, kind) = (run.Spec, run.System, run.System.Name, run.Place.Kind);
         ThrowIf(system.Client.IsEmbedded && kind != ClusterKind.Process,
             $"{name} is an embedded store, which runs as a local process; omit --cluster", Flags.Cluster);
         if (system.Client.IsEmbedded)
@@ -101,15 +101,15 @@ internal static class RunRules
             run.Context.Os.Require(OsFeature.EmbeddedStores);
         }
 
-        ThrowIf(run.Tls && !system.UsesBundledNode,
+        ThrowIf(run.Place.Tls && !system.UsesBundledNode,
             $"--tls applies only to the built-in stores; configure TLS for {name} in its store description", Flags.Tls);
-        ThrowIf(run.Certificates is not null && !system.UsesBundledNode,
+        ThrowIf(run.Place.Certificates is not null && !system.UsesBundledNode,
             $"--certificates applies only to the built-in stores; configure TLS for {name} in its store description",
             Flags.Certificates);
-        ThrowIf(run.Certificates is not null && kind != ClusterKind.Attach,
+        ThrowIf(run.Place.Certificates is not null && kind != ClusterKind.Attach,
             "--certificates requires --cluster attach; use --tls to generate new certificates",
             Flags.Certificates);
-        ThrowIf(run.Tls && kind == ClusterKind.Attach,
+        ThrowIf(run.Place.Tls && kind == ClusterKind.Attach,
             "--tls cannot be combined with --cluster attach; if the cluster uses TLS, use --certificates DIR",
             Flags.Tls);
         if (kind != ClusterKind.Kubernetes)
@@ -119,7 +119,7 @@ internal static class RunRules
 
         if (kind is not (ClusterKind.Docker or ClusterKind.Kubernetes))
         {
-            var allowsAccess = run.NodeAccess == Flags.NodeAccess.Default || run.Containers is not null;
+            var allowsAccess = run.Place.NodeAccess == Flags.NodeAccess.Default || run.Place.Containers is not null;
             Refuse(allowsAccess ? spec.Without(Flags.NodeAccess) : spec,
                 "applies only to containers; add --cluster docker",
                 Flags.NodeCpus, Flags.NodeMemory, Flags.NodeDisk, Flags.NodeImage, Flags.NodeAccess);
@@ -129,8 +129,8 @@ internal static class RunRules
             return;
         }
 
-        var image = run.NodeImage ?? system.Launcher.Image;
-        ThrowIf(run.NodeCpus is < 0.01 or > 1024, "--node-cpus must be between 0.01 and 1024", Flags.NodeCpus);
+        var image = run.Place.Image;
+        ThrowIf(run.Place.NodeCpus is < 0.01 or > 1024, "--node-cpus must be between 0.01 and 1024", Flags.NodeCpus);
         ThrowIf(system.MaxNodes == 0,
             $"the store description of {name} has no \"start\", so it cannot run in a container; omit --cluster", Flags.Cluster);
         ThrowIf(!system.Launcher.RunsInContainers && OfficialImages.Has(system),
@@ -157,92 +157,92 @@ internal static class RunRules
             ThrowIf(spec.Has(Flags.NodeProgram),
                 "--node-program is not supported on Kubernetes; build an image instead with: harness image "
                 + "--node-program PATH", Flags.NodeProgram);
-            ThrowIf(run.Generators > 0 && system.File?.Path is not null,
+            ThrowIf(run.Load.Generators > 0 && system.File?.Path is not null,
                 $"load generator Pods cannot access {system.File?.Path} or the files that it references; "
                 + "omit --generators", Flags.Generators);
         }
     }
 
-    public static void CheckUpgrade(RunOptions run)
+    public static void CheckUpgrade(RunRequest run)
     {
         var (spec, from) = (run.Spec, run.Spec.Get(Flags.UpgradeFrom));
-        ThrowIf(run.UpgradeTo is not null && run.System.MaxNodes == 0,
-            $"--upgrade-to restarts nodes, but the store description of {run.Strategy} has no \"start\"", Flags.UpgradeTo);
+        ThrowIf(run.Faults.UpgradeTo is not null && run.System.MaxNodes == 0,
+            $"--upgrade-to restarts nodes, but the store description of {run.System.Name} has no \"start\"", Flags.UpgradeTo);
         ThrowIf(from is not null && !File.Exists(from),
             $"--upgrade-from: file not found: {from}", Flags.UpgradeFrom);
-        var whyNoRestart = run.UpgradeTo is null ? null : OsSupport.WhyNot(FaultKinds.Restart, run);
+        var whyNoRestart = run.Faults.UpgradeTo is null ? null : OsSupport.WhyNot(FaultKinds.Restart, run);
         ThrowIf(whyNoRestart is not null, $"--upgrade-to: {whyNoRestart}", Flags.UpgradeTo);
-        ThrowIf(from is not null && run.UpgradeTo is null,
+        ThrowIf(from is not null && run.Faults.UpgradeTo is null,
             "--upgrade-from needs --upgrade-to; to choose the program without an upgrade, use --node-program",
             Flags.UpgradeFrom);
-        if (run.UpgradeTo is null)
+        if (run.Faults.UpgradeTo is null)
         {
             return;
         }
 
-        ThrowIf(run.Kind != ClusterKind.Process,
+        ThrowIf(run.Place.Kind != ClusterKind.Process,
             "--upgrade-to works only on nodes that run as local processes; omit --cluster",
             Flags.UpgradeTo, Flags.Cluster);
-        ThrowIf(!run.Faults.IsEmpty, "--upgrade-to already restarts every node; remove the other faults",
+        ThrowIf(!run.Faults.Request.IsEmpty, "--upgrade-to already restarts every node; remove the other faults",
             [Flags.UpgradeTo, .. Flags.Schedule]);
-        ThrowIf(run.Tolerance == 0 && !run.AllowOutage,
-            $"--upgrade-to stops one node at a time, but {run.ClusterName} needs all its nodes; "
+        ThrowIf(run.Store.Tolerance == 0 && !run.Faults.AllowOutage,
+            $"--upgrade-to stops one node at a time, but {run.Store.Name} needs all its nodes; "
             + "add --allow-outage to run it anyway", Flags.UpgradeTo);
         ThrowIf(from is not null && spec.Said.Get(Flags.NodeProgram) is { } program && program != from,
             "--upgrade-from and --node-program name different programs; use only one of them",
             Flags.UpgradeFrom, Flags.NodeProgram);
     }
 
-    public static void CheckLoad(RunOptions run, WorkloadSpec workload)
+    public static void CheckLoad(RunRequest run, WorkloadSpec workload)
     {
         CheckTransactions(run, workload);
-        ThrowIf(run.UntilInterrupted && (!run.MayHoldOthersKeys || run.Generators > 0),
+        ThrowIf(run.Load.UntilInterrupted && (!run.Store.MayHoldOthersKeys || run.Load.Generators > 0),
             "--until-interrupted requires --cluster attach and no --generators, because Ctrl-C also ends the "
             + "processes that a run starts", Flags.UntilInterrupted);
-        ThrowIf(run.UntilInterrupted && !run.Spec.IsExplicit(Flags.Duration) && Flags.Schedule.Any(run.Spec.Has),
+        ThrowIf(run.Load.UntilInterrupted && !run.Spec.IsExplicit(Flags.Duration) && Flags.Schedule.Any(run.Spec.Has),
             "--until-interrupted with faults requires a --duration to schedule them in", Flags.UntilInterrupted);
-        ThrowIf(run.Shape is LoadShape.Closed && run.Spec.Has(Flags.Arrival),
+        ThrowIf(run.Load.Shape is LoadShape.Closed && run.Spec.Has(Flags.Arrival),
             "--arrival requires a fixed rate and cannot be combined with --rate max", Flags.Arrival, Flags.Rate);
-        ThrowIf(run.Generators > 0 && run.FailFast,
+        ThrowIf(run.Load.Generators > 0 && run.Load.FailFast,
             "--fail-fast cannot be combined with --generators, because separate generators "
             + "report operations out of order", Flags.FailFast, Flags.Generators);
-        ThrowIf(run is { Generators: > 0, Precondition: > 0 },
+        ThrowIf(run is { Load.Generators: > 0, Load.Precondition: > 0 },
             "--precondition cannot be combined with --generators; use a longer --warmup instead",
             Flags.Precondition, Flags.Generators);
-        ThrowIf(run.Generators > workload.RecordCount,
-            $"--generators {run.Generators}: must not exceed the number of records ({workload.RecordCount})",
+        ThrowIf(run.Load.Generators > workload.RecordCount,
+            $"--generators {run.Load.Generators}: must not exceed the number of records ({workload.RecordCount})",
             Flags.Generators);
-        ThrowIf(run.Shape is LoadShape.Closed && run.Generators > run.Clients,
-            $"--generators {run.Generators}: must not exceed the number of clients ({run.Clients})", Flags.Generators);
+        ThrowIf(run.Load.Shape is LoadShape.Closed && run.Load.Generators > run.Load.Clients,
+            $"--generators {run.Load.Generators}: must not exceed the number of clients ({run.Load.Clients})", Flags.Generators);
         ThrowIf(workload.ScanProportion > 0 && !run.System.Client.CanScan,
-            $"{workload.Name} has scans, which the client of {run.Strategy} does not support; use another --workload",
+            $"{workload.Name} has scans, which the client of {run.System.Name} does not support; use another --workload",
             Flags.Workload);
         ThrowIf(workload.Weights[(int)OperationType.CompareAndSet] > 0 && !run.System.Client.CanCompareAndSet,
-            $"{run.Strategy} has no compare-and-set; to run {workload.Name} without it, add -p compareandsetproportion=0",
+            $"{run.System.Name} has no compare-and-set; to run {workload.Name} without it, add -p compareandsetproportion=0",
             Flags.Workload);
-        ThrowIf(run.PinsClients && run.Nodes == 0,
-            $"--pin-clients requires nodes, but {run.Strategy} defines only a client; omit the option", Flags.PinClients);
-        ThrowIf(run.PinsClients && run.Connections > 1,
+        ThrowIf(run.Load.PinsClients && run.Store.Nodes == 0,
+            $"--pin-clients requires nodes, but {run.System.Name} defines only a client; omit the option", Flags.PinClients);
+        ThrowIf(run.Load.PinsClients && run.Load.Connections > 1,
             "--pin-clients already creates one client per node; omit --connections",
             Flags.PinClients, Flags.Connections);
     }
 
-    public static void CheckPlant(RunOptions run)
+    public static void CheckPlant(RunRequest run)
     {
         if (run.System.Simulated is not { } simulated)
         {
-            Refuse(run.Spec, $"applies only to the built-in stores, not to {run.Strategy}", Flags.Plant, Flags.LyingNode);
+            Refuse(run.Spec, $"applies only to the built-in stores, not to {run.System.Name}", Flags.Plant, Flags.LyingNode);
         }
-        else if (run.Plant is { } plant && Simulation.PlantNames(simulated) is var names)
+        else if (run.Place.Plant is { } plant && Simulation.PlantNames(simulated) is var names)
         {
             ThrowIf(!names.Contains(plant), $"--plant: '{plant}' is not one of {string.Join(", ", names)}");
         }
     }
 
-    public static void CheckLyingNode(RunOptions run)
+    public static void CheckLyingNode(RunRequest run)
     {
         var text = run.Spec.Get(Flags.LyingNode);
-        var namesNodes = run.LyingNodes.Count > 0 && run.LyingNodes.All(node => node < run.Nodes);
+        var namesNodes = run.Place.LyingNodes.Count > 0 && run.Place.LyingNodes.All(node => node < run.Store.Nodes);
         ThrowIf(text is not null && !namesNodes, $"--test-lying-node must be a node number or 'all'; got '{text}'");
     }
 
@@ -250,9 +250,9 @@ internal static class RunRules
     /// Rejects thresholds on metrics that the run cannot produce. The three shorthand options, such as
     /// <c>--min-goodput</c>, are accepted for any run.
     /// </summary>
-    public static void CheckThresholds(RunOptions run, WorkloadSpec workload, FaultPlan plan)
+    public static void CheckThresholds(RunRequest run, FaultPlan plan)
     {
-        var scope = RunScope.Of(workload, plan, run);
+        var scope = RunScope.Of(run.Data.Workload, plan, run);
         var errors = string.Join('\n',
             from limit in run.Thresholds.Limits
             let why = limit.WhyNotIn(scope)
@@ -264,12 +264,12 @@ internal static class RunRules
     public static string LevelsOf(SystemDescription system) =>
         string.Join(" and ", system.DurabilityLevels.Select(level => level.Word()));
 
-    private static void CheckTransactions(RunOptions run, WorkloadSpec workload)
+    private static void CheckTransactions(RunRequest run, WorkloadSpec workload)
     {
         var said = run.Spec.Get(Flags.Promises);
         var unfit = said is null ? null : PromiseText.WhyUnfit(said, workload.HasTransactions, "--workload append");
         ThrowIf(workload.HasTransactions && !run.System.Client.CanTransact,
-            $"{workload.Name} has transactions, which the client of {run.Strategy} does not support; use another --workload",
+            $"{workload.Name} has transactions, which the client of {run.System.Name} does not support; use another --workload",
             Flags.Workload);
         ThrowIf(unfit is not null, "--promises: " + unfit, Flags.Promises, Flags.Workload);
         if (!workload.HasTransactions)
@@ -277,13 +277,13 @@ internal static class RunRules
             return;
         }
 
-        ThrowIf(run.Promises.Isolation is null,
-            $"{workload.Name} has transactions, but {run.Strategy} declares no isolation level; specify one, such as "
+        ThrowIf(run.Store.Promises.Isolation is null,
+            $"{workload.Name} has transactions, but {run.System.Name} declares no isolation level; specify one, such as "
             + "--promises serializable", Flags.Workload, Flags.Promises);
-        ThrowIf(run.Generators > 0,
+        ThrowIf(run.Load.Generators > 0,
             "--generators partitions the keys, but a transaction spans several keys; omit --generators",
             Flags.Generators, Flags.Workload);
-        ThrowIf(run.FailFast, "--fail-fast does not support transactions, which are checked only at the end of a run",
+        ThrowIf(run.Load.FailFast, "--fail-fast does not support transactions, which are checked only at the end of a run",
             Flags.FailFast, Flags.Workload);
     }
 

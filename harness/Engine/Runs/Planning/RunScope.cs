@@ -9,9 +9,9 @@ namespace Testbed.Harness.Runs.Planning;
 /// <summary>Predicts the operations, phases and metrics of a run from its workload and fault plan.</summary>
 internal static class RunScope
 {
-    public static ThresholdScope Of(WorkloadSpec workload, FaultPlan plan, RunOptions options)
+    public static ThresholdScope Of(WorkloadSpec workload, FaultPlan plan, RunRequest options)
     {
-        var planned = PlannedPhases.Of(plan, 0, options.DurationNanos, options.UpgradeAtNanos)
+        var planned = PlannedPhases.Of(plan, 0, options.Load.DurationNanos, options.Faults.UpgradeAtNanos)
             .Select(phase => phase.Name).ToHashSet(StringComparer.Ordinal);
 
         // Add the phases that the plan omits because it cannot predict how long a recovery or upgrade takes.
@@ -35,20 +35,21 @@ internal static class RunScope
         };
     }
 
-    private static Dictionary<MetricSource, string> Lacks(RunOptions options)
+    private static Dictionary<MetricSource, string> Lacks(RunRequest options)
     {
         var facts = options.System.Facts;
         Dictionary<MetricSource, string> lacks = [];
         if (facts.HidesStored)
         {
             lacks[MetricSource.Store] = $"{facts.Title} does not report the bytes that it stores and sends";
-            if (options.Nodes == 0 || (options.AttachTo.Count > 0 && options.Containers is null))
+            if (options.Store.Nodes == 0 || (options.Store.AttachTo.Count > 0 && options.Place.Containers is null))
             {
                 lacks[MetricSource.Host] = "this run starts no nodes";
             }
         }
 
-        if (options.Kind == ClusterKind.Process && OsSupport.WhyIncomplete(options) is { } incomplete)
+        if (options.Place.Kind == ClusterKind.Process
+            && OsSupport.WhyIncomplete(options.Store, options.Place) is { } incomplete)
         {
             lacks.TryAdd(MetricSource.Host, incomplete);
         }

@@ -1,4 +1,3 @@
-using Testbed.Harness.Runs.DataSets;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Workloads;
@@ -11,7 +10,7 @@ namespace Testbed.Harness.Runs.Planning;
 /// </summary>
 /// <param name="Records">The number of keys written. Each is read back at the end.</param>
 /// <param name="Operations">The total number of operations, including the initial load and the final read.</param>
-internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double Records, double Operations)
+internal sealed record RunSize(LoadSettings Load, WorkloadSpec Workload, double Records, double Operations)
 {
     private const int HistoryBytesPerOperation = 30;
     private const int ScratchBytesPerOperation = 15;
@@ -27,8 +26,8 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
 
     public WritePlan Writes => new(Workload, (long)Records)
     {
-        Shape = Options.Shape, Nanos = Options.WarmupNanos + Options.ExpectedNanos,
-        FastClients = Options.Shape is LoadShape.Closed || Options.Precondition > 0 ? Options.Clients : 0,
+        Shape = Load.Shape, Nanos = Load.ExpectedNanos,
+        FastClients = Load.Shape is LoadShape.Closed || Load.Precondition > 0 ? Load.Clients : 0,
     };
 
     public double DiskBytes =>
@@ -46,7 +45,7 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
                 return Operations * MemoryBytesPerTransaction;
             }
 
-            return Options.FailFast ? Records * FailFastBytesPerKey : 0;
+            return Load.FailFast ? Records * FailFastBytesPerKey : 0;
         }
     }
 
@@ -65,14 +64,14 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
     /// Estimates the size of a run. At <c>--rate max</c> the operation count is unknown, so only the records are
     /// counted.
     /// </summary>
-    public static RunSize Planned(RunOptions options, WorkloadSpec workload)
+    public static RunSize Planned(LoadSettings load, WorkloadSpec workload, bool sharesRecords)
     {
-        var offered = (options.Shape as LoadShape.Open)?.OperationsIn(options.WarmupNanos + options.ExpectedNanos) ?? 0;
-        offered += options.Precondition;
+        var offered = (load.Shape as LoadShape.Open)?.OperationsIn(load.ExpectedNanos) ?? 0;
+        offered += load.Precondition;
         var insertShare = workload.Weights[(int)OperationType.Insert] / workload.Weights.Sum();
-        var loadsNothing = workload.HasTransactions || DataSetRules.SharesRecords(options, workload);
+        var loadsNothing = workload.HasTransactions || sharesRecords;
         var loaded = loadsNothing ? 0 : workload.InsertCount;
         var records = loaded + Math.Floor(offered * insertShare);
-        return new RunSize(options, workload, records, loaded + offered + records);
+        return new RunSize(load, workload, records, loaded + offered + records);
     }
 }

@@ -6,12 +6,9 @@ namespace Testbed.Harness.Runs.Planning;
 /// <summary>Chooses <c>--failover-wait</c> for a store whose failover may outlast a kill of default length.</summary>
 internal static class SlowFailover
 {
-    public static RunOptions Resolve(RunOptions run, FaultPlan plan)
+    public static RunRequest Resolve(RunRequest run, StoreFacts store, FaultPlan plan)
     {
-        UsageException.ThrowIf(
-            run.FailoverWaitNanos > FaultPlan.MaxFailoverWaitNanos, "--failover-wait must be at most 1h",
-            Flags.FailoverWait);
-        if (run.Spec.Has(Flags.FailoverWait) || !MayKillLeaderForDefaultTime(run)
+        if (run.Spec.Has(Flags.FailoverWait) || !MayKillLeaderForDefaultTime(run.Faults.Request, store)
             || run.System.MaxFailoverNanos is not { } limit
             || plan.Faults.All(kill => kill.HealAtNanos - kill.AtNanos >= limit))
         {
@@ -20,10 +17,10 @@ internal static class SlowFailover
 
         var note = $"a killed leader stays down until it has a successor, for up to {DurationText.Format(limit)} "
             + "longer than planned (--failover-wait)";
-        return run.With(run.Spec.Derive(Flags.FailoverWait, limit).WithNotes([.. run.Notes, note]));
+        return run.With(run.Spec.Derive(Flags.FailoverWait, limit).WithNotes([.. run.Spec.Notes, note]));
     }
 
-    private static bool MayKillLeaderForDefaultTime(RunOptions run) =>
-        run.Faults is { Kill: > 0, RestartAtNanos: null, NoRestart: false, Pause: 0, Faults: [] }
-        && run.Faults.KillRole != "follower" && run.Faults.Kill <= run.Tolerance && run.System.Facts.HasLeader;
+    private static bool MayKillLeaderForDefaultTime(FaultRequest faults, StoreFacts store) =>
+        faults is { Kill: > 0, RestartAtNanos: null, NoRestart: false, Pause: 0, Faults: [], KillRole: not "follower" }
+        && faults.Kill <= store.MaxDown && store.MayFailOver;
 }

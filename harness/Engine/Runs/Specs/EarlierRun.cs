@@ -90,7 +90,7 @@ internal sealed class EarlierRun
 
     /// <summary>Restores the recorded values of the environment variables that affect measurements.</summary>
     /// <param name="set">Sets a variable, or removes it.</param>
-    public void RestoreEnvironment(RunOptions options, Action<string, string?> set)
+    public void RestoreEnvironment(RunRequest options, Action<string, string?> set)
     {
         var now = RunEnvironment.Of(options);
         var then = _manifest.Environment;
@@ -176,7 +176,7 @@ internal sealed class EarlierRun
         ];
         var kept = before.Where(p => said.Contains(p.Key)).ToDictionary();
         var workload = RunSpec.Empty.With(Flags.Workload, file).With(Flags.Properties, kept);
-        var now = WorkloadChoice.Resolve(RunOptions.Unchecked(workload), _directory).Spec.Properties;
+        var now = WorkloadChoice.Resolve(workload, _directory).Spec.Properties;
         var changed = now
             .Where(p => !said.Contains(p.Key) && before.GetValueOrDefault(p.Key, p.Value) != p.Value
                 && (p.Key != "operationcount" || Recorded("operation_count") is not null))

@@ -10,10 +10,12 @@ namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>
 /// Declares every run option, in help order. To add an option, declare it here and expose it as a property of
-/// <see cref="RunOptions"/>.
+/// <see cref="RunRequest"/>.
 /// </summary>
 internal static class Flags
 {
+    public const int MaxGenerators = 100;
+
     public const int MaxValueBytes = 16 << 20;
 
     /// <summary>
@@ -193,7 +195,7 @@ internal static class Flags
         + "all nodes.");
 
     public static readonly Flag<int> Generators = Add(OfLoad, "--generators",
-        Forms.Number(1, RunOptions.MaxGenerators),
+        Forms.Number(1, MaxGenerators),
         "Number of load generator processes (Pods on Kubernetes). Each uses a separate subset of the records.",
         text: "the harness itself");
 

@@ -37,16 +37,16 @@ internal static class NodeBuild
     }
 
     /// <summary>Says how to get faster nodes. Returns null if that would not affect this run.</summary>
-    public static string? Advice(RunOptions options)
+    public static string? Advice(RunRequest options)
     {
         if (!options.Context.OffersNativeNodes || !options.System.UsesBundledNode)
         {
             return null;
         }
 
-        var startsLocalProgram = options.Kind is ClusterKind.Process or ClusterKind.Docker
+        var startsLocalProgram = options.Place.Kind is ClusterKind.Process or ClusterKind.Docker
             && !options.Spec.Has(Flags.NodeImage);
-        if (!startsLocalProgram || options.NodeProgram is not null)
+        if (!startsLocalProgram || options.Place.NodeProgram is not null)
         {
             return null;
         }

@@ -14,11 +14,11 @@ internal static class RunEnvironment
         ["DOCKER_HOST", "DOCKER_CONTEXT", "DOCKER_CONFIG", "DOCKER_TLS_VERIFY", "DOCKER_CERT_PATH"];
 
     /// <summary>Returns the relevant variables, sorted by name. The node program's path is made absolute.</summary>
-    public static IReadOnlyDictionary<string, string> Of(RunOptions options) =>
+    public static IReadOnlyDictionary<string, string> Of(RunRequest options) =>
         Of(Environment.GetEnvironmentVariables(), options);
 
     /// <summary>Selects the relevant variables from a given set, which tests can supply.</summary>
-    internal static IReadOnlyDictionary<string, string> Of(IDictionary variables, RunOptions options)
+    internal static IReadOnlyDictionary<string, string> Of(IDictionary variables, RunRequest options)
     {
         var found = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (DictionaryEntry variable in variables)
@@ -26,26 +26,26 @@ internal static class RunEnvironment
             if (variable is { Key: string name, Value: string { Length: > 0 } value }
                 && Matters(name, options) && !IsSecret(name, value, options))
             {
-                found[name] = name == NodeProgramVariable ? options.NodeProgram ?? value : value;
+                found[name] = name == NodeProgramVariable ? options.Place.NodeProgram ?? value : value;
             }
         }
 
         return found;
     }
 
-    private static bool IsSecret(string name, string value, RunOptions options) => Secrets.IsSecretName(name)
+    private static bool IsSecret(string name, string value, RunRequest options) => Secrets.IsSecretName(name)
         || (Placeholders.Variable + name).StartsWith(Placeholders.Secret, StringComparison.Ordinal)
         || value.Split('\n').Any(line => Passwords.Hide(line) != line)
         || options.System.File?.Secrets.AreIn(value) == true;
 
-    private static bool Matters(string name, RunOptions options) =>
+    private static bool Matters(string name, RunRequest options) =>
         name == NodeProgramVariable
             ? !options.Spec.Said.Has(Flags.NodeProgram)
             : (name.StartsWith("TESTBED_", StringComparison.Ordinal)
-                    && !options.OptionVariables.Contains(name))
+                    && !options.Context.OptionVariables.Contains(name))
                 || IsOfRuntime(name)
-                || (options.Kind == ClusterKind.Docker && OfEngine.Contains(name))
-                || (options.Kind == ClusterKind.Kubernetes && name == KubeVariable);
+                || (options.Place.Kind == ClusterKind.Docker && OfEngine.Contains(name))
+                || (options.Place.Kind == ClusterKind.Kubernetes && name == KubeVariable);
 
     /// <summary>
     /// Returns true for .NET runtime settings such as DOTNET_gcServer. All-uppercase names are mostly SDK paths and are

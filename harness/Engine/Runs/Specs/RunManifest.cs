@@ -17,42 +17,41 @@ internal static class RunManifest
     /// <summary>The name of the file that holds the run's copy of the store description.</summary>
     public const string DescriptionName = "system.json";
 
-    public static Manifest Build(
-        RunOptions options, string runId, DateTimeOffset started, WorkloadSpec workload,
-        string planJson)
+    public static Manifest Build(RunPlan run, string runId, DateTimeOffset started, string keyPrefix)
     {
+        var workload = run.Workload;
         var (commit, dirty) = SourceCommit.OfHarness(BuiltFrom);
         return new Manifest
         {
             RunId = runId,
             StartedUtc = started.UtcDateTime.ToString(
                 "yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture),
-            Argv = options.Argv,
-            Arguments = options.Arguments.SequenceEqual(options.Argv) ? null : options.Arguments,
-            Spec = Stored(options),
-            OptionSources = options.Spec.Places,
-            Labels = options.Labels,
-            Environment = RunEnvironment.Of(options),
-            Options = OptionTexts(options, workload.KeyPrefix).Concat(OwnOptionTexts(options)).ToDictionary(),
-            Strategy = options.Strategy,
-            SystemFacts = options.System.Facts,
-            Nodes = options.Nodes,
-            DataElements = options.System.Facts.Redundancy == Redundancy.ErasureCoding
-                ? options.DataElements : 1,
-            Tolerance = options.Tolerance,
-            Durability = options.Level.Word(),
-            Cluster = options.Kind.Name(),
-            Attached = options.Cluster.Attached,
+            Argv = run.Output.Argv,
+            Arguments = run.Output.Arguments.SequenceEqual(run.Output.Argv) ? null : run.Output.Arguments,
+            Spec = Stored(run.Request),
+            OptionSources = run.Request.Spec.Places,
+            Labels = run.Output.Labels,
+            Environment = RunEnvironment.Of(run.Request),
+            Options = OptionTexts(run, keyPrefix).Concat(OwnOptionTexts(run)).ToDictionary(),
+            Strategy = run.System.Name,
+            SystemFacts = run.System.Facts,
+            Nodes = run.Store.Nodes,
+            DataElements = run.System.Facts.Redundancy == Redundancy.ErasureCoding
+                ? run.Store.DataElements : 1,
+            Tolerance = run.Store.Tolerance ?? 0,
+            Durability = run.Store.Level.Word(),
+            Cluster = run.Place.Kind.Name(),
+            Attached = run.Store.Attached is { } found ? found with { Tolerance = run.Store.Tolerance } : null,
             Workload = workload.Name,
             WorkloadProperties = workload.Properties.ToDictionary(p => p.Key, p => p.Value),
-            Seed = options.Seed,
-            Round = options.Round,
-            OfferedRate = (options.Shape as LoadShape.Constant)?.Rate,
-            StoreCommit = options.System.UsesBundledNode ? null
+            Seed = run.Seed,
+            Round = run.Context.Round,
+            OfferedRate = (run.Load.Shape as LoadShape.Constant)?.Rate,
+            StoreCommit = run.System.UsesBundledNode ? null
                 : SourceCommit.OfStore(
-                    options.System.File?.Path, Environment.CurrentDirectory, options.Spec.Get(Flags.NodeProgram)),
-            NodeBuild = options.NodeBuild
-                ?? (options.System.UsesBundledNode ? NodeBuild.Kind(options.NodeProgram) : ""),
+                    run.System.File?.Path, Environment.CurrentDirectory, run.Request.Spec.Get(Flags.NodeProgram)),
+            NodeBuild = run.Store.NodeBuild
+                ?? (run.System.UsesBundledNode ? NodeBuild.Kind(run.Place.NodeProgram) : ""),
             Commit = commit,
             Dirty = dirty,
             Versions = new Dictionary<string, string>
@@ -63,69 +62,69 @@ internal static class RunManifest
                 ["architecture"] = RuntimeInformation.OSArchitecture.ToString().ToLowerInvariant(),
             },
             Machine = Machine(),
-            FaultPlan = planJson,
+            FaultPlan = run.Schedule.ToJson(),
         };
     }
 
     /// <summary>
     /// Serializes the spec with its seed and absolute paths, so that the run can be repeated from any directory.
     /// </summary>
-    private static Dictionary<string, IReadOnlyList<string>> Stored(RunOptions o) =>
+    private static Dictionary<string, IReadOnlyList<string>> Stored(RunRequest o) =>
         o.Spec.With(Flags.Seed, o.Seed)
-            .With(Flags.Workload, o.Spec.Has(Flags.Workload) ? WholeWorkload(o) : null)
+            .With(Flags.Workload, o.Spec.Has(Flags.Workload) ? WholeWorkload(o.Data.WorkloadName) : null)
             .OfRun.Values.ToDictionary(value => value.Flag.Name[2..], value => value.Texts);
 
-    private static string WholeWorkload(RunOptions o) =>
-        (WorkloadChoice.Names.Contains(o.Workload, StringComparer.OrdinalIgnoreCase) && !File.Exists(o.Workload))
-        || WorkloadFile.Shipped(o.Workload) is not null ? o.Workload : Path.GetFullPath(o.Workload);
+    private static string WholeWorkload(string name) =>
+        (WorkloadChoice.Names.Contains(name, StringComparer.OrdinalIgnoreCase) && !File.Exists(name))
+        || WorkloadFile.Shipped(name) is not null ? name : Path.GetFullPath(name);
 
-    private static Dictionary<string, string> OptionTexts(RunOptions o, string keyPrefix) => new()
+    private static Dictionary<string, string> OptionTexts(RunPlan o, string keyPrefix) => new()
     {
-        ["strategy"] = o.Strategy,
+        ["strategy"] = o.System.Name,
         ["system_file"] = o.System.File?.Path ?? "",
-        ["workload"] = WholeWorkload(o),
-        ["nodes"] = Text(o.Nodes),
-        ["data_elements"] = Text(o.DataElements),
-        ["durability"] = o.Level.Word(),
-        ["rate"] = o.Shape is LoadShape.Constant(var rate) ? rate.ToString(CultureInfo.InvariantCulture) : "max",
-        ["arrival"] = o.Arrival,
-        ["fail_fast"] = o.FailFast ? "true" : "false",
-        ["clients"] = Text(o.Clients),
-        ["connections"] = Text(o.Connections),
-        ["pin_clients"] = o.PinsClients ? "true" : "false",
-        ["generators"] = Text(o.Generators),
-        ["duration_ns"] = Text(o.DurationNanos),
-        ["operation_count"] = o.OperationCount?.ToString(CultureInfo.InvariantCulture) ?? "",
-        ["warmup_ns"] = Text(o.WarmupNanos),
-        ["quiet_ns"] = Text(o.QuietNanos),
-        ["timeout_ns"] = Text(o.TimeoutNanos),
+        ["workload"] = WholeWorkload(o.Data.WorkloadName),
+        ["nodes"] = Text(o.Store.Nodes),
+        ["data_elements"] = Text(o.Store.DataElements),
+        ["durability"] = o.Store.Level.Word(),
+        ["rate"] = o.Load.Shape is LoadShape.Constant(var rate) ? rate.ToString(CultureInfo.InvariantCulture) : "max",
+        ["arrival"] = o.Load.Arrival,
+        ["fail_fast"] = o.Load.FailFast ? "true" : "false",
+        ["clients"] = Text(o.Load.Clients),
+        ["connections"] = Text(o.Load.Connections),
+        ["pin_clients"] = o.Load.PinsClients ? "true" : "false",
+        ["generators"] = Text(o.Load.Generators),
+        ["duration_ns"] = Text(o.Load.DurationNanos),
+        ["operation_count"] = o.Load.OperationCount?.ToString(CultureInfo.InvariantCulture) ?? "",
+        ["warmup_ns"] = Text(o.Load.WarmupNanos),
+        ["quiet_ns"] = Text(o.Context.QuietNanos),
+        ["timeout_ns"] = Text(o.Load.TimeoutNanos),
         ["seed"] = o.Seed.ToString(CultureInfo.InvariantCulture),
-        ["seed_given"] = o.SeedGiven ? "true" : "false",
-        ["allow_outage"] = o.AllowOutage ? "true" : "false",
-        ["max_lag_ns"] = Text(o.MaxLagNanos),
-        ["base_port"] = Text(o.BasePort),
-        ["node_program"] = o.NodeProgram ?? "",
-        ["upgrade_to"] = o.UpgradeTo ?? "",
-        ["cluster"] = o.Kind.Name(),
+        ["seed_given"] = o.Request.SeedGiven ? "true" : "false",
+        ["allow_outage"] = o.Faults.AllowOutage ? "true" : "false",
+        ["max_lag_ns"] = Text(o.Load.MaxLagNanos),
+        ["base_port"] = Text(o.Place.BasePort),
+        ["node_program"] = o.Place.NodeProgram ?? "",
+        ["upgrade_to"] = o.Faults.UpgradeTo ?? "",
+        ["cluster"] = o.Place.Kind.Name(),
         ["key_prefix"] = keyPrefix,
-        ["attach_to"] = string.Join(',', o.AttachTo),
-        ["tls"] = o.Tls || o.Certificates is not null ? "true" : "false",
-        ["certificates"] = o.Certificates ?? "",
-        ["founders"] = Text(o.Founders),
-        ["node_cpus"] = o.NodeCpus?.ToString(CultureInfo.InvariantCulture) ?? "",
-        ["node_memory_bytes"] = o.NodeMemoryBytes?.ToString(CultureInfo.InvariantCulture) ?? "",
-        ["node_disk_bytes"] = o.NodeDiskBytes?.ToString(CultureInfo.InvariantCulture) ?? "",
-        ["node_access"] = o.NodeAccess,
-        ["node_image"] = o.NodeImage ?? "",
-        ["context"] = o.Kube.Context ?? "",
-        ["namespace"] = o.Kube.Namespace ?? "",
-        ["harness_image"] = o.Kube.Image,
-        ["machine_wait_ns"] = Text(o.Kube.MachineWaitNanos),
-        ["label"] = o.Labels.FirstOrDefault() ?? "",
-        ["results"] = o.ResultsRoot,
-        ["lying_nodes"] = string.Join(',', o.LyingNodes),
-        ["plant"] = o.Plant ?? "",
-        ["test_arguments"] = string.Join(' ', o.TestArguments),
+        ["attach_to"] = string.Join(',', o.Store.AttachTo),
+        ["tls"] = o.Place.Tls || o.Place.Certificates is not null ? "true" : "false",
+        ["certificates"] = o.Place.Certificates ?? "",
+        ["founders"] = Text(o.Store.Founders),
+        ["node_cpus"] = o.Place.NodeCpus?.ToString(CultureInfo.InvariantCulture) ?? "",
+        ["node_memory_bytes"] = o.Place.NodeMemoryBytes?.ToString(CultureInfo.InvariantCulture) ?? "",
+        ["node_disk_bytes"] = o.Place.NodeDiskBytes?.ToString(CultureInfo.InvariantCulture) ?? "",
+        ["node_access"] = o.Place.NodeAccess,
+        ["node_image"] = o.Place.NodeImage ?? "",
+        ["context"] = o.Place.Kube.Context ?? "",
+        ["namespace"] = o.Place.Kube.Namespace ?? "",
+        ["harness_image"] = o.Place.Kube.Image,
+        ["machine_wait_ns"] = Text(o.Place.Kube.MachineWaitNanos),
+        ["label"] = o.Output.Labels.FirstOrDefault() ?? "",
+        ["results"] = o.Output.ResultsRoot,
+        ["lying_nodes"] = string.Join(',', o.Place.LyingNodes),
+        ["plant"] = o.Place.Plant ?? "",
+        ["test_arguments"] = string.Join(' ', o.Context.TestArguments),
         ["max_read_p99_ns"] = o.Thresholds.MaxReadP99Nanos?.ToString(CultureInfo.InvariantCulture) ?? "",
         ["max_write_p99_ns"] = o.Thresholds.MaxWriteP99Nanos?.ToString(CultureInfo.InvariantCulture) ?? "",
         ["min_goodput"] = o.Thresholds.MinGoodput?.ToString(CultureInfo.InvariantCulture) ?? "",
@@ -134,16 +133,16 @@ internal static class RunManifest
     };
 
     /// <summary>Returns the store-specific options. Options that belong to other stores get an empty value.</summary>
-    private static IEnumerable<KeyValuePair<string, string>> OwnOptionTexts(RunOptions options)
+    private static IEnumerable<KeyValuePair<string, string>> OwnOptionTexts(RunPlan run)
     {
         foreach (var option in KnownSystems.Options)
         {
-            yield return new(option.Key, options.System.Options.Contains(option) ? options.Settings[option] ?? "" : "");
+            yield return new(option.Key, run.System.Options.Contains(option) ? run.Store.Settings[option] ?? "" : "");
         }
 
         // The login does not change what a run measures.
-        var ofClient = options.ClientSettings.ExceptBy(ClientSecurity.Settings, each => each.Key);
-        var pairs = options.NamedSettings.Concat(ofClient).Select(each => Passwords.Hide($"{each.Key}={each.Value}"));
+        var ofClient = run.Store.ClientSettings.ExceptBy(ClientSecurity.Settings, each => each.Key);
+        var pairs = run.Place.NamedSettings.Concat(ofClient).Select(each => Passwords.Hide($"{each.Key}={each.Value}"));
         if (string.Join(", ", pairs.Order(StringComparer.Ordinal)) is { Length: > 0 } settings)
         {
             yield return new("settings", settings);

@@ -49,4 +49,13 @@ internal sealed record Thresholds
             ? DurationText.Format(time) : value.ToString(CultureInfo.InvariantCulture);
         return [Threshold.Of(metric, comparison, value, shown) with { MayLack = true }];
     }
+
+    public static Thresholds Of(RunSpec spec) => new()
+    {
+        MaxReadP99Nanos = spec.Find(Flags.MaxReadP99),
+        MaxWriteP99Nanos = spec.Find(Flags.MaxWriteP99),
+        MinGoodput = spec.Find(Flags.MinGoodput),
+        Limits = spec.Get(Flags.Threshold),
+        LimitsFile = spec.Get(Flags.ThresholdFiles) is [var file] ? file : null,
+    };
 }

@@ -27,31 +27,31 @@ internal static class WorkloadChoice
     /// defaults of <c>--records</c> and <c>--value-size</c> override them. Throws <see cref="UsageException"/> with one
     /// line per error.
     /// </summary>
-    public static (WorkloadSpec Spec, IReadOnlyList<string> Warnings) Resolve(
-        RunOptions options, string directory)
+    public static (WorkloadSpec Spec, IReadOnlyList<string> Warnings) Resolve(RunSpec spec, string directory)
     {
-        var shipped = WorkloadFile.Shipped(options.Workload);
-        if (shipped is not null && options.Spec.Has(Flags.Workload))
+        var chosen = spec.Get(Flags.Workload);
+        var shipped = WorkloadFile.Shipped(chosen);
+        if (shipped is not null && spec.Has(Flags.Workload))
         {
-            RefuseIfAlsoFile(options.Workload, shipped, directory);
+            RefuseIfAlsoFile(chosen, shipped, directory);
         }
 
-        var properties = options.Properties;
+        var properties = spec.Get(Flags.Properties);
         var overrides = properties.Select(p => $"{p.Key}={p.Value}").ToList();
         foreach (var (flag, name) in Shorthands)
         {
             var isSized = shipped is null
                 || (flag == Flags.Records ? [name] : LengthNames).Any(properties.ContainsKey);
-            if (options.Spec.Has(flag) || !isSized)
+            if (spec.Has(flag) || !isSized)
             {
-                var text = options.Spec.Get(flag).ToString(CultureInfo.InvariantCulture);
+                var text = spec.Get(flag).ToString(CultureInfo.InvariantCulture);
                 UsageException.ThrowIf(properties.TryGetValue(name, out var other) && other != text,
                     $"{flag.Name} {text} and -p {name}={other} contradict each other", flag, Flags.Properties);
                 overrides.Add($"{name}={text}");
             }
         }
 
-        var file = (shipped ?? Read(options.Workload, directory)) with { UsedElsewhere = options.Spec.Get(OfLogin) };
+        var file = (shipped ?? Read(chosen, directory)) with { UsedElsewhere = spec.Get(OfLogin) };
         var result = WorkloadSpec.Parse(file, overrides, path => ReadText(path, directory), KnownWorkloads.All);
         return (result.Spec ?? throw new UsageException(string.Join('\n', result.Errors)), result.Warnings);
     }
@@ -78,19 +78,11 @@ internal static class WorkloadChoice
         return Forms.Pairs.Join!(ofFile, spec.Get(Flags.Properties));
     }
 
-    /// <summary>Returns true if the operation count comes from the user rather than from a bundled workload.</summary>
-    public static bool SaysOperationCount(RunOptions options) =>
-        options.Properties.ContainsKey("operationcount") || WorkloadFile.Shipped(options.Workload) is null;
-
     private static IReadOnlyDictionary<string, string> PropertiesOf(WorkloadFile file)
     {
         var properties = file.ReadProperties(out var errors);
         return errors.Count == 0 ? properties : throw new UsageException(string.Join('\n', errors));
     }
-
-    /// <summary>Returns true if the workload is the user's property file rather than a bundled one.</summary>
-    public static bool IsFile(RunOptions options) => WorkloadFile.Shipped(options.Workload) is null
-        && (KnownWorkloads.Find(options.Workload) is null || File.Exists(options.Workload));
 
     private static void RefuseIfAlsoFile(string name, WorkloadFile shipped, string directory)
     {

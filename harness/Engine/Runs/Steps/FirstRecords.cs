@@ -12,7 +12,7 @@ namespace Testbed.Harness.Runs;
 /// Reads the first records back before loading the rest. If none is returned intact, a mistake in the store description
 /// is far more likely than a bug in the store. These reads are not recorded in the history.
 /// </summary>
-internal sealed class FirstRecords(RunOptions options, IKvClient client, RunClock clock)
+internal sealed class FirstRecords(StoreSetup store, long timeoutNanos, IKvClient client, RunClock clock)
 {
     public const int Count = 3;
 
@@ -27,8 +27,8 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
     /// <summary>Reads the records back. Returns the reason why the run must stop, or null if it can continue.</summary>
     public async Task<Cause?> ReadBackAsync(IReadOnlyList<LoadedRecord> records, CancellationToken cancel)
     {
-        var timeout = TimeSpan.FromTicks(options.TimeoutNanos / TimeSpan.NanosecondsPerTick);
-        var deadline = clock.NowNanos + Math.Max(PatienceNanos, options.Promises.MaxStalenessNanos ?? 0);
+        var timeout = TimeSpan.FromTicks(timeoutNanos / TimeSpan.NanosecondsPerTick);
+        var deadline = clock.NowNanos + Math.Max(PatienceNanos, store.Promises.MaxStalenessNanos ?? 0);
         while (true)
         {
             var asking = records.Select(async record => new Read(record, await client.GetAsync(record.Key, timeout)));
@@ -42,7 +42,7 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
             }
 
             // Caches and stores without consistency guarantees are allowed to drop records.
-            var mayForget = options.Promises.AllowsMisses || !options.Promises.All.Any();
+            var mayForget = store.Promises.AllowsMisses || !store.Promises.All.Any();
             if (mayForget && Array.TrueForAll(reads, read => read.Answer.Outcome == Outcome.NotFound))
             {
                 return null;
@@ -50,7 +50,7 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
 
             if (garbled is not null || clock.NowNanos >= deadline)
             {
-                var description = options.System.File?.Path is { } file ? Path.GetFileName(file) : "the store description";
+                var description = store.System.File?.Path is { } file ? Path.GetFileName(file) : "the store description";
                 return new Cause(CauseKind.RecordsNotReadBack,
                     $"the first records do not read back as written: {Describe(garbled ?? reads[0])}; "
                     + $"check the client's read and write operations in {description}");
@@ -78,7 +78,7 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
     private string Quote(ReadOnlySpan<byte> value)
     {
         var text = System.Text.Unicode.Utf8.IsValid(value) && !value.Contains((byte)0)
-            ? options.System.Redact(Encoding.UTF8.GetString(value))
+            ? store.System.Redact(Encoding.UTF8.GetString(value))
             : "base64:" + Convert.ToBase64String(value);
         if (text.Length > 3 * ShownCharacters)
         {

@@ -22,9 +22,9 @@ internal static class ReplicaCheck
     /// comparison starts extra instances of a client program, which may clear the store on startup. A program used with
     /// pinned clients or staleness guarantees is assumed to support multiple instances.
     /// </summary>
-    public static bool MayChangeData(RunOptions options) =>
-        options is { System.Client.Kind.NeedsProgram: true, PinsClients: false }
-        && options.Promises.All.All(promise =>
+    public static bool MayChangeData(RunPlan run) =>
+        run is { System.Client.Kind.NeedsProgram: true, Load.PinsClients: false }
+        && run.Store.Promises.All.All(promise =>
             promise is Promise.Linearizable or Promise.LinearizableScans or Promise.Cache or >= Promise.ReadCommitted);
 
     /// <summary>Returns true if a run compared no replicas because at most one node answered reads.</summary>
@@ -33,16 +33,16 @@ internal static class ReplicaCheck
         && replicas.Gaps.Count(gap => gap.Kind == ReplicaGapKind.Silent) >= Math.Max(1, run.Nodes.Count - 1);
 
     public static async Task<ReplicaComparison> RunAsync(
-        RunOptions options, ICluster cluster, LoadSource load, RunClock clock, CancellationToken cancel)
+        RunPlan run, ICluster cluster, LoadSource load, RunClock clock, CancellationToken cancel)
     {
-        var system = options.System;
+        var system = run.System;
         if (cluster.Count < 2 || !system.Client.ReadsSingleNodes)
         {
             return ReplicaComparison.NotCompared(
                 cluster.Count == 1 ? "the run knows only one node" : "the client cannot query individual nodes");
         }
 
-        if (options.Cluster.Containers?.Nodes.Select(node => node.Address).SequenceEqual(cluster.Addresses) == false)
+        if (run.Store.Containers?.Nodes.Select(node => node.Address).SequenceEqual(cluster.Addresses) == false)
         {
             return ReplicaComparison.NotCompared("--nodes does not have the address of each container");
         }
@@ -52,7 +52,7 @@ internal static class ReplicaCheck
             return ReplicaComparison.NotCompared("the run wrote no record");
         }
 
-        if (options.Context.HasSilentReplicas)
+        if (run.Context.HasSilentReplicas)
         {
             return ReplicaComparison.NotCompared("only one node answered reads in the trial round");
         }
@@ -65,13 +65,13 @@ internal static class ReplicaCheck
 
         var gaps = all.ConvertAll(
             node => GapOf(samples[node], statuses.ElementAtOrDefault(node), leader?.IsMember(node)));
-        var settle = options.Faults.IsEmpty && options.UpgradeTo is null ? SettleNanos : SettleAfterFaultsNanos;
-        settle = Math.Max(settle, options.Promises.MaxStalenessNanos ?? 0);
+        var settle = run.Faults.Request.IsEmpty && run.Faults.UpgradeTo is null ? SettleNanos : SettleAfterFaultsNanos;
+        settle = Math.Max(settle, run.Store.Promises.MaxStalenessNanos ?? 0);
         List<NodeProbe> probes =
             system.UsesBundledNode ? [.. cluster.Addresses.Select(node => new NodeProbe(node, load.Certificates))] : [];
 
         // The clients of the comparison have their own pools, and all pools together must fit the server.
-        var takesTurns = options.Context.Distance?.FreeConnections is not null;
+        var takesTurns = run.Store.Distance?.FreeConnections is not null;
         if (takesTurns)
         {
             load.Client.CloseIdle();
@@ -80,7 +80,7 @@ internal static class ReplicaCheck
         try
         {
             var read = system.UsesBundledNode ? ReplicaReaders.Peeking(probes) : ReplicaReaders.Through(load.Client.To);
-            if (options.Promises.AllowsMisses)
+            if (run.Store.Promises.AllowsMisses)
             {
                 read = WithoutMisses(read);
             }

@@ -23,9 +23,9 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
     /// <summary>
     /// Throws <see cref="UsageException"/> unless the old and new builds are compatible for a rolling upgrade.
     /// </summary>
-    public static async Task RequireAsync(RunOptions options, CancellationToken cancel)
+    public static async Task RequireAsync(RunRequest options, CancellationToken cancel)
     {
-        if (options.UpgradeTo is not { } next)
+        if (options.Faults.UpgradeTo is not { } next)
         {
             return;
         }
@@ -38,9 +38,9 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
             return;
         }
 
-        var before = await AskAsync(options.NodeProgram, options.Strategy, cancel);
-        var after = await AskAsync(next, options.Strategy, cancel);
-        if (after.WhyNotAfter(before, isStored: options.Level != Durability.Memory) is { } why)
+        var before = await AskAsync(options.Place.NodeProgram, options.System.Name, cancel);
+        var after = await AskAsync(next, options.System.Name, cancel);
+        if (after.WhyNotAfter(before, isStored: options.Store.Level != Durability.Memory) is { } why)
         {
             throw new UsageException($"--upgrade-to {next}: {why}");
         }

@@ -11,17 +11,17 @@ namespace Testbed.Harness.Runs.Upgrades;
 /// Performs a rolling upgrade under load. Restarts one node at a time with the new build, and waits for it to catch up
 /// before restarting the next.
 /// </summary>
-/// <param name="options">The run options, in which <c>UpgradeTo</c> must be set.</param>
+/// <param name="run">The plan, in which <c>UpgradeTo</c> must be set.</param>
 /// <param name="watch">Tracks which nodes have caught up.</param>
 /// <param name="time">The time provider for delays, or null for the system clock.</param>
 internal sealed class RollingUpgrade(
-    RunOptions options, IStartedCluster cluster, PhaseTracker tracker, CatchUpWatch watch, Func<long> nowNanos,
+    RunPlan run, IStartedCluster cluster, PhaseTracker tracker, CatchUpWatch watch, Func<long> nowNanos,
     TimeProvider? time = null)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
-    private readonly string _program = options.UpgradeTo
-        ?? throw new ArgumentException("there is no build to upgrade to", nameof(options));
+    private readonly string _program = run.Faults.UpgradeTo
+        ?? throw new ArgumentException("there is no build to upgrade to", nameof(run));
 
     private int _upgraded;
     private long? _beganNanos;
@@ -32,25 +32,25 @@ internal sealed class RollingUpgrade(
     private string? _failure;
 
     public UpgradeMetrics Metrics =>
-        new(_from, _to, options.Nodes, _upgraded, _endedNanos - _beganNanos, _slowestNanos);
+        new(_from, _to, run.Store.Nodes, _upgraded, _endedNanos - _beganNanos, _slowestNanos);
 
     /// <summary>The reason why the upgrade did not finish, or null if it did.</summary>
-    public string? Unfinished => _upgraded == options.Nodes ? null
-        : FormattableString.Invariant($"{_upgraded} of {options.Nodes} nodes caught up on the new build: ")
+    public string? Unfinished => _upgraded == run.Store.Nodes ? null
+        : FormattableString.Invariant($"{_upgraded} of {run.Store.Nodes} nodes caught up on the new build: ")
             + (_failure ?? "the run ended too soon; use a longer --duration");
 
     /// <summary>
     /// Returns the restarts as a fault plan. The times are nominal, since each restart follows the previous one.
     /// </summary>
-    public static FaultPlan PlanOf(RunOptions options) => new()
+    public static FaultPlan PlanOf(RunPlan run) => new()
     {
-        Seed = options.Seed,
+        Seed = run.Seed,
         Faults =
         [
-            .. Enumerable.Range(0, options.Nodes).Select(node => new PlannedFault
+            .. Enumerable.Range(0, run.Store.Nodes).Select(node => new PlannedFault
             {
                 Id = node + 1, Kind = FaultKinds.Restart, Target = FaultTarget.Node(node),
-                AtNanos = options.UpgradeAtNanos ?? 0,
+                AtNanos = run.Faults.UpgradeAtNanos ?? 0,
             }),
         ],
     };
@@ -58,9 +58,9 @@ internal sealed class RollingUpgrade(
     /// <summary>Runs the upgrade. No restart begins after the measurement ends.</summary>
     public async Task RunAsync(long originNanos, long untilNanos, CancellationToken cancel)
     {
-        var plan = PlanOf(options);
+        var plan = PlanOf(run);
         await UntilAsync(originNanos + plan.Faults[0].AtNanos, () => false, cancel);
-        _from = await BuildAsync(options.System, cancel);
+        _from = await BuildAsync(run.System, cancel);
         _beganNanos = nowNanos();
         tracker.Upgrade(_beganNanos.Value, isOver: false);
         foreach (var restart in plan.Faults)
@@ -84,7 +84,7 @@ internal sealed class RollingUpgrade(
 
         _endedNanos = nowNanos();
         tracker.Upgrade(_endedNanos.Value, isOver: true);
-        _to = await BuildAsync(options.System.WithProgram(_program), cancel);
+        _to = await BuildAsync(run.System.WithProgram(_program), cancel);
     }
 
     /// <summary>

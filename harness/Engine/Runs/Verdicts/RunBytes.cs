@@ -8,10 +8,10 @@ internal static class RunBytes
     /// Computes the storage and network metrics. The logical size is the total length of the values returned by the
     /// final read.
     /// </summary>
-    public static ByteMetrics Of(RunOptions options, RunFindings found, RunMetrics metrics)
+    public static ByteMetrics Of(StoreSetup store, RunFindings found, RunMetrics metrics)
     {
         var logical = found.FinalRead?.ReadBytes ?? 0;
-        var (payload, total) = options.System.UsesBundledNode ? Stored(found) : ((long?)null, (long?)null);
+        var (payload, total) = store.System.UsesBundledNode ? Stored(found) : ((long?)null, (long?)null);
         var operations = metrics.Attempted;
         var usage = found.Usage.ToList();
         var sent = Sum(NodeMetric.Sent);
@@ -19,14 +19,14 @@ internal static class RunBytes
             ? usage.Sum(u => u[NodeMetric.Cpu]) : null;
         return new ByteMetrics(
             logical, payload, total, logical == 0 ? null : (double?)payload / logical,
-            payload is null ? null : options.System.StoredPerByte(
-                options.Layout, logical == 0 ? 0 : (double)(found.FinalRead?.TinyReadBytes ?? 0) / logical),
+            payload is null ? null : store.System.StoredPerByte(
+                store.Layout, logical == 0 ? 0 : (double)(found.FinalRead?.TinyReadBytes ?? 0) / logical),
             found.ClientSentBytes, sent, Sum(NodeMetric.Received),
             operations == 0 ? null : (double?)(sent + (found.ClientSentBytes ?? 0)) / operations,
             operations == 0 || usage.Count == 0 ? null : cpuSeconds * 1e6 / operations);
 
         long? Sum(NodeMetric metric) =>
-            options.System.UsesBundledNode || usage.Exists(u => u.Known(metric) is not null)
+            store.System.UsesBundledNode || usage.Exists(u => u.Known(metric) is not null)
             ? (long)usage.Sum(u => u[metric]) : null;
     }
 

@@ -15,30 +15,30 @@ namespace Testbed.Harness.Runs;
 internal static class RunSummary
 {
     /// <summary>Builds the summary of a complete or aborted run.</summary>
-    public static Summary Build(RunOptions options, RunDirectory directory, RunFindings found, DiskGuard disk)
+    public static Summary Build(RunPlan run, RunDirectory directory, RunFindings found, DiskGuard disk)
     {
         var metrics = found.Metrics ?? throw new InvalidOperationException("the recorder was not finished");
         var waitsAtLimit = found.ClientCounters.GetValueOrDefault(ConnectionUse.WaitsCounter);
         metrics = metrics with { PoolWait = metrics.PoolWait?.Judged(waitsAtLimit) };
         var check = found.Check ?? throw new InvalidOperationException("the history was not checked");
         var rows = found.FaultRows ?? [];
-        var faults = found.FaultRows is null ? [] : Faults(options, directory, disk, found, rows);
+        var faults = found.FaultRows is null ? [] : Faults(run, directory, disk, found, rows);
         var keyOutage = KeyOutage(disk, found, metrics, rows);
         var outsideOutages = OutsideOutages(directory, disk, found, metrics);
         var budget = Budget(directory, disk, found, metrics);
         disk.Try(() => CsvRows.Write(directory.CpuPath, found.CpuRows));
         var syncs = Syncs(found, metrics);
-        var notes = Notes(options, found with { Syncs = syncs }, metrics);
-        var stored = Stored(options, directory, disk, found, metrics);
-        var bytes = RunBytes.Of(options, found, metrics) with { PeakStoredPerLogical = stored?.PeakPerLogical };
+        var notes = Notes(run, found with { Syncs = syncs }, metrics);
+        var stored = Stored(run, directory, disk, found, metrics);
+        var bytes = RunBytes.Of(run.Store, found, metrics) with { PeakStoredPerLogical = stored?.PeakPerLogical };
         if (stored?.NarrowNote(bytes.TheoryStoredPerLogical) is { } narrow)
         {
             notes.Add(narrow);
         }
 
-        var loss = Loss(options, found, check);
-        var judged = RunVerdict.Of(options, found with { DiskProblem = disk.Problem }, metrics, check, loss);
-        var promises = found.Judge(options, check);
+        var loss = Loss(run, found, check);
+        var judged = RunVerdict.Of(run, found with { DiskProblem = disk.Problem }, metrics, check, loss);
+        var promises = found.Judge(run.Store, check);
         if (promises.Counterexamples.Count > 0 || check.Isolation is { Anomalies.Count: > 0 })
         {
             disk.Try(() => CounterexampleReport.Write(
@@ -46,7 +46,7 @@ internal static class RunSummary
         }
 
         // With concurrent runs, the CPU time of the harness and of other programs cannot be attributed to one run.
-        var cpus = options.Context.SideBySide is null ? found.Cpus : null;
+        var cpus = run.Context.SideBySide is null ? found.Cpus : null;
         var summary = new Summary
         {
             RunId = directory.RunId,
@@ -61,8 +61,8 @@ internal static class RunSummary
             OutsideOutages = outsideOutages,
             Phases = metrics.Phases,
             Operations = metrics.Operations,
-            ScheduleLagP99Ns = options.Shape is LoadShape.Closed ? null : metrics.ScheduleLagP99Ns,
-            AttemptedShare = options.Shape is LoadShape.Closed || metrics.Offered == 0
+            ScheduleLagP99Ns = run.Load.Shape is LoadShape.Closed ? null : metrics.ScheduleLagP99Ns,
+            AttemptedShare = run.Load.Shape is LoadShape.Closed || metrics.Offered == 0
                 ? null : (double)metrics.Attempted / metrics.Offered,
             Cache = found.FillsMisses || check.AllowsMisses ? Cache(directory, disk, found, metrics) : null,
             Check = check.ToMetrics() with { Counterexample = promises.Example },
@@ -72,11 +72,11 @@ internal static class RunSummary
             ReadBack = found.ReadBack,
             Replicas = found.Replicas,
             Bytes = bytes,
-            Instrument = cpus?.Of(options, metrics),
-            RoundTripNs = (long?)options.Context.Distance?.RoundTrip.TotalNanoseconds,
+            Instrument = cpus?.Of(run.Load, run.Store, metrics),
+            RoundTripNs = (long?)run.Store.Distance?.RoundTrip.TotalNanoseconds,
             PoolWait = metrics.PoolWait,
             Disturbance = cpus?.Disturbance,
-            IncompleteResources = OsSupport.WhyIncomplete(options),
+            IncompleteResources = OsSupport.WhyIncomplete(run.Store, run.Place),
             Slices = found.Slices,
             Footprint = found.Footprint,
             Load = found.Loaded,
@@ -85,7 +85,7 @@ internal static class RunSummary
             Faults = faults,
             Reactions = found.Reactions.Count == 0 ? null : found.Reactions,
             KeyOutage = keyOutage,
-            KeyAvailability = options.System.Facts.IsSharded && found.MeasuredFromNanos is { } from
+            KeyAvailability = run.System.Facts.IsSharded && found.MeasuredFromNanos is { } from
                 ? disk.Try(() => KeyShares.Of(found.History?.Parts ?? [], from, from + metrics.MeasuredNs))
                 : null,
             Budget = budget,
@@ -93,21 +93,21 @@ internal static class RunSummary
             Upgrade = found.Upgrade,
             Rebuilds = Rebuilds(found),
             DeclaredLost = loss,
-            Nodes = Nodes(options, found),
+            Nodes = Nodes(run, found),
             ClientCounters = found.ClientCounters,
-            Notes = [.. notes.Select(options.System.Redact)],
+            Notes = [.. notes.Select(run.System.Redact)],
         };
         return ThresholdCheck.Judge(summary with
         {
-            Judgements = [.. RunJudgements.Of(summary, found.PlannedFaults, options.Nodes)
-                .Select(judgement => judgement with { Because = options.System.Redact(judgement.Because) })],
+            Judgements = [.. RunJudgements.Of(summary, found.PlannedFaults, run.Store.Nodes)
+                .Select(judgement => judgement with { Because = run.System.Redact(judgement.Because) })],
             Outages = Downtime.WithLosses(summary, check),
             WhileDown = metrics.Times is { } times
-                ? Downtime.WhileDown(summary, [.. rows.Where(TakesAway)], options.Nodes, () => times) : null,
-        }, options.Thresholds.All);
+                ? Downtime.WhileDown(summary, [.. rows.Where(TakesAway)], run.Store.Nodes, () => times) : null,
+        }, run.Thresholds.All);
 
-        bool TakesAway(FaultRow row) => options.System.File?.Actions.ContainsKey(row.Kind) != true
-            && options.System.FaultCommands.GetValueOrDefault(row.Kind)?.Away != false;
+        bool TakesAway(FaultRow row) => run.System.File?.Actions.ContainsKey(row.Kind) != true
+            && run.System.FaultCommands.GetValueOrDefault(row.Kind)?.Away != false;
     }
 
     private static IReadOnlyList<CalmLatency>? OutsideOutages(
@@ -117,9 +117,9 @@ internal static class RunSummary
             : null;
 
     private static StoredSamples? Stored(
-        RunOptions options, RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
+        RunPlan run, RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
     {
-        if (!options.System.UsesBundledNode || found.MeasuredFromNanos is not { } from)
+        if (!run.System.UsesBundledNode || found.MeasuredFromNanos is not { } from)
         {
             return null;
         }
@@ -155,7 +155,7 @@ internal static class RunSummary
             : null;
 
     private static List<FaultMetrics> Faults(
-        RunOptions options, RunDirectory directory, DiskGuard disk, RunFindings found, IReadOnlyList<FaultRow> rows)
+        RunPlan run, RunDirectory directory, DiskGuard disk, RunFindings found, IReadOnlyList<FaultRow> rows)
     {
         disk.Try(() => CsvRows.Write(directory.FaultsPath, rows));
         return [.. Availability.Compute(
@@ -168,7 +168,7 @@ internal static class RunSummary
                 BySnapshot = FaultKinds.Find(f.Kind) is { EndsNode: true }
                     && found.CatchUps.GetValueOrDefault(f.Id).BySnapshot,
                 Deviation = FaultEffects.Deviation(
-                    found.Faults.FirstOrDefault(record => record.Fault.Id == f.Id), options.Kind,
+                    found.Faults.FirstOrDefault(record => record.Fault.Id == f.Id), run.Place.Kind,
                     found.Metrics?.ProxyPauses),
             })];
     }
@@ -224,19 +224,19 @@ internal static class RunSummary
     /// Returns the data loss that the cluster declared, or null if it declared none. The tolerance here is the number
     /// of node losses that the data survives, regardless of the write quorum.
     /// </summary>
-    private static LossMetrics? Loss(RunOptions options, RunFindings found, HistoryCheck check) =>
+    private static LossMetrics? Loss(RunPlan run, RunFindings found, HistoryCheck check) =>
         found is { IsLost: true, FinalRead: { } final }
             ? new LossMetrics(
                 found.FinalSample.Count(r => r.IsEmpty),
-                options.System.Survives(options.Nodes, options.DataElements),
+                run.System.Survives(run.Store.Nodes, run.Store.DataElements),
                 final.Unfinished, final.Ok + final.NotFound,
                 final.Ok + final.NotFound == 0 ? check.Result.Counts.AcknowledgedWrites : 0)
             : null;
 
-    private static List<NodeTotals> Nodes(RunOptions options, RunFindings found)
+    private static List<NodeTotals> Nodes(RunPlan run, RunFindings found)
     {
         var list = new List<NodeTotals>();
-        for (var i = 0; i < options.Nodes; i++)
+        for (var i = 0; i < run.Store.Nodes; i++)
         {
             var usage = found.Usage.ElementAtOrDefault(i);
             var restarts = found.Faults.Count(r =>
@@ -255,27 +255,27 @@ internal static class RunSummary
         return list;
     }
 
-    private static List<string> Notes(RunOptions options, RunFindings found, RunMetrics metrics)
+    private static List<string> Notes(RunPlan run, RunFindings found, RunMetrics metrics)
     {
-        var notes = options.Cluster.Notes.Concat(found.Notes).ToList();
+        var notes = run.Store.Notes.Concat(run.Adjustments).Concat(found.Notes).ToList();
         if (found.StoppedBy is { } violation)
         {
             notes.Add("stopped by --fail-fast: " + FailFast.Describe(violation, found.MeasuredFromNanos));
         }
 
-        if (options.Level == Durability.Fsync && found.Syncs is { } syncs && syncs.AreMissing(metrics.MeasuredNs))
+        if (run.Store.Level == Durability.Fsync && found.Syncs is { } syncs && syncs.AreMissing(metrics.MeasuredNs))
         {
             notes.Add(string.Create(CultureInfo.InvariantCulture,
-                $"WARNING: {options.System.Name} does not honor level fsync: it acknowledged "
+                $"WARNING: {run.System.Name} does not honor level fsync: it acknowledged "
                 + $"{syncs.AcknowledgedWrites:N0} writes with {syncs.Count:N0} syncs"));
         }
 
-        if (NodeBuild.Advice(options) is { } advice)
+        if (NodeBuild.Advice(run.Request) is { } advice)
         {
             notes.Add(advice);
         }
 
-        if (OsSupport.WhyIncomplete(options) is { } incomplete)
+        if (OsSupport.WhyIncomplete(run.Store, run.Place) is { } incomplete)
         {
             notes.Add(incomplete);
         }
@@ -303,12 +303,12 @@ internal static class RunSummary
                 $"{metrics.Clamped} timings were outside 1 ns .. 1 h and were clamped"));
         }
 
-        if (options.Shape is LoadShape.Closed)
+        if (run.Load.Shape is LoadShape.Closed)
         {
             var kind = metrics.PoolWait is { ClientLimited: true }
                 ? "include the wait for a connection" : "are service times, without queueing";
             notes.Add($"closed loop: latencies {kind}; do not compare them with an open loop");
-            notes.AddRange(ConnectionsNote(options, found) is { } connections ? [connections] : []);
+            notes.AddRange(ConnectionsNote(run, found) is { } connections ? [connections] : []);
         }
 
         notes.AddRange(found.GeneratorNote is { } generators ? [generators] : []);
@@ -346,16 +346,16 @@ internal static class RunSummary
         .Where(pause => pause.Length >= RunMetrics.NotablePauseNanos).Max(pause => (long?)pause.Length);
 
     /// <summary>Says how many connections carried the load, since YCSB's users expect one for each client.</summary>
-    private static string? ConnectionsNote(RunOptions options, RunFindings found)
+    private static string? ConnectionsNote(RunPlan run, RunFindings found)
     {
-        var clients = Units.Count(options.Clients, "client");
+        var clients = Units.Count(run.Load.Clients, "client");
         if (found.ClientCounters.TryGetValue(ConnectionUse.Counter, out var peak))
         {
             return $"{clients} used up to {Units.Count(peak, "connection")} at once";
         }
 
-        var each = options.System.Client.SharedConnections;
-        var connections = Units.Count(each * options.Connections * Math.Max(1, options.Generators), "connection");
+        var each = run.System.Client.SharedConnections;
+        var connections = Units.Count(each * run.Load.Connections * Math.Max(1, run.Load.Generators), "connection");
         return each > 0 ? $"{clients} used {connections} per node; --connections changes that" : null;
     }
 }

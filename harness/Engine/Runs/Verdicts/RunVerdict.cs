@@ -25,13 +25,13 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     public int ExitCode => VerdictTable.ExitCodeOf(Causes);
 
     public static RunVerdict Of(
-        RunOptions options, RunFindings found, RunMetrics metrics, HistoryCheck check, LossMetrics? loss)
+        RunPlan run, RunFindings found, RunMetrics metrics, HistoryCheck check, LossMetrics? loss)
     {
-        var store = options.System.Facts.Title;
-        var promises = found.Judge(options, check);
+        var store = run.System.Facts.Title;
+        var promises = found.Judge(run.Store, check);
         var causes = VerdictTable.Sorted(
         [
-            .. PromiseCauses.Of(promises, store, Excuse(options, found, check)),
+            .. PromiseCauses.Of(promises, store, Excuse(run.Store, found, check)),
             .. found.Causes,
             .. found.Reactions.Where(reaction => reaction.IsStop).Select(stop => stop.ToCause()),
             .. OfEnd(found, check, promises),
@@ -39,9 +39,9 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             .. FaultEffects.Missing(found.FinalRead is null ? found.Faults : found.PlannedFaults),
             .. FaultEffects.Unmet(metrics.Attempted == 0 ? [] : found.Faults, metrics.LastMeasuredEndNs),
             .. FaultEffects.Unhealed(found.Faults),
-            .. OfLoad(options, found.Cpus, metrics),
-            .. OfSuccess(options, found, metrics),
-            .. OfFinalRead(options, found, metrics, loss),
+            .. OfLoad(run, found.Cpus, metrics),
+            .. OfSuccess(run, found, metrics),
+            .. OfFinalRead(run, found, metrics, loss),
         ]);
         causes = [.. causes.Select(cause => WithStoresWords(cause, metrics))];
         var reason = VerdictText.Reason(causes, promises, store, metrics.Operations);
@@ -56,8 +56,8 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         }
 
         return new RunVerdict(
-            [.. causes.Select(cause => cause with { Detail = options.System.Redact(cause.Detail) })],
-            options.System.Redact(reason));
+            [.. causes.Select(cause => cause with { Detail = run.System.Redact(cause.Detail) })],
+            run.System.Redact(reason));
     }
 
     /// <summary>
@@ -81,9 +81,9 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     /// <summary>
     /// Returns the first fault that is allowed to lose data at the run's durability level, or null if there is none.
     /// </summary>
-    public static FaultRecord? BeyondLevel(RunOptions options, RunFindings found) =>
+    public static FaultRecord? BeyondLevel(StoreSetup store, RunFindings found) =>
         found.Faults.Where(record => record.TookEffect
-            && options.Level < record.Fault.Kind.SurvivedAt).MinBy(record => record.AppliedNanos);
+            && store.Level < record.Fault.Kind.SurvivedAt).MinBy(record => record.AppliedNanos);
 
     private static Cause WithStoresWords(Cause cause, RunMetrics metrics)
     {
@@ -101,22 +101,22 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     /// <summary>
     /// Returns the reason why anomalies are acceptable in this run, or null if the store's guarantees apply.
     /// </summary>
-    private static string? Excuse(RunOptions options, RunFindings found, HistoryCheck check)
+    private static string? Excuse(StoreSetup store, RunFindings found, HistoryCheck check)
     {
         // Lost commits violate every isolation level, so a weaker promise could not allow for them.
         if (check is { Isolation: not null, Result.Counts.LostWrites: > 0 }
-            && options.Cluster.Caveats.FirstOrDefault(each => each.Weakness == Weakness.LosesWrites) is { } caveat)
+            && store.Caveats.FirstOrDefault(each => each.Weakness == Weakness.LosesWrites) is { } caveat)
         {
             return caveat.Why;
         }
 
         // A cache may restart empty, so its guarantees apply at every durability level.
-        if (options.Promises.AllowsMisses || found.WrongBeforeLoss || BeyondLevel(options, found) is not { } beyond)
+        if (store.Promises.AllowsMisses || found.WrongBeforeLoss || BeyondLevel(store, found) is not { } beyond)
         {
             return null;
         }
 
-        return $"durability level {options.Level.Word()} does not guarantee that data survives a {beyond.Fault.Kind}";
+        return $"durability level {store.Level.Word()} does not guarantee that data survives a {beyond.Fault.Kind}";
     }
 
     private static IEnumerable<Cause> OfEnd(RunFindings found, HistoryCheck check, PromiseCheck promises)
@@ -145,15 +145,15 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     /// Reports whether the generator fell behind or shed operations during the measurement phase, and names the
     /// bottleneck.
     /// </summary>
-    private static IEnumerable<Cause> OfLoad(RunOptions options, CpuUsage? cpus, RunMetrics metrics)
+    private static IEnumerable<Cause> OfLoad(RunPlan run, CpuUsage? cpus, RunMetrics metrics)
     {
-        if (options.Shape is LoadShape.Closed)
+        if (run.Load.Shape is LoadShape.Closed)
         {
             yield break;
         }
 
-        var store = options.System.Facts.Title;
-        var isLate = metrics.ScheduleLagP99Ns > options.MaxLagNanos;
+        var store = run.System.Facts.Title;
+        var isLate = metrics.ScheduleLagP99Ns > run.Load.MaxLagNanos;
         if (isLate && metrics.LongestPauseNs >= Math.Max(RunMetrics.NotablePauseNanos, metrics.ScheduleLagP99Ns ?? 0))
         {
             yield return new Cause(CauseKind.LoadLate,
@@ -165,7 +165,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             var why = cpus?.WhyLate(store) ?? "the generator fell behind";
             yield return new Cause(CauseKind.LoadLate,
                 Invariant($"{why}: schedule lag p99 {metrics.ScheduleLagP99Ns / 1e6:F1} ms, ")
-                + Invariant($"allowed {options.MaxLagNanos / 1e6:F0} ms; lower --rate"));
+                + Invariant($"allowed {run.Load.MaxLagNanos / 1e6:F0} ms; lower --rate"));
         }
 
         // An operation is shed only when thousands of others are waiting for responses.
@@ -179,14 +179,14 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         }
 
         // A pool to nodes on this machine is full only if they are overloaded, which the failures then show.
-        if (options.Kind == ClusterKind.Attach && metrics.PoolWait is { } wait
+        if (run.Place.Kind == ClusterKind.Attach && metrics.PoolWait is { } wait
             && wait.GaveUp > (1 - MinAttemptedShare) * wait.Operations)
         {
             yield return new Cause(CauseKind.ClientLimited, PoolText.Unsent(wait));
         }
     }
 
-    private static IEnumerable<Cause> OfSuccess(RunOptions options, RunFindings found, RunMetrics metrics)
+    private static IEnumerable<Cause> OfSuccess(RunPlan run, RunFindings found, RunMetrics metrics)
     {
         var endedEarly = found.MeasuredFromNanos is null && (found.Interrupted || found.Causes.Count > 0);
         if (endedEarly || found.WasGivenUp || SuccessRule.WhyNoProof(metrics.Operations) is not { } why)
@@ -195,7 +195,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         }
 
         var cause = new Cause(CauseKind.AllowedOutage, "during the measurement phase, " + why);
-        if (!options.AllowOutage)
+        if (!run.Faults.AllowOutage)
         {
             var advice = metrics.Offered == 0
                 ? "; raise --rate or --duration" : ", and no outage was allowed; " + FutilityWatch.OverloadAdvice;
@@ -207,15 +207,15 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     }
 
     private static IEnumerable<Cause> OfFinalRead(
-        RunOptions options, RunFindings found, RunMetrics metrics, LossMetrics? loss)
+        RunPlan run, RunFindings found, RunMetrics metrics, LossMetrics? loss)
     {
         var unanswered = found.FinalRead?.Unfinished ?? 0;
         if (loss is not null)
         {
-            var declared = Invariant($"the cluster declared its data LOST, because {loss.EmptyNodes} of {options.Nodes} ")
+            var declared = Invariant($"the cluster declared its data LOST, because {loss.EmptyNodes} of {run.Store.Nodes} ")
                 + Invariant($"nodes came back empty and it tolerates {loss.Tolerance}: it refused ")
                 + Invariant($"{loss.RefusedKeys:N0} of {loss.RefusedKeys + loss.AnsweredKeys:N0} keys");
-            if (unanswered > 0 && !options.AllowOutage)
+            if (unanswered > 0 && !run.Faults.AllowOutage)
             {
                 return [new Cause(CauseKind.KeysUnanswered, declared)];
             }
@@ -226,7 +226,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
 
         var stoppedOnDamage = found.Reactions.Any(
             reaction => reaction.IsStop && FaultKinds.Find(reaction.Fault)?.Harm == DataHarm.Damages);
-        if (unanswered == 0 || found.StoppedBy is not null || (options.AllowOutage && stoppedOnDamage))
+        if (unanswered == 0 || found.StoppedBy is not null || (run.Faults.AllowOutage && stoppedOnDamage))
         {
             return [];
         }

@@ -45,6 +45,6 @@ internal static class BudgetAdvice
     }
 
     /// <summary>An operation count can end a run long before its duration.</summary>
-    private static double SecondsOf(RunOptions run) =>
-        SetupSeconds + ((run.WarmupNanos + (run.OperationCount is null ? run.DurationNanos : 0)) / 1e9);
+    private static double SecondsOf(RunRequest run) =>
+        SetupSeconds + ((run.Load.WarmupNanos + (run.Load.OperationCount is null ? run.Load.DurationNanos : 0)) / 1e9);
 }

@@ -21,7 +21,7 @@ internal static class CompareExecutor
 
     internal static async Task<int> ExecuteAsync(CompareOptions options, SeriesHost host)
     {
-        using var series = new RunSeries("compare", options.Run.ResultsRoot, SeriesPurpose.Measuring, host);
+        using var series = new RunSeries("compare", options.Run.Output.ResultsRoot, SeriesPurpose.Measuring, host);
         var view = series.View;
         var rules = new ComparisonRules { FailOn = options.FailOn };
         if (options.Charted.Count > 0)
@@ -49,7 +49,7 @@ internal static class CompareExecutor
         }
 
         if (options.Run.Spec.Get(CompareFlags.Vary).Any(variation => variation.Option.Flag == Flags.Clients)
-            && options.Cells.All(cell => cell.All(run => run.Shape is LoadShape.Open)))
+            && options.Cells.All(cell => cell.All(run => run.Load.Shape is LoadShape.Open)))
         {
             view.Note("at a fixed rate, more clients do not add load; for latency over goodput, add --rate max");
         }
@@ -162,7 +162,7 @@ internal static class CompareExecutor
 
     private static int Say(CompareOptions options, IRunView view, string directory, int worst, ComparisonResult result)
     {
-        var text = options.Run.Verbose ? result.TextFor(view.Width) : result.ShortTextFor(view.Width);
+        var text = options.Run.Output.Verbose ? result.TextFor(view.Width) : result.ShortTextFor(view.Width);
         view.Done(text, result.Refused ? null : directory, result.Line);
         return result.Refused ? ExitCodes.Usage
             : result.Runs.Select(r => r.ExitCode).Append(CodeOf(result.Fails)).Aggregate(worst, ExitCodes.Worse);
@@ -197,7 +197,7 @@ internal static class CompareExecutor
         }
 
         // With one seed, a cell would read the very keys that the previous one brought into a running store's cache.
-        var isRunning = options.Cells[cell].Any(run => run.Kind == ClusterKind.Attach);
+        var isRunning = options.Cells[cell].Any(run => run.Place.Kind == ClusterKind.Attach);
         return isRunning ? drawn + (ulong)(cell * options.Repeat) : drawn;
     }
 
@@ -237,7 +237,7 @@ internal static class CompareExecutor
             {
                 var seed = FirstSeed(options, cell, side, progress.Seed);
                 var run = options.RunOf(cell, side, Turns.SeedOfPair(seed, round));
-                var label = $"run {i + 1} of {count}: {plan.NameOf(cell, side)}: {run.ClusterName}, seed {run.Seed}";
+                var label = $"run {i + 1} of {count}: {plan.NameOf(cell, side)}: {run.Store.Name}, seed {run.Seed}";
                 var made = await series.MakeAsync(new SeriesStep(label, run));
                 attempts = made.Attempts;
                 data = made.Run.Run;

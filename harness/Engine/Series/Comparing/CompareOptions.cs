@@ -27,7 +27,7 @@ internal sealed record CompareOptions
     /// The first run of each side in each cell of <see cref="Plan"/>, baseline first. Empty when comparing finished
     /// runs.
     /// </summary>
-    public IReadOnlyList<IReadOnlyList<RunOptions>> Cells { get; init; } = [];
+    public IReadOnlyList<IReadOnlyList<RunRequest>> Cells { get; init; } = [];
 
     /// <summary>The compared configurations and the varied options. Null when comparing finished runs.</summary>
     public SweepPlan? Plan { get; private init; }
@@ -36,14 +36,14 @@ internal sealed record CompareOptions
     /// Returns the run options for a sweep cell, a configuration and a seed. The seed also determines the random
     /// faults.
     /// </summary>
-    public Func<int, int, ulong, RunOptions> RunOf { get; private init; } = null!;
+    public Func<int, int, ulong, RunRequest> RunOf { get; private init; } = null!;
 
     /// <summary>The options shared by all runs, such as thresholds and the results directory.</summary>
-    public required RunOptions Run { get; init; }
+    public required RunRequest Run { get; init; }
 
     /// <summary>The names of the systems to run. Empty when comparing finished runs.</summary>
     public IReadOnlyList<string> Strategies =>
-        [.. Cells.Take(1).SelectMany(c => c.Select(run => run.Strategy))];
+        [.. Cells.Take(1).SelectMany(c => c.Select(run => run.System.Name))];
 
     public IReadOnlyList<FailRule> FailOn => Run.Spec.Get(CompareFlags.FailOn);
 
@@ -73,7 +73,7 @@ internal sealed record CompareOptions
         {
             var usual = FailOn.Count > 0 ? SoakPlan.DefaultNanos : RoundPlan.WholeNanos;
             return Run.Spec.Find(CompareFlags.Soak)
-                ?? (Run.Spec.IsExplicit(Flags.Duration) ? Run.DurationNanos : usual);
+                ?? (Run.Spec.IsExplicit(Flags.Duration) ? Run.Load.DurationNanos : usual);
         }
     }
 
@@ -98,7 +98,7 @@ internal sealed record CompareOptions
             {
                 Baseline = baseline,
                 Candidate = candidate,
-                Run = new RunOptions(ThresholdFile.Load(spec.Without(Flags.ValueSize), context.DirectoryPath), context),
+                Run = new RunRequest(ThresholdFile.Load(spec.Without(Flags.ValueSize), context.DirectoryPath), context),
             };
     }
 
@@ -121,7 +121,7 @@ internal sealed record CompareOptions
             + "--node-programs", Flags.NodeProgram);
 
         var plan = new SweepPlan(LabelsOf(sides, systems), [.. variations.Select(variation => variation.Axis)]);
-        RunOptions RunOf(int cell, int side, ulong? seed)
+        RunRequest RunOf(int cell, int side, ulong? seed)
         {
             Variant[] variants = [sides[side], .. cells[cell]];
             var own = variants.Aggregate(spec, (lower, variant) => variant.Over(lower));
@@ -145,10 +145,10 @@ internal sealed record CompareOptions
             }
         }
 
-        List<IReadOnlyList<RunOptions>> runs =
+        List<IReadOnlyList<RunRequest>> runs =
             [.. cells.Select((_, cell) => sides.Select((_, side) => RunOf(cell, side, null)).ToList())];
         var builds = runs.SelectMany(cell => cell).Where(run => run.System.UsesBundledNode)
-            .Select(run => run.NodeProgram).Distinct().ToList();
+            .Select(run => run.Place.NodeProgram).Distinct().ToList();
         foreach (var build in builds.Skip(1).Where(_ => !spec.Get(CompareFlags.Force)))
         {
             NodeBuild.RequireSameKind(builds[0], build);
@@ -161,7 +161,7 @@ internal sealed record CompareOptions
     }
 
     /// <summary>Returns these options with a change that applies to every run.</summary>
-    public CompareOptions WithEachRun(Func<RunOptions, RunOptions> change) =>
+    public CompareOptions WithEachRun(Func<RunRequest, RunRequest> change) =>
         this with { RunOf = (cell, side, seed) => change(RunOf(cell, side, seed)) };
 
     /// <summary>Returns the store that the user named, or else the one that a URL or YCSB's login implies.</summary>
@@ -193,8 +193,8 @@ internal sealed record CompareOptions
         }
     }
 
-    private static bool IsNative(RunOptions run) =>
-        run.System.UsesBundledNode && NodeBuild.Kind(run.NodeProgram) == ProgramBuild.Aot;
+    private static bool IsNative(RunRequest run) =>
+        run.System.UsesBundledNode && NodeBuild.Kind(run.Place.NodeProgram) == ProgramBuild.Aot;
 
     private static List<Variant> SidesOf(RunSpec spec)
     {

@@ -36,14 +36,14 @@ internal sealed partial class CompareProgress : IDisposable
     /// the image may have changed in the meantime.
     /// </summary>
     public static bool CanGoOn(CompareOptions options) => !options.Cells.SelectMany(cell => cell).Any(run =>
-        run.Kind == ClusterKind.Kubernetes
-        || (run.Kind == ClusterKind.Docker && (run.NodeImage ?? run.System.Launcher.Image) is not null));
+        run.Place.Kind == ClusterKind.Kubernetes
+        || (run.Place.Kind == ClusterKind.Docker && (run.Place.NodeImage ?? run.System.Launcher.Image) is not null));
 
     /// <summary>Resumes the newest unfinished comparison with the same runs, or else begins a new one.</summary>
     public static CompareProgress Open(CompareOptions options, RunSeries series) =>
-        ResultsException.Guard(options.Run.ResultsRoot, () =>
+        ResultsException.Guard(options.Run.Output.ResultsRoot, () =>
         {
-            var root = Directory.CreateDirectory(options.Run.ResultsRoot).FullName;
+            var root = Directory.CreateDirectory(options.Run.Output.ResultsRoot).FullName;
             var identity = string.Join('\n', options.Cells.SelectMany(cell => cell.SelectMany(Identity).Append("")));
             var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)));
             if (CanGoOn(options) && FindUnfinished(root, hash) is { } earlier)
@@ -127,21 +127,21 @@ internal sealed partial class CompareProgress : IDisposable
     /// <summary>
     /// Lists everything that affects a run's results: options, file contents, environment, machine and binaries.
     /// </summary>
-    private static IEnumerable<string> Identity(RunOptions run)
+    private static IEnumerable<string> Identity(RunRequest run)
     {
         var here = Path.GetDirectoryName(run.System.File?.Path) ?? "";
         var description = DescriptionOf(run);
         string?[] programs =
         [
-            Path.Combine(AppContext.BaseDirectory, "Testbed.Engine.dll"), run.UpgradeTo,
-            run.System.Launcher.Program ?? run.NodeProgram ?? Path.Combine(NodeProgram.DirectoryOf("node"), "testbed-node.dll"),
+            Path.Combine(AppContext.BaseDirectory, "Testbed.Engine.dll"), run.Faults.UpgradeTo,
+            run.System.Launcher.Program ?? run.Place.NodeProgram ?? Path.Combine(NodeProgram.DirectoryOf("node"), "testbed-node.dll"),
             .. Paths().Matches(description).Select(path => Path.Combine(here, path.Groups["path"].Value)),
         ];
         return
         [
-            .. run.Arguments, description, Environment.MachineName,
+            .. run.Output.Arguments, description, Environment.MachineName,
             .. run.Thresholds.All.Select(limit => limit.Text),
-            .. WorkloadChoice.Resolve(run, Environment.CurrentDirectory).Spec.Properties.Concat(RunEnvironment.Of(run))
+            .. run.Data.Workload.Properties.Concat(RunEnvironment.Of(run))
                 .Select(pair => $"{pair.Key}={pair.Value}"),
             .. from program in programs
                where File.Exists(program)
@@ -155,7 +155,7 @@ internal sealed partial class CompareProgress : IDisposable
     /// <summary>
     /// Returns the text of the store description with its variables expanded, because their values may be file paths.
     /// </summary>
-    private static string DescriptionOf(RunOptions run)
+    private static string DescriptionOf(RunRequest run)
     {
         if (run.System.File is not { } store)
         {

@@ -19,7 +19,7 @@ internal static class GateExecutor
 
     internal static async Task<int> ExecuteAsync(GateOptions options, SeriesHost host)
     {
-        using var series = new RunSeries("gate", options.Run.ResultsRoot, SeriesPurpose.Measuring, host);
+        using var series = new RunSeries("gate", options.Run.Output.ResultsRoot, SeriesPurpose.Measuring, host);
         var view = host.View;
         var directory = series.DirectoryPath;
         await using Builds builds = options.Run.System.File is { } store
@@ -64,7 +64,7 @@ internal static class GateExecutor
     {
         Verdict = GateVerdict.Passed,
         Store = options.Run.System.Facts.Title,
-        Setting = $"{options.Run.Nodes} node{(options.Run.Nodes == 1 ? "" : "s")}, durability {options.Run.Level.Word()}",
+        Setting = $"{options.Run.Store.Nodes} node{(options.Run.Store.Nodes == 1 ? "" : "s")}, durability {options.Run.Store.Level.Word()}",
         Baseline = baseline,
         Candidate = candidate,
         Series = new GateSeries(options.Allowed)
@@ -80,7 +80,7 @@ internal static class GateExecutor
     /// <summary>
     /// Lists the code and files shared by the baseline and the candidate. The gate cannot detect regressions in them.
     /// </summary>
-    private static IEnumerable<string> SharedParts(RunOptions run)
+    private static IEnumerable<string> SharedParts(RunRequest run)
     {
         if (run.System.File is not { } store)
         {

@@ -34,7 +34,7 @@ internal sealed record GateOptions
     public bool Force { get; init; }
 
     /// <summary>The template for each run. The gate sets the program, seed and directory.</summary>
-    public required RunOptions Run { get; init; }
+    public required RunRequest Run { get; init; }
 
     public bool ComparesImages => Run.Spec.Has(Flags.ImageTag);
 
@@ -88,7 +88,7 @@ internal sealed record GateOptions
         }
 
         var defaults = Defaults;
-        if (RunResolver.ResolveCluster(spec, context).Tolerance == 0)
+        if (RunResolver.ResolveCluster(spec, context).Store.Tolerance == 0)
         {
             defaults = defaults.Without(Flags.Schedule);
         }
@@ -122,10 +122,10 @@ internal sealed record GateOptions
     }
 
     /// <summary>Returns the template for the runs of the side with this program or image.</summary>
-    public RunOptions RunOf(GateBuild side) =>
+    public RunRequest RunOf(GateBuild side) =>
         Run.With(Run.Spec.With(ComparesImages ? Flags.ImageTag : Flags.NodeProgram, side.Program));
 
-    public RoundPlan RoundsOf(RunOptions baseline, RunOptions candidate) =>
+    public RoundPlan RoundsOf(RunRequest baseline, RunRequest candidate) =>
         new([baseline, candidate], ["the baseline", "the candidate"])
         {
             IsGate = true, Soak = Soak, HasLeaderRounds = IsOn(GateChecks.LeaderStall), Connections = ManyConnections(),

@@ -113,12 +113,12 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
         _ => GateVerdict.Void,
     };
 
-    private RunOptions RunOf(int side, int round)
+    private RunRequest RunOf(int side, int round)
     {
         var spec = options.RunOf(side == 0 ? gate.Baseline : gate.Candidate).Spec
             .With(Flags.MaxLag, _lag.Nanos, options.Run.Spec.OriginOf(Flags.MaxLag));
         var context = options.Run.Context with { TestArguments = side == 0 ? [] : options.TestCandidate };
-        return new RunOptions(spec, context)
+        return new RunRequest(spec, context)
             .WithSeed(options.Run.Seed + (ulong)round)
             .KeptIn(Path.Combine(series.DirectoryPath, Sides[side]));
     }

@@ -9,7 +9,7 @@ namespace Testbed.Harness.Series.Gate;
 /// limit, the machine is assumed to be permanently busy and the limit is raised. The resulting runs are noisier, but
 /// the statistics account for that. A limit set by the user is never changed.
 /// </summary>
-internal sealed class LagLimit(RunOptions run)
+internal sealed class LagLimit(RunRequest run)
 {
     /// <summary>
     /// The maximum number of attempts: enough to raise the default lag limit to its maximum, plus two attempts at that
@@ -28,7 +28,7 @@ internal sealed class LagLimit(RunOptions run)
     private readonly bool _isExplicit = run.Spec.IsExplicit(Flags.MaxLag);
     private int _lateAttempts;
 
-    public long Nanos { get; private set; } = run.MaxLagNanos;
+    public long Nanos { get; private set; } = run.Load.MaxLagNanos;
 
     /// <summary>Records an attempt that is about to be retried.</summary>
     public void Add(IReadOnlyList<FinishedRun> attempt)

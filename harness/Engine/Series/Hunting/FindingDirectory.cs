@@ -81,28 +81,29 @@ internal static partial class FindingDirectory
 
     private static Counterexample? ExampleOf(Cause cause, HuntedRun found, History history, RunData data)
     {
-        var workload = KnownWorkloads.Of(WorkloadChoice.Resolve(found.Options, Environment.CurrentDirectory).Spec);
+        var workload = KnownWorkloads.Of(found.Options.Data.Workload);
         var check = workload.Check(history) with { CorruptReads = data.Summary.Check.CorruptReads };
         var promises = new PromiseCheck(
-            check, found.Options.Promises, data.Summary.Replicas, PromiseCheck.WhyNotReadBack(data.Summary.ReadBack));
+            check, found.Options.Store.Promises, data.Summary.Replicas,
+            PromiseCheck.WhyNotReadBack(data.Summary.ReadBack));
         if (FindingEvidence.ExampleOf(cause, promises) is not { } example)
         {
             return null;
         }
 
         var violation = FindingEvidence.AsLossIfGone(
-            example.Violation, history.Operations, data.Faults, found.Options.Nodes);
+            example.Violation, history.Operations, data.Faults, found.Options.Store.Nodes);
         return example with { Violation = violation };
     }
 
     /// <summary>Returns the run's command-line arguments, with paths relative to the finding's directory.</summary>
-    private static string[] Arguments(RunOptions run, SystemFile? description, StoreFiles files)
+    private static string[] Arguments(RunRequest run, SystemFile? description, StoreFiles files)
     {
         var spec = run.Spec.OfRun.Without(Flags.Results, Flags.Strategy, Flags.BasePort);
         spec = spec.Get(Flags.NodeProgram) is { } program ? spec.With(Flags.NodeProgram, In(files.Add(program))) : spec;
-        spec = WorkloadChoice.Names.Contains(run.Workload) || !File.Exists(run.Workload) ? spec
-            : spec.With(Flags.Workload, In(files.Add(Path.GetFullPath(run.Workload))));
-        return ["run", "--system", description?.Path is null ? run.Strategy : In(files.AddDescription()), .. spec.Arguments];
+        spec = WorkloadChoice.Names.Contains(run.Data.WorkloadName) || !File.Exists(run.Data.WorkloadName) ? spec
+            : spec.With(Flags.Workload, In(files.Add(Path.GetFullPath(run.Data.WorkloadName))));
+        return ["run", "--system", description?.Path is null ? run.System.Name : In(files.AddDescription()), .. spec.Arguments];
 
         static string In(string name) => $"{StoreFiles.Name}/{name}";
     }

@@ -44,7 +44,7 @@ internal sealed class HuntExecutor : IDisposable
         _order = new HuntOrder(options.Scope, options.Run.Seed);
         _expectsFaults = options.Scope.Choices.Faults.Count > 0;
         var watched = host with { MakeRun = MakeWatchedAsync, Cancel = end };
-        _series = new RunSeries("hunt", options.Run.ResultsRoot, SeriesPurpose.FindingFailures, watched)
+        _series = new RunSeries("hunt", options.Run.Output.ResultsRoot, SeriesPurpose.FindingFailures, watched)
         {
             DirectorySuffix = Invariant($"-{Environment.ProcessId}"),
         };
@@ -258,7 +258,7 @@ internal sealed class HuntExecutor : IDisposable
     /// Executes a run, timestamps its log lines, and records the store's observed timings and events for planning later
     /// runs.
     /// </summary>
-    private async Task<FinishedRun> MakeWatchedAsync(RunOptions run, IRunView? view, CancellationToken cancel)
+    private async Task<FinishedRun> MakeWatchedAsync(RunRequest run, IRunView? view, CancellationToken cancel)
     {
         await using var watch = new HuntView(view);
         var directory = Path.Combine(_series.DirectoryPath, "runs");
@@ -273,7 +273,7 @@ internal sealed class HuntExecutor : IDisposable
         var logs = RunDirectory.Open(result.DirectoryPath).LogDirectory;
         lock (_learning)
         {
-            _known = _known.With(result.Run, watch.LinesUnderLoad(logs, run.DurationNanos / 1e9));
+            _known = _known.With(result.Run, watch.LinesUnderLoad(logs, run.Load.DurationNanos / 1e9));
         }
 
         return result;

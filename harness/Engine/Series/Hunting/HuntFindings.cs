@@ -7,7 +7,7 @@ using static System.FormattableString;
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>A finished run, with the options and log timestamps needed to report a finding.</summary>
-internal sealed record HuntedRun(RunOptions Options, FinishedRun Result, HuntView View)
+internal sealed record HuntedRun(RunRequest Options, FinishedRun Result, HuntView View)
 {
     /// <summary>
     /// The run's failures that were caused by lost writes. Computed only if <c>--known</c> lists a lost-write finding

@@ -77,9 +77,9 @@ internal sealed class HuntOptions
         var any = WorkloadChoice.Names.Select(name => _spec.Over(RunSpec.Empty.With(Flags.Workload, name)))
             .FirstOrDefault(each => Abilities.WhyNot(() => RunResolver.Resolve(each, context)) is null, _spec);
         Run = RunResolver.Resolve(any, context);
-        UsageException.ThrowIf(Run.Kind == ClusterKind.Attach,
+        UsageException.ThrowIf(Run.Place.Kind == ClusterKind.Attach,
             "a hunt starts a new cluster for each run; omit --cluster attach", Flags.Cluster);
-        UsageException.ThrowIf(_spec.Get(Jobs) > 1 && Run.BasePort > 0,
+        UsageException.ThrowIf(_spec.Get(Jobs) > 1 && Run.Place.BasePort > 0,
             "--base-port cannot be used with --jobs: parallel clusters would use the same ports", Flags.BasePort, Jobs);
         NoteLimits();
         var clusters = Clusters(any);
@@ -87,7 +87,7 @@ internal sealed class HuntOptions
         var actions = (Run.System.File?.Actions.Keys ?? []).Select(FaultKinds.Action);
         Scope = new HuntScope(clusters, Workloads(clusters[0]))
         {
-            Settings = Run.System.Launcher.NamedSettings.Where(each => !Run.NamedSettings.ContainsKey(each.Key))
+            Settings = Run.System.Launcher.NamedSettings.Where(each => !Run.Place.NamedSettings.ContainsKey(each.Key))
                 .ToDictionary(each => each.Key, each => each.Value.Values),
             Actions = [.. actions.Where(kind => FaultSupport.WhyNot(kind, Run) is null)],
             Events = [.. Enum.GetValues<EventKind>().Where(kind => FaultSupport.WhyNot(kind, Run) is null)],
@@ -111,12 +111,12 @@ internal sealed class HuntOptions
         .With(Flags.MaxLag, 10_000_000_000, null).AsDefaults();
 
     /// <summary>The base options of a run, before the hunt varies anything.</summary>
-    public RunOptions Run { get; }
+    public RunRequest Run { get; }
 
     /// <summary>
     /// The options for the preflight check, which uses the base options and the first cluster configuration.
     /// </summary>
-    public RunOptions TrialRun { get; }
+    public RunRequest TrialRun { get; }
 
     public HuntScope Scope { get; }
 
@@ -153,7 +153,7 @@ internal sealed class HuntOptions
     /// </summary>
     /// <param name="attempt">The zero-based attempt. An inconclusive run is retried at half the rate, with a longer
     /// warm-up.</param>
-    public RunOptions RunOf(Trial trial, int attempt = 0)
+    public RunRequest RunOf(Trial trial, int attempt = 0)
     {
         var workload = trial.Load.Workload;
         var known = KnownWorkloads.Find(workload);
@@ -205,7 +205,7 @@ internal sealed class HuntOptions
         // An unsupported compare-and-set or delete does not rule out a workload, because updates can be used instead.
         void LeaveOutIfLacked(OperationType type, bool isDescribed)
         {
-            if ((isDescribed ? _limits.Operations.GetValueOrDefault(type) : $"not supported by {Run.Strategy}") is { } why)
+            if ((isDescribed ? _limits.Operations.GetValueOrDefault(type) : $"not supported by {Run.System.Name}") is { } why)
             {
                 _lacked.Add(type);
                 NoteRefusal(OperationNames.Of(type), why);
@@ -231,10 +231,10 @@ internal sealed class HuntOptions
                from nodes in level == levels[0] ? sizes : sizes[..1]
                let run = RunResolver.Resolve(any.Over(SpecOf(nodes, level)), _context)
                let whyNot = Abilities.Faults(run).ToDictionary()
-               let limits = run.FaultLimits with
+               let limits = FaultRules.LimitsOf(run, run.KnownStore!) with
                {
                    WhyNot = kind => WhyNot(kind, whyNot),
-                   HasLeader = run.FaultLimits.HasLeader && _limits.WhyNoLeader is null,
+                   HasLeader = system.Facts.HasLeader && _limits.WhyNoLeader is null,
                }
                select new HuntCluster(level, limits, system.UsesBundledNode)
                {
@@ -264,34 +264,35 @@ internal sealed class HuntOptions
 
         var cannotTakeBack = kind.Empties && Run.System.File is { Members: { Add: null, Join: null } };
         return ofRun[kind] ?? _limits.Faults.GetValueOrDefault(kind)
-            ?? (cannotTakeBack ? $"the store description of {Run.Strategy} needs 'members.add' or 'members.join' so that a wiped node can rejoin" : null);
+            ?? (cannotTakeBack ? $"the store description of {Run.System.Name} needs 'members.add' or 'members.join' so that a wiped node can rejoin" : null);
     }
 
     private List<int> Sizes()
     {
-        if (_spec.Has(Flags.Nodes) || _spec.Has(Flags.Code) || Run.Nodes == 0)
+        if (_spec.Has(Flags.Nodes) || _spec.Has(Flags.Code) || Run.Store.Nodes == 0)
         {
-            return [Run.Nodes];
+            return [Run.Store.Nodes];
         }
 
         // Most bugs show with three nodes, where every vote matters. Erasure coding needs at least three.
         var system = Run.System;
         var min = system.Facts.Redundancy == Redundancy.ErasureCoding ? SmallCluster : system.MinNodes;
-        int[] sizes = [SmallCluster, Run.Nodes, 1, 5, 2];
+        int[] sizes = [SmallCluster, Run.Store.Nodes, 1, 5, 2];
         return
         [
             .. sizes.Distinct().Where(nodes => nodes >= min && nodes <= system.MaxNodes)
-                .OrderByDescending(nodes => nodes == Run.Nodes || (nodes == SmallCluster && Tolerates(nodes))),
+                .OrderByDescending(nodes => nodes == Run.Store.Nodes || (nodes == SmallCluster && Tolerates(nodes))),
         ];
 
-        bool Tolerates(int nodes) => Run.With(Run.Spec.With(Flags.Nodes, new NodeChoice(nodes, []))).Tolerance > 0;
+        bool Tolerates(int nodes) =>
+            Run.With(Run.Spec.With(Flags.Nodes, new NodeChoice(nodes, []))).Store.Tolerance > 0;
     }
 
-    private void RequireOperations(RunOptions run)
+    private void RequireOperations(RunRequest run)
     {
         foreach (var (type, why) in _limits.Operations.ExceptBy(_lacked, each => each.Key))
         {
-            var workload = WorkloadChoice.Resolve(run, _context.DirectoryPath).Spec;
+            var workload = run.Data.Workload;
             UsageException.ThrowIf(workload.Weights[(int)type] > 0, $"{OperationNames.Of(type)} failed in the trial: {why}");
         }
     }
@@ -299,13 +300,13 @@ internal sealed class HuntOptions
     private List<HuntWorkload> Workloads(HuntCluster cluster)
     {
         ClientMode[] modes = _spec.Get(Flags.PinClients) ? [ClientMode.Pinned]
-            : _spec.Has(Flags.Connections) ? [Run.Connections > 1 ? ClientMode.Independent : ClientMode.Shared]
+            : _spec.Has(Flags.Connections) ? [Run.Load.Connections > 1 ? ClientMode.Independent : ClientMode.Shared]
             : _spec.Has(Flags.PinClients) ? [ClientMode.Shared, ClientMode.Independent] : Enum.GetValues<ClientMode>();
         var tried = (
-            from name in _spec.Has(Flags.Workload) ? [Run.Workload] : WorkloadChoice.Names.Where(IsUseful)
+            from name in _spec.Has(Flags.Workload) ? [Run.Data.WorkloadName] : WorkloadChoice.Names.Where(IsUseful)
             from mode in modes
             orderby KnownWorkloads.Find(name) is null
-            let trial = new Trial(cluster, new HuntLoad(name), mode, 0) { DurationNanos = Run.DurationNanos }
+            let trial = new Trial(cluster, new HuntLoad(name), mode, 0) { DurationNanos = Run.Load.DurationNanos }
             select (Name: name, Mode: mode, Why: Abilities.WhyNot(() => RequireOperations(RunOf(trial)))))
             .ToList();
         _refused.AddRange(tried.GroupBy(each => "workload " + each.Name, each => each.Why)
@@ -319,6 +320,6 @@ internal sealed class HuntOptions
 
         // Skip the cache workload for a store that never evicts, because it would have almost no misses.
         bool IsUseful(string name) =>
-            Run.Promises.AllowsMisses || KnownWorkloads.Find(name) is not { FillsMisses: true };
+            Run.Store.Promises.AllowsMisses || KnownWorkloads.Find(name) is not { FillsMisses: true };
     }
 }

@@ -10,7 +10,7 @@ namespace Testbed.Harness.Series.Rounds;
 /// several waves of kills, each as soon as the cluster has recovered. The round is still only one sample.
 /// </summary>
 /// <param name="WaveNanos">The time that one wave last took on all sides together, or null if unknown.</param>
-internal sealed record ComparedKills(IReadOnlyList<RunOptions> Sides, long? WaveNanos)
+internal sealed record ComparedKills(IReadOnlyList<RunRequest> Sides, long? WaveNanos)
 {
     public const int MinWaves = 2;
 
@@ -33,25 +33,25 @@ internal sealed record ComparedKills(IReadOnlyList<RunOptions> Sides, long? Wave
         Planned = HitsBothRoles ? FollowerRounds[^1] + 1 : MinRounds, Required = 1,
     };
 
-    public bool HitsLeader => Sides[0].Faults.KillRole != "follower" && Sides.Any(side => side.System.Facts.HasLeader);
+    public bool HitsLeader => Sides[0].Faults.Request.KillRole != "follower" && Sides.Any(side => side.System.Facts.HasLeader);
 
-    private bool HitsBothRoles => HitsLeader && Sides[0].Faults.KillRole == "any";
+    private bool HitsBothRoles => HitsLeader && Sides[0].Faults.Request.KillRole == "any";
 
     /// <summary>Returns true if waves can hit the requested role. A wave kills at most one leader.</summary>
-    public static bool CanHitRole(IReadOnlyList<RunOptions> sides) => sides.All(side =>
-        side.Faults.KillRole == sides[0].Faults.KillRole && side.Faults is not { KillRole: "leader", Kill: > 1 });
+    public static bool CanHitRole(IReadOnlyList<RunRequest> sides) => sides.All(side =>
+        side.Faults.Request.KillRole == sides[0].Faults.Request.KillRole && side.Faults.Request is not { KillRole: "leader", Kill: > 1 });
 
     /// <summary>Returns the new value of <see cref="WaveNanos"/> after the round with the given index.</summary>
     public long? WaveNanosAfter(int index, IEnumerable<RunData> round) =>
         SparesLeader(index) ? WaveNanos : round.Sum(run => run.Summary.MeasuredNs) / WavesOf(index);
 
-    public RunSpec AddTo(RunSpec healthy, RunOptions run, int index)
+    public RunSpec AddTo(RunSpec healthy, RunRequest run, int index)
     {
         var killsLeader = HitsLeader && !SparesLeader(index);
-        var waves = KillWaves.Single(run.Faults.Kill, failoverNanos: killsLeader ? null : 0, catchUpNanos: 0);
+        var waves = KillWaves.Single(run.Faults.Request.Kill, failoverNanos: killsLeader ? null : 0, catchUpNanos: 0);
         if (killsLeader && CanRestartEarly(run))
         {
-            waves = KillWaves.Shortest(run.Faults.Kill);
+            waves = KillWaves.Shortest(run.Faults.Request.Kill);
         }
 
         if (!run.System.UsesBundledNode && !run.Spec.IsExplicit(Flags.MaxLag))
@@ -66,10 +66,10 @@ internal sealed record ComparedKills(IReadOnlyList<RunOptions> Sides, long? Wave
     /// <summary>
     /// Returns false if nothing shows the end of the store's failover, which an early restart could then cut short.
     /// </summary>
-    private static bool CanRestartEarly(RunOptions run) => WaitNanos(run) > 0
+    private static bool CanRestartEarly(RunRequest run) => WaitNanos(run) > 0
         && (run.System.UsesBundledNode || run.System.Facts is { HasLeader: true, IsSharded: false });
 
-    private static long WaitNanos(RunOptions run) =>
+    private static long WaitNanos(RunRequest run) =>
         run.Spec.Find(Flags.FailoverWait) ?? Math.Max(run.System.MaxFailoverNanos ?? 0, DefaultWaitNanos);
 
     private bool SparesLeader(int index) => HitsBothRoles && FollowerRounds.Contains(index);

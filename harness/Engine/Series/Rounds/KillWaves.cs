@@ -89,9 +89,9 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
     /// Adds the kills to a spec. The leader is killed last, because followers can be identified only while there is a
     /// leader.
     /// </summary>
-    public RunSpec AddTo(RunSpec healthy, RunOptions run, bool killsLeader)
+    public RunSpec AddTo(RunSpec healthy, RunRequest run, bool killsLeader)
     {
-        var kills = run.Faults.Kill;
+        var kills = run.Faults.Request.Kill;
         List<string> faults = [];
         for (var wave = 0; wave < Count; wave++)
         {

@@ -12,7 +12,7 @@ namespace Testbed.Harness.Series.Rounds;
 /// </summary>
 /// <param name="Sides">The user's run options for each compared configuration, baseline first.</param>
 /// <param name="Names">The names of the compared configurations.</param>
-internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<string> Names)
+internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<string> Names)
 {
     public const long ShortWarmupNanos = 300 * Milli;
     public const long LongWarmupNanos = 2_000 * Milli;
@@ -83,7 +83,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// True if a plain <c>--kill N</c> is moved to separate rounds, leaving the main rounds without faults.
     /// </summary>
     public bool HasKillRounds => IsLengthFree && !HasFailRules && Sides.All(side =>
-        side is { Faults.Kill: > 0, AllowOutage: false }
+        side is { Faults.Request.Kill: > 0, Faults.AllowOutage: false }
         && !Flags.Schedule.Except(FlagsOfKillRounds).Any(side.Spec.IsExplicit));
 
     public IEnumerable<RoundShare> Shares
@@ -96,17 +96,18 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
                 yield return Kills?.Share ?? new RoundShare(RoundKind.Kill, Weight: 2);
             }
 
-            if (HasLeaderRounds && Sides[0] is { Faults.Kill: > 0, System.Facts.HasLeader: true, OperationCount: null })
+            if (HasLeaderRounds
+                && Sides[0] is { Faults.Request.Kill: > 0, System.Facts.HasLeader: true, Load.OperationCount: null })
             {
                 yield return new RoundShare(RoundKind.LeaderKill, Weight: 2) { Required = 1 };
             }
 
-            if (IsGate && Sides[0] is { Shape: LoadShape.Open, OperationCount: null })
+            if (IsGate && Sides[0] is { Load.Shape: LoadShape.Open, Load.OperationCount: null })
             {
                 yield return new RoundShare(RoundKind.Saturation, Weight: 2);
             }
 
-            if (Connections > 1 && Sides[0].OperationCount is null)
+            if (Connections > 1 && Sides[0].Load.OperationCount is null)
             {
                 yield return new RoundShare(RoundKind.Connections, Weight: 2);
             }
@@ -121,11 +122,11 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <summary>
     /// True if neither the options nor the workload fix the run's length, and no threshold depends on it.
     /// </summary>
-    private bool IsLengthFree => Sides.All(side => side is { OperationCount: null, Thresholds.IsEmpty: true }
+    private bool IsLengthFree => Sides.All(side => side is { Load.OperationCount: null, Thresholds.IsEmpty: true }
         && side.Spec.OriginOf(Flags.Duration) is null or { Kind: OriginKind.Default });
 
     /// <summary>True if main rounds are shortened. Otherwise they run exactly as the user specified.</summary>
-    private bool HasShortRounds => IsLengthFree && (HasKillRounds || Sides.All(side => side.Faults.IsEmpty));
+    private bool HasShortRounds => IsLengthFree && (HasKillRounds || Sides.All(side => side.Faults.Request.IsEmpty));
 
     private Flag[] FlagsOfKillRounds =>
         !IsGate && ComparedKills.CanHitRole(Sides) ? [Flags.Kill, Flags.KillRole] : [Flags.Kill];
@@ -139,7 +140,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
 
     /// <summary>True if the rate is the gate's default, and no threshold or operation count depends on it.</summary>
     public bool CanLowerRate => IsGate
-        && Sides[0] is { OperationCount: null, Thresholds.IsEmpty: true, Kind: not ClusterKind.Kubernetes }
+        && Sides[0] is { Load.OperationCount: null, Thresholds.IsEmpty: true, Place.Kind: not ClusterKind.Kubernetes }
         && Sides[0].Spec.OriginOf(Flags.Rate) is { Kind: OriginKind.Default };
 
     /// <summary>
@@ -153,7 +154,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
 
     /// <summary>Adapts a run's options to the given kind of round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>
-    public RunOptions Shape(RunOptions run, RoundKind kind, int index)
+    public RunRequest Shape(RunRequest run, RoundKind kind, int index)
     {
         run = run.With(run.Context with { Round = kind, HasSilentReplicas = HasSilentReplicas }).WithoutReport();
         if (LoweredRate is { } rate)
@@ -180,24 +181,25 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         var slicedNanos = Math.Clamp(wantedNanos, SlicedNanos, WholeNanos);
         var spec = kind switch
         {
-            RoundKind.Trial => healthy.With(Flags.Duration, Math.Min(run.DurationNanos, SlicedNanos)),
+            RoundKind.Trial => healthy.With(Flags.Duration, Math.Min(run.Load.DurationNanos, SlicedNanos)),
             RoundKind.Kill => Kills?.AddTo(healthy, run, index)
-                ?? KillWaves.UntilRecovered(run.Faults.Kill, CatchUpNanos).AddTo(healthy, run, killsLeader: false),
+                ?? KillWaves.UntilRecovered(run.Faults.Request.Kill, CatchUpNanos)
+                    .AddTo(healthy, run, killsLeader: false),
             RoundKind.Soak => Soak!.AddTo(healthy, run),
-            RoundKind.LeaderKill => KillWaves.Single(run.Faults.Kill, FailoverNanos, CatchUpNanos)
+            RoundKind.LeaderKill => KillWaves.Single(run.Faults.Request.Kill, FailoverNanos, CatchUpNanos)
                 .AddTo(healthy, run, killsLeader: true),
             RoundKind.Saturation => Saturated(healthy, wantedNanos),
             RoundKind.Connections => Saturated(healthy, wantedNanos).With(Flags.Connections, Connections),
             _ => healthy.With(Flags.Duration, isSliced ? slicedNanos : WholeRunNanos),
         };
-        return new RunOptions(spec, run.Context with { QuietNanos = QuietNanos });
+        return new RunRequest(spec, run.Context with { QuietNanos = QuietNanos });
     }
 
-    private static RunOptions AtRate(RunOptions run, double rate) => run.With(run.Spec.With(Flags.Rate, rate));
+    private static RunRequest AtRate(RunRequest run, double rate) => run.With(run.Spec.With(Flags.Rate, rate));
 
     private string? WhyWholeWithKills()
     {
-        if (!HasKillRounds && Sides.Any(side => side.WaitsForFailovers))
+        if (!HasKillRounds && Sides.Any(side => side.Faults.MayWait(side.CompileFaults())))
         {
             return "the faults wait for a failover";
         }

@@ -13,7 +13,7 @@ namespace Testbed.Harness.Series.Rounds;
 /// and yields one sample. <see cref="SeriesJudge"/> chooses the rounds.
 /// </summary>
 /// <param name="runOf">Returns the user's run options for a configuration index and a zero-based round number.</param>
-internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> runOf, RunSeries series)
+internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> runOf, RunSeries series)
 {
     private readonly OrderedDictionary<RoundKind, RoundShare> _shares =
         new(plan.Shares.Select(share => KeyValuePair.Create(share.Kind, share)));
@@ -142,10 +142,10 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         var seconds = (series.Elapsed - begun).TotalSeconds;
         _shares[kind] = share with { Done = share.Done + 1, Seconds = share.Seconds + seconds };
         _count++;
-        FitLaterRounds(_shares[kind], first.DurationNanos, runs);
+        FitLaterRounds(_shares[kind], first.Load.DurationNanos, runs);
         if (runs.All(run => run.Summary.Verdict.Counts()))
         {
-            var nanos = kind == RoundKind.Soak ? _plan.Soak!.Nanos : first.DurationNanos;
+            var nanos = kind == RoundKind.Soak ? _plan.Soak!.Nanos : first.Load.DurationNanos;
             _runs.Add((kind, nanos, [.. runs.Select(run => run.Summary)]));
             if (kind == RoundKind.Soak && _plan.IsGate)
             {
@@ -252,7 +252,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
             [.. Enumerable.Range(0, sides).Select(side => runs[order.IndexOf(side)])];
     }
 
-    private RunOptions RunOf(int side, RoundKind kind)
+    private RunRequest RunOf(int side, RoundKind kind)
     {
         var run = _plan.Shape(runOf(side, _count), kind, CountOf(kind));
         return kind == RoundKind.Trial ? run.KeptIn(Path.Combine(series.DirectoryPath, "first")) : run;
@@ -273,7 +273,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         var counts = _runs.GroupBy(run => run.Kind).Select(same => same.Key == RoundKind.Kill && !_plan.IsGate
             ? Invariant($"{same.Count()} with kills in real time, in which each kill waits for recovery from the last")
             : Invariant($"{same.Count()}{Words(same.Key)} of {Lengths(same.Select(run => run.DurationNanos))} per side"));
-        var stores = _plan.Sides.Any(side => side.Kind == ClusterKind.Attach) ? "running stores" : "fresh clusters";
+        var stores = _plan.Sides.Any(side => side.Place.Kind == ClusterKind.Attach) ? "running stores" : "fresh clusters";
         return $"rounds: {string.Join(", ", counts)}. Each is one pair of runs on {stores}."
             + (_plan.HasKillRounds ? " Rows that mention no kill or state come from the rounds without faults." : "");
     }

@@ -9,7 +9,7 @@ namespace Testbed.Harness.Series.Rounds;
 internal static class SideBySideRound
 {
     public static async Task<IReadOnlyList<FinishedRun>> MakeAsync(
-        IReadOnlyList<RunOptions> runs, IRunView view, SeriesHost host)
+        IReadOnlyList<RunRequest> runs, IRunView view, SeriesHost host)
     {
         var allReady = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var screen = new Lock();

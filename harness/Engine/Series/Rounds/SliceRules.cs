@@ -1,6 +1,5 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -24,7 +23,7 @@ internal static class SliceRules
     private const double MemoryPerStoredByte = 4;
 
     /// <summary>Returns the reason why time slicing cannot be used with these options, or null if it can.</summary>
-    public static string? WhyNot(IReadOnlyList<RunOptions> sides, long memoryBytes) =>
+    public static string? WhyNot(IReadOnlyList<RunRequest> sides, long memoryBytes) =>
         sides.Select(WhyNot).FirstOrDefault(reason => reason is not null)
         ?? (sides.Sum(MemoryOf) > memoryBytes ? "the clusters may not fit into memory together" : null);
 
@@ -66,25 +65,25 @@ internal static class SliceRules
     private static bool IsFailureAloneToo(Cause cause) => cause.Blame == Blame.Store && !MayBeCrowding(cause)
         && cause.Kind is not (CauseKind.KeysUnanswered or CauseKind.NeverSucceeded);
 
-    private static string? WhyNot(RunOptions run) => run switch
+    private static string? WhyNot(RunRequest run) => run switch
     {
-        { Kind: ClusterKind.Kubernetes } => "the nodes run on Kubernetes",
-        { Kind: ClusterKind.Attach } => "the sides may share a running store, which must serve only one at a time",
-        { Generators: > 0 } => "the load comes from --generators",
-        { BasePort: > 0 } => "--base-port gives all clusters the same ports",
-        { NodeCpus: not null } => "an idle node would accumulate unused --node-cpus quota",
-        { Nodes: 0 } => $"{run.Strategy} has no nodes, so its work cannot be separated from that of the other configurations",
-        { OperationCount: not null } => "the run length is set by 'operationcount'",
-        { Promises.MaxStalenessNanos: not null } => "a staleness bound must be checked in real time",
-        _ when run.CompilePlan().Faults.Any(f => f.Trigger is not null) => "a fault is triggered by an event",
-        _ when run.CompilePlan().Faults.Any(f => f.Kind != FaultKinds.Kill || f.Phase != FaultPhase.Measured) =>
+        { Place.Kind: ClusterKind.Kubernetes } => "the nodes run on Kubernetes",
+        { Place.Kind: ClusterKind.Attach } => "the sides may share a running store, which must serve only one at a time",
+        { Load.Generators: > 0 } => "the load comes from --generators",
+        { Place.BasePort: > 0 } => "--base-port gives all clusters the same ports",
+        { Place.NodeCpus: not null } => "an idle node would accumulate unused --node-cpus quota",
+        { Store.Nodes: 0 } => $"{run.System.Name} has no nodes, so its work cannot be separated from that of the other configurations",
+        { Load.OperationCount: not null } => "the run length is set by 'operationcount'",
+        { Store.Promises.MaxStalenessNanos: not null } => "a staleness bound must be checked in real time",
+        _ when run.CompileFaults().Faults.Any(f => f.Trigger is not null) => "a fault is triggered by an event",
+        _ when run.CompileFaults().Faults.Any(f => f.Kind != FaultKinds.Kill || f.Phase != FaultPhase.Measured) =>
             "time slicing supports only kills during the measurement, and there are other faults",
         _ => null,
     };
 
-    private static double MemoryOf(RunOptions run)
+    private static double MemoryOf(RunRequest run)
     {
-        var workload = WorkloadChoice.Resolve(run, Environment.CurrentDirectory).Spec;
-        return MemoryPerStoredByte * workload.InsertCount * workload.MaxValueBytes * run.Nodes;
+        var workload = run.Data.Workload;
+        return MemoryPerStoredByte * workload.InsertCount * workload.MaxValueBytes * run.Store.Nodes;
     }
 }

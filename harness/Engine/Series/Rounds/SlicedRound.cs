@@ -9,7 +9,7 @@ namespace Testbed.Harness.Series.Rounds;
 internal static class SlicedRound
 {
     public static async Task<IReadOnlyList<FinishedRun>> MakeAsync(
-        IReadOnlyList<RunOptions> runs, IRunView view, SeriesHost host)
+        IReadOnlyList<RunRequest> runs, IRunView view, SeriesHost host)
     {
         var turns = new SliceTurns(runs.Count, runs[0].Seed, host.Time);
         var screen = new Lock();
@@ -26,7 +26,7 @@ internal static class SlicedRound
 
         return await Task.WhenAll(running);
 
-        async Task<FinishedRun> MakeOneAsync(RunOptions run, SliceClock clock, IRunView own)
+        async Task<FinishedRun> MakeOneAsync(RunRequest run, SliceClock clock, IRunView own)
         {
             try
             {

@@ -1,6 +1,5 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Results;
@@ -83,11 +82,11 @@ internal sealed record SoakPlan(long Nanos)
     /// <summary>
     /// Calibrates the plan from the completed rounds. Each round has one run per compared configuration.
     /// </summary>
-    public SoakPlan After(IReadOnlyList<IReadOnlyList<Summary>> rounds, IReadOnlyList<RunOptions> sides, int cpus)
+    public SoakPlan After(IReadOnlyList<IReadOnlyList<Summary>> rounds, IReadOnlyList<RunRequest> sides, int cpus)
     {
         // Do not run clusters concurrently with fsync: they share the disk queue, so one stall would affect them all.
         var canShare = rounds[^1].All(run => run.Slices is not null)
-            && sides.All(side => side is { Shape: LoadShape.Open, Level: not Durability.Fsync });
+            && sides.All(side => side is { Load.Shape: LoadShape.Open, Store.Level: not Durability.Fsync });
         var operations = (long)(rounds.Max(round => round.Min(MachineLoad.Goodput)) * Nanos / 1e10);
         return this with
         {
@@ -97,7 +96,7 @@ internal sealed record SoakPlan(long Nanos)
     }
 
     /// <param name="healthy">The spec of <paramref name="run"/> without faults and thresholds.</param>
-    public RunSpec AddTo(RunSpec healthy, RunOptions run)
+    public RunSpec AddTo(RunSpec healthy, RunRequest run)
     {
         var spec = healthy.With(Flags.Duration, Nanos);
         if (!run.Spec.IsExplicit(Flags.MaxLag))
@@ -105,9 +104,9 @@ internal sealed record SoakPlan(long Nanos)
             spec = spec.With(Flags.MaxLag, MaxLagNanos);
         }
 
-        if (run.OperationCount is not null)
+        if (run.Load.OperationCount is not null)
         {
-            spec = spec.Without(RunLength.OperationCount).With(
+            spec = spec.Without(LoadSettings.OperationCountFlag).With(
                 Flags.Properties, new Dictionary<string, string>(spec.Get(Flags.Properties)) { ["operationcount"] = "0" });
         }
 
@@ -116,8 +115,9 @@ internal sealed record SoakPlan(long Nanos)
             spec = Aged(spec, run);
         }
 
-        var keepsData = run.Tolerance > 0 || run.Level != Durability.Memory;
-        return Recovers && keepsData && run is { Nodes: > 0, Shape: LoadShape.Open } ? WithKill(spec, run) : spec;
+        var keepsData = run.Store.Tolerance > 0 || run.Store.Level != Durability.Memory;
+        return Recovers && keepsData && run is { Store.Nodes: > 0, Load.Shape: LoadShape.Open }
+            ? WithKill(spec, run) : spec;
     }
 
     /// <summary>
@@ -125,17 +125,17 @@ internal sealed record SoakPlan(long Nanos)
     /// light load is mostly thread wake-up overhead, so only a round at maximum throughput reveals all the spare
     /// capacity.
     /// </summary>
-    private static bool ShowsRoomForAll(IReadOnlyList<Summary> round, IReadOnlyList<RunOptions> sides, int cpus)
+    private static bool ShowsRoomForAll(IReadOnlyList<Summary> round, IReadOnlyList<RunRequest> sides, int cpus)
     {
         var shareOfCapacity = sides
-            .Zip(round, (side, run) => (side.Shape as LoadShape.Open)?.Peak / MachineLoad.Goodput(run)).Sum();
+            .Zip(round, (side, run) => (side.Load.Shape as LoadShape.Open)?.Peak / MachineLoad.Goodput(run)).Sum();
         var busyCpus = round.Sum(run => MachineLoad.BusyCpus(run) ?? double.PositiveInfinity);
         return shareOfCapacity <= 0.5 || busyCpus <= MachineLoad.MaxBusyCpus(cpus);
     }
 
-    private RunSpec Aged(RunSpec spec, RunOptions run)
+    private RunSpec Aged(RunSpec spec, RunRequest run)
     {
-        var workload = WorkloadChoice.Resolve(run, Environment.CurrentDirectory).Spec;
+        var workload = run.Data.Workload;
         var scale = Math.Min(1, UsualValueBytes / workload.MaxValueBytes);
         var records = Math.Min(Affordable, (long)(scale * MaxRecords));
         var isOurChoice = !run.Spec.IsExplicit(Flags.Records) && workload.InsertCount == run.Spec.Get(Flags.Records);
@@ -156,10 +156,10 @@ internal sealed record SoakPlan(long Nanos)
     /// Adds a node kill at the end of the soak round. The node restarts after the workload stops and before the keys
     /// are read back for verification.
     /// </summary>
-    private RunSpec WithKill(RunSpec spec, RunOptions run)
+    private RunSpec WithKill(RunSpec spec, RunRequest run)
     {
-        var target = run.Tolerance > 0 && run.System.Facts.HasLeader ? "follower" : "any";
+        var target = run.Store.Tolerance > 0 && run.System.Facts.HasLeader ? "follower" : "any";
         spec = spec.WithFaults([$"kill:{target}@{DurationText.Format(Nanos)}"]).With(Flags.Duration, Nanos + AfterKillNanos);
-        return run.Tolerance > 0 ? spec : spec.With(Flags.AllowOutage, true);
+        return run.Store.Tolerance > 0 ? spec : spec.With(Flags.AllowOutage, true);
     }
 }

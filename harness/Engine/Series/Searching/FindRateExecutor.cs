@@ -17,13 +17,14 @@ internal static class FindRateExecutor
     private const int MaxRuns = 40;
 
     /// <summary>Runs the search and returns the exit code.</summary>
-    public static Task<int> ExecuteAsync(RunOptions options, IRunView view, CancellationToken cancel) =>
+    public static Task<int> ExecuteAsync(RunRequest options, IRunView view, CancellationToken cancel) =>
         ExecuteAsync(options, new SeriesHost(view, cancel));
 
-    internal static async Task<int> ExecuteAsync(RunOptions options, SeriesHost host)
+    internal static async Task<int> ExecuteAsync(RunRequest options, SeriesHost host)
     {
-        using var series = new RunSeries("find-rate", options.ResultsRoot, SeriesPurpose.Measuring, host);
+        using var series = new RunSeries("find-rate", options.Output.ResultsRoot, SeriesPurpose.Measuring, host);
         var search = new RateSearch(SearchedRun.FirstRate(options));
+        var found = await StoreSurvey.ForFaultsAsync(options, host.Cancel);
         await using var records = new SeriesRecords([options], series);
         await records.LoadAsync();
         var runs = new List<RateRun>();
@@ -40,7 +41,7 @@ internal static class FindRateExecutor
             }
 
             var label = string.Create(CultureInfo.InvariantCulture, $"run {runs.Count + 1}: {rate:#,0.##} operations/s");
-            var run = SearchedRun.At(options, rate, runs.Count, Path.Combine(series.DirectoryPath, "runs"));
+            var run = SearchedRun.At(options, rate, runs.Count, Path.Combine(series.DirectoryPath, "runs"), found);
             run = records.Supply(run);
             var step = new SeriesStep(label, run) { IsConclusive = summary => ResultOf(summary, runs) is not null };
             FinishedRun made;
@@ -80,7 +81,7 @@ internal static class FindRateExecutor
         {
             Manifest = manifest,
             Asked = [.. options.Thresholds.All.Select(limit => limit.Text)],
-            Limits = SearchedRun.LimitsOf(options),
+            Limits = SearchedRun.LimitsOf(options, found),
             Runs = runs,
             Met = search.Met,
             Missed = search.Missed,
@@ -143,7 +144,7 @@ internal static class FindRateExecutor
         return operations.Any(each => each.Operation == cause.Operation && each.Ok > 0);
     }
 
-    private static string AgainOf(RunOptions options) => "harness find-rate " + string.Join(' ', options.Spec
+    private static string AgainOf(RunRequest options) => "harness find-rate " + string.Join(' ', options.Spec
         .Where(value => value.Origin.Kind != OriginKind.Default).With(Flags.Seed, options.Seed)
         .OfRun.Arguments.Select(ShellWord.Quote));
 }

@@ -17,7 +17,7 @@ internal static class SearchedRun
     /// latency of each phase. Killed nodes are not restarted, so the cluster is healthy for a third of the run and
     /// degraded for most of the rest. Throws <see cref="UsageException"/> if the options are invalid.
     /// </summary>
-    public static RunOptions Of(RunSpec spec, RunContext context)
+    public static RunRequest Of(RunSpec spec, RunContext context)
     {
         var defaults = RunSpec.Empty.With(Flags.Duration, 10_000_000_000).With(Flags.Warmup, 2_000_000_000);
         if (spec.Get(Flags.Kill) > 0)
@@ -27,7 +27,7 @@ internal static class SearchedRun
 
         var options = RunResolver.Resolve(spec.Over(defaults.AsDefaults()), context);
         _ = FirstRate(options);
-        UsageException.ThrowIf(options.OperationCount is not null,
+        UsageException.ThrowIf(options.Load.OperationCount is not null,
             "find-rate runs for a fixed time; remove the operation count with -p operationcount=0");
         UsageException.ThrowIf(
             options.Thresholds.IsEmpty, "find-rate needs a threshold, such as --limit \"read.p99 < 10ms\"");
@@ -37,16 +37,16 @@ internal static class SearchedRun
     }
 
     /// <summary>Returns the rate of the first run. Throws <see cref="UsageException"/> if there is none.</summary>
-    public static double FirstRate(RunOptions options) => options.Shape is LoadShape.Constant(var rate)
+    public static double FirstRate(RunRequest options) => options.Load.Shape is LoadShape.Constant(var rate)
         ? rate : throw new UsageException("find-rate needs a starting rate; set --rate to a number", Flags.Rate);
 
     /// <summary>
     /// Returns the thresholds applied to each run. A threshold without a phase must hold in both the steady and the
     /// degraded phase. The transition between them is checked only if a threshold names it.
     /// </summary>
-    public static IReadOnlyList<Threshold> LimitsOf(RunOptions options)
+    public static IReadOnlyList<Threshold> LimitsOf(RunRequest options, StoreFacts? found = null)
     {
-        var isDegraded = PlannedPhases.Of(options.CompilePlan(), 0, options.DurationNanos)
+        var isDegraded = PlannedPhases.Of(options.CompileFaults(found), 0, options.Load.DurationNanos)
             .Any(phase => phase.Name == PhaseNames.Degraded);
         return
         [
@@ -62,12 +62,12 @@ internal static class SearchedRun
     /// </summary>
     /// <param name="rate">Operations offered per second.</param>
     /// <param name="number">The zero-based index of the run.</param>
-    public static RunOptions At(RunOptions options, double rate, int number, string directory)
+    public static RunRequest At(RunRequest options, double rate, int number, string directory, StoreFacts? found = null)
     {
         var spec = options.Spec
             .Without(Flags.Results, Flags.ThresholdFiles, Flags.MaxReadP99, Flags.MaxWriteP99, Flags.MinGoodput)
             .With(Flags.Rate, rate)
-            .With(Flags.Threshold, LimitsOf(options));
+            .With(Flags.Threshold, LimitsOf(options, found));
         return options.With(spec).WithSeed(options.Seed + (ulong)number).KeptIn(directory).WithoutReport();
     }
 

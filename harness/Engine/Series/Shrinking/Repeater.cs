@@ -7,15 +7,17 @@ namespace Testbed.Harness.Series.Shrinking;
 
 /// <summary>Repeats a run with subsets of its faults, and keeps the latest run that reproduced the symptom.</summary>
 /// <param name="shown">A run that already showed the symptom. The caller keeps ownership of its files.</param>
+/// <param name="found">The facts about an attached store, if its faults need them.</param>
 internal sealed class Repeater(
-    RunSeries series, RunOptions run, Cause failure, Func<Summary, bool> shows, FinishedRun? shown = null)
+    RunSeries series, RunRequest run, Cause failure, Func<Summary, bool> shows, FinishedRun? shown = null,
+    StoreFacts? found = null)
 {
     private FinishedRun? _repeat;
     private int _repeats;
     private bool _hasCutRunShown;
     private bool _mayCutWhole = true;
 
-    public IReadOnlyList<PlannedFault> Whole { get; } = run.CompilePlan().Faults;
+    public IReadOnlyList<PlannedFault> Whole { get; } = run.CompileFaults(found).Faults;
 
     /// <summary>
     /// The most recent run that reproduced the symptom. No earlier run reproduced it with fewer faults.
@@ -26,7 +28,7 @@ internal sealed class Repeater(
     /// The relevant part of the last run that showed the symptom with the complete fault plan, or null if none has.
     /// </summary>
     public FailingPrefix? Prefix { get; private set; } =
-        shown is null ? null : FailingPrefix.Of(shown, run.CompilePlan().Faults, failure);
+        shown is null ? null : FailingPrefix.Of(shown, run.CompileFaults(found).Faults, failure);
 
     public Task<TryOutcome> TryWithinBudgetAsync(IReadOnlyList<PlannedFault> faults) =>
         series.IsOver ? Task.FromResult(TryOutcome.Stopped) : TryAsync(faults);
@@ -51,7 +53,7 @@ internal sealed class Repeater(
         var step = new SeriesStep(Invariant($"repeat {_repeats}: {faults.Count} of {Whole.Count} faults"), options)
         {
             IsConclusive = summary => shows(summary) || SeriesStep.IsJudged(summary)
-                || (!isWhole && HasWaitedInVain(summary, options.CompilePlan())),
+                || (!isWhole && HasWaitedInVain(summary, options.CompileFaults(found))),
         };
         var result = await series.MakeAsync(step);
 
@@ -103,7 +105,7 @@ internal sealed class Repeater(
 
     /// <summary>Returns the cut of the complete plan. It has one only if every fault precedes the failure.</summary>
     private long? CutOfWhole() =>
-        _mayCutWhole && Prefix?.Faults.Count == Whole.Count && Prefix.DurationNanos < run.DurationNanos
+        _mayCutWhole && Prefix?.Faults.Count == Whole.Count && Prefix.DurationNanos < run.Load.DurationNanos
             ? Prefix.DurationNanos : null;
 
     /// <summary>
@@ -113,7 +115,7 @@ internal sealed class Repeater(
     private bool SplitsOutage(IReadOnlyList<PlannedFault> faults) => run.System.Launcher.NeedsBootstrap && Whole
         .Where(fault => fault.Kind.EndsNode)
         .GroupBy(fault => (fault.Phase, fault.AtNanos))
-        .Where(together => together.Count() == run.Nodes)
+        .Where(together => together.Count() == run.Store.Nodes)
         .Any(outage => outage.Any(faults.Contains) && !outage.All(faults.Contains));
 
     /// <summary>

@@ -12,17 +12,17 @@ internal static class ShortRun
     private const long WithoutFaultsNanos = 30_000_000_000;
 
     /// <param name="cutAtNanos">The time at which the original run can be cut off, or null to keep its end.</param>
-    public static RunOptions Of(RunOptions run, IReadOnlyList<PlannedFault> faults, long? cutAtNanos = null)
+    public static RunRequest Of(RunRequest run, IReadOnlyList<PlannedFault> faults, long? cutAtNanos = null)
     {
-        var end = Math.Min(run.DurationNanos, cutAtNanos ?? long.MaxValue);
+        var end = Math.Min(run.Load.DurationNanos, cutAtNanos ?? long.MaxValue);
         var ending = faults.Select(fault =>
             fault.Phase == FaultPhase.Measured && fault.HealAtNanos > end ? fault with { HealAtNanos = end } : fault);
         var (placed, nanos) = Shorten([.. ending], end);
         var spec = run.Spec.WithFaults([.. placed.Select(FaultText.Of)]);
-        if (run.FailoverWaitNanos > 0)
+        if (run.Faults.FailoverWaitNanos > 0)
         {
             // The printed command must name a wait that was only derived from --kill.
-            spec = spec.With(Flags.FailoverWait, run.FailoverWaitNanos);
+            spec = spec.With(Flags.FailoverWait, run.Faults.FailoverWaitNanos);
         }
 
         return run.With(spec.With(Flags.Duration, nanos));

@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Simulator;
@@ -16,7 +17,7 @@ internal static class ShrinkExecutor
 
     internal static async Task<int> ExecuteAsync(ShrinkOptions options, SeriesHost host)
     {
-        using var series = new RunSeries("shrink", options.Run.ResultsRoot, SeriesPurpose.FindingFailures, host);
+        using var series = new RunSeries("shrink", options.Run.Output.ResultsRoot, SeriesPurpose.FindingFailures, host);
         series.StartBudget(options.BudgetNanos);
         var run = options.Run.With(options.Run.Spec.WithNotes([])).KeptIn(series.DirectoryPath).WithoutReport();
         if (options.Symptom.AllowsFailFast)
@@ -24,7 +25,13 @@ internal static class ShrinkExecutor
             run = run.With(run.Spec.With(Flags.FailFast, true));
         }
 
-        var repeater = new Repeater(series, run, options.Symptom.Cause, options.Symptom.IsIn);
+        var store = await StoreSurvey.ForFaultsAsync(run, host.Cancel);
+        if (store is not null)
+        {
+            run = FaultRules.Resolve(run, store);
+        }
+
+        var repeater = new Repeater(series, run, options.Symptom.Cause, options.Symptom.IsIn, found: store);
         var shrinker = new PlanShrinker(options.Tries, repeater.TryWithinBudgetAsync);
         var best = await shrinker.ShrinkAsync(repeater.Whole, () => repeater.Prefix?.Faults);
         host.Cancel.ThrowIfCancellationRequested();
@@ -33,7 +40,7 @@ internal static class ShrinkExecutor
             return ReportNotShown(options, best, series);
         }
 
-        if (options.Run.Report)
+        if (options.Run.Output.Report)
         {
             series.View.Phase("report");
             RunReport.Write(shown.DirectoryPath, series.View.Painter);
@@ -89,7 +96,7 @@ internal static class ShrinkExecutor
             && !plan.Faults.Any(fault => fault.NeedsRealNodes);
         if (plan.Faults.Count > 0 && canBeSimulated && Simulation.Fits(plan))
         {
-            yield return $"in virtual time: harness simulate --system {options.Run.Strategy} --plan {path}";
+            yield return $"in virtual time: harness simulate --system {options.Run.System.Name} --plan {path}";
         }
     }
 }

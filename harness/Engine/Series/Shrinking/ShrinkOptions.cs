@@ -18,7 +18,7 @@ internal sealed record ShrinkOptions
     public required string RunId { get; init; }
 
     /// <summary>The options for repeating the original run with all its faults.</summary>
-    public required RunOptions Run { get; init; }
+    public required RunRequest Run { get; init; }
 
     /// <summary>The failure to reproduce.</summary>
     public required Symptom Symptom { get; init; }
@@ -31,14 +31,14 @@ internal sealed record ShrinkOptions
 
     /// <summary>Creates the options. Throws <see cref="UsageException"/> if there is nothing to shrink.</summary>
     /// <param name="run">The options for repeating the original run.</param>
-    public static ShrinkOptions Of(RunDirectory directory, RunOptions run)
+    public static ShrinkOptions Of(RunDirectory directory, RunRequest run)
     {
         var summary = directory.ReadSummary()
             ?? throw new UsageException($"{directory.RunId} has no summary because the run did not finish");
         var symptom = Symptom.Of(summary) ?? throw new UsageException(
             $"{directory.RunId} has no failure that faults could have caused: {Standing.Of(summary).Word}, "
                 + summary.VerdictReason);
-        return run.CompilePlan().Faults.Count == 0
+        return !run.Faults.AreAsked
             ? throw new UsageException($"{directory.RunId} had no faults, so there is nothing to shrink")
             : new ShrinkOptions { RunId = directory.RunId, Run = run, Symptom = symptom };
     }

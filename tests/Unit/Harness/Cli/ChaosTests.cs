@@ -19,11 +19,11 @@ public sealed class ChaosTests
     {
         var options = await RunAsync(
             "run", "--strategy", strategy, "--cluster", cluster, "--chaos", "brutal", "--duration", "30m");
-        var kinds = options.CompilePlan().Faults.Select(fault => fault.Kind.Name).ToHashSet();
+        var kinds = options.CompileFaults().Faults.Select(fault => fault.Kind.Name).ToHashSet();
         Assert.Contains(drawn, kinds);
         Assert.DoesNotContain(never, kinds);
-        Assert.Contains(options.Notes, note => note.StartsWith("--chaos brutal: ", StringComparison.Ordinal));
-        Assert.Equal(kinds.Contains("disk-full"), options.NodeDiskBytes is not null);
+        Assert.Contains(options.Spec.Notes, note => note.StartsWith("--chaos brutal: ", StringComparison.Ordinal));
+        Assert.Equal(kinds.Contains("disk-full"), options.Place.NodeDiskBytes is not null);
     }
 
     [Theory]
@@ -32,7 +32,7 @@ public sealed class ChaosTests
     public async Task Power_fails_only_where_the_level_promises_to_survive_it(string level, bool comes)
     {
         var options = await RunAsync("run", "--durability", level, "--chaos", "brutal", "--duration", "30m");
-        Assert.Equal(comes, options.CompilePlan().Faults.Any(fault => fault.Kind == FaultKinds.PowerOff));
+        Assert.Equal(comes, options.CompileFaults().Faults.Any(fault => fault.Kind == FaultKinds.PowerOff));
     }
 
     [Fact]
@@ -40,9 +40,9 @@ public sealed class ChaosTests
     {
         var one = await RunAsync("run", "--chaos", "rough", "--seed", "3");
         var other = await RunAsync("run", "--chaos", "rough", "--seed", "4");
-        Assert.Equal(one.Faults.Faults, (await RunAsync("run", "--chaos", "ROUGH", "--seed", "3")).Faults.Faults);
-        Assert.NotEqual(one.Faults.Faults, other.Faults.Faults);
-        Assert.True((await RunAsync("run", "--chaos", "none")).Faults.IsEmpty);
+        Assert.Equal(one.Faults.Request.Faults, (await RunAsync("run", "--chaos", "ROUGH", "--seed", "3")).Faults.Request.Faults);
+        Assert.NotEqual(one.Faults.Request.Faults, other.Faults.Request.Faults);
+        Assert.True((await RunAsync("run", "--chaos", "none")).Faults.Request.IsEmpty);
     }
 
     [Theory]
@@ -70,7 +70,7 @@ public sealed class ChaosTests
         _ = Write(cli, VerdictKind.Valid);
         Assert.Equal(0, await cli.Run(
             ["rerun", "latest", .. given.Split(' ', StringSplitOptions.RemoveEmptyEntries)]));
-        Assert.Equal(faults, string.Join('|', cli.Captured!.Faults.Faults));
+        Assert.Equal(faults, string.Join('|', cli.Captured!.Faults.Request.Faults));
     }
 
     [Fact]
@@ -79,8 +79,8 @@ public sealed class ChaosTests
         using var cli = new CliRun();
         _ = Write(cli, VerdictKind.Valid);
         Assert.Equal(0, await cli.Run("rerun", "latest", "--seed", "8"));
-        Assert.True(cli.Captured!.Faults.Faults.Count > 1);
-        Wording.Hold(cli.Captured.Notes[0].Split(';')[0]);
+        Assert.True(cli.Captured!.Faults.Request.Faults.Count > 1);
+        Wording.Hold(cli.Captured.Spec.Notes[0].Split(';')[0]);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class ChaosTests
         Assert.Equal("wrong answers", options.Symptom.Text);
         Assert.Equal(
             "run --seed 4711 --fault kill:n2@7s for 2s if possible --rate 50",
-            string.Join(' ', options.Run.Arguments));
+            string.Join(' ', options.Run.Output.Arguments));
 
         _ = Write(cli, VerdictKind.Valid);
         Assert.Equal(64, await cli.Run("shrink", "latest"));
@@ -129,7 +129,7 @@ public sealed class ChaosTests
         Wording.Hold(cli.ErrorLines[0]);
     }
 
-    private static async Task<RunOptions> RunAsync(params string[] words)
+    private static async Task<RunRequest> RunAsync(params string[] words)
     {
         using var cli = new CliRun();
         var exitCode = await cli.Run(words);

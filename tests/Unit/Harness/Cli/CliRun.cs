@@ -22,7 +22,7 @@ internal sealed class CliRun : IDisposable
 
     public Dictionary<string, string> Variables { get; } = [];
 
-    public RunOptions? Captured { get; private set; }
+    public RunRequest? Captured { get; private set; }
 
     public CompareOptions? Comparison { get; private set; }
 

@@ -143,9 +143,9 @@ public sealed class CommandTests
             "compare", "--strategies", "raft,ecc", "--workload", "c", "--kill", "2", "--repeat", "3"));
         Assert.Equal(["raft", "ecc"], cli.Comparison.Strategies);
         Assert.Equal((3, "c", 2),
-            (cli.Comparison.Repeat, cli.Comparison.Run.Workload, cli.Comparison.Run.Faults.Kill));
+            (cli.Comparison.Repeat, cli.Comparison.Run.Data.WorkloadName, cli.Comparison.Run.Faults.Request.Kill));
         var only = Assert.Single(cli.Comparison.Cells)[0];
-        Assert.Equal((null, null, 30_000_000_000), (only.ValueBytes, only.Records, only.DurationNanos));
+        Assert.Equal((null, null, 30_000_000_000), (only.Data.ValueBytes, only.Data.Records, only.Load.DurationNanos));
     }
 
     [Fact]
@@ -155,24 +155,24 @@ public sealed class CommandTests
         Assert.Equal(
             0, await cli.Run("compare", "--strategies", "raft,ecc", "--value-size", "1KiB,128,256KiB"));
         var cells = cli.Comparison!.Cells.Select(cell => cell[0]).ToList();
-        Assert.Equal([128, 1024, 256 * 1024], cells.Select(c => c.ValueBytes!.Value));
-        Assert.Equal([300_000, 262_144, 1024], cells.Select(c => c.Records!.Value));
+        Assert.Equal([128, 1024, 256 * 1024], cells.Select(c => c.Data.ValueBytes!.Value));
+        Assert.Equal([300_000, 262_144, 1024], cells.Select(c => c.Data.Records!.Value));
         Assert.Equal([2000, 2000, 128], cells.Select(c => c.RatePerSecond!.Value));
         Assert.All(cells, c => Assert.Equal(("a", 10_000_000_000, 3_000_000_000, 4711ul),
-            (c.Workload, c.DurationNanos, c.WarmupNanos, c.Seed)));
+            (c.Data.WorkloadName, c.Load.DurationNanos, c.Load.WarmupNanos, c.Seed)));
 
         Assert.Equal(0, await cli.Run(
             "compare", "--strategies", "raft,ecc", "--value-size", "128,1KiB", "--records", "300",
             "--rate", "50", "--duration", "1s", "--workload", "b"));
         Assert.All(cli.Comparison.Cells.SelectMany(cell => cell), c => Assert.Equal((300, 50, 1_000_000_000, "b"),
-            (c.Records, c.RatePerSecond, c.DurationNanos, c.Workload)));
+            (c.Data.Records, c.RatePerSecond, c.Load.DurationNanos, c.Data.WorkloadName)));
 
         Assert.Equal(0, await cli.Run("compare", "--strategies", "raft,ecc", "--value-size", "2KiB"));
         var only = Assert.Single(cli.Comparison.Cells)[0];
-        Assert.Equal((2048, null, "b"), (only.ValueBytes, only.Records, only.Workload));
+        Assert.Equal((2048, null, "b"), (only.Data.ValueBytes, only.Data.Records, only.Data.WorkloadName));
         Assert.Equal(0, await cli.Run(
             "compare", "--strategies", "raft,ecc", "--value-size", "128,1KiB", "-p", "recordcount=77"));
-        Assert.All(cli.Comparison.Cells.SelectMany(cell => cell), c => Assert.Null(c.Records));
+        Assert.All(cli.Comparison.Cells.SelectMany(cell => cell), c => Assert.Null(c.Data.Records));
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class CompareCommandTests
 
         Assert.Equal(0, await cli.Run("compare", "study"));
         Assert.Equal(made, cli.Comparison!.Charted.Single().Directories);
-        Assert.Equal(Path.Combine(cli.DirectoryPath, "study"), cli.Comparison.Run.ResultsRoot);
+        Assert.Equal(Path.Combine(cli.DirectoryPath, "study"), cli.Comparison.Run.Output.ResultsRoot);
         Assert.Equal(0, await cli.Run(["compare", .. made]));
         Assert.Equal(3, cli.Comparison.Charted.Count);
         Assert.Equal(64, await cli.Run("compare", "study", "--fail-on", "goodput<-5%"));
@@ -65,7 +65,7 @@ public sealed class CompareCommandTests
         Assert.Equal(0, await cli.Run(
             "compare", "--node-programs", "old/testbed-node,new/testbed-node", "--repeat", "4",
             "--fail-on", "node-cpu>+10%", "--fail-on", "goodput<-5%"));
-        Assert.Equal([old, young], cli.Comparison!.Cells[0].Select(run => run.NodeProgram));
+        Assert.Equal([old, young], cli.Comparison!.Cells[0].Select(run => run.Place.NodeProgram));
         Assert.Equal(["ecc", "ecc"], cli.Comparison.Strategies);
         Assert.Equal(
             [new FailRule("node-cpu", true, 0.1), new FailRule("goodput", false, -0.05)],
@@ -85,7 +85,7 @@ public sealed class CompareCommandTests
         var (old, young) = (Program(cli, "old"), Program(cli, "new"));
         Assert.Equal(0, await cli.Run("compare", "--systems", "etcd", "--node-programs", $"{old},{young}"));
         Assert.Equal([old, young], cli.Comparison!.Cells[0].Select(run => run.System.Launcher.Program));
-        Assert.Equal(["--node-program", young], cli.Comparison.Cells[0][1].Arguments.TakeLast(2));
+        Assert.Equal(["--node-program", young], cli.Comparison.Cells[0][1].Output.Arguments.TakeLast(2));
     }
 
     [Theory]
@@ -99,11 +99,11 @@ public sealed class CompareCommandTests
     {
         using var cli = new CliRun();
         Assert.Equal((0, ""), (await cli.Run(["compare", "--strategies", .. typed.Split(' ')]), cli.Error));
-        Assert.Equal(sides, cli.Comparison!.Cells[0].Select(run => string.Join(' ', run.Arguments.Skip(1))));
+        Assert.Equal(sides, cli.Comparison!.Cells[0].Select(run => string.Join(' ', run.Output.Arguments.Skip(1))));
         foreach (var run in cli.Comparison.Cells[0])
         {
-            Assert.Equal((0, ""), (await cli.Run([.. run.Arguments]), cli.Error));
-            Assert.Equal((run.ClusterName, run.Level), (cli.Captured!.ClusterName, cli.Captured.Level));
+            Assert.Equal((0, ""), (await cli.Run([.. run.Output.Arguments]), cli.Error));
+            Assert.Equal((run.Store.Name, run.Store.Level), (cli.Captured!.Store.Name, cli.Captured.Store.Level));
         }
     }
 

@@ -100,7 +100,7 @@ public sealed class ConnectionStringTests : IDisposable
     {
         _ = await ConnectionOfAsync("run --nodes mongodb://h/?retryWrites=true&minPoolSize=1&w=1&socketTimeoutMS=5");
 
-        Assert.Collection(_cli.Captured!.Notes,
+        Assert.Collection(_cli.Captured!.Spec.Notes,
             note => Assert.EndsWith("ignored: minPoolSize, socketTimeoutMS", note, StringComparison.OrdinalIgnoreCase),
             note => Assert.StartsWith("retryWrites is turned off", note, StringComparison.Ordinal));
     }
@@ -224,7 +224,7 @@ public sealed class ConnectionStringTests : IDisposable
         {
             Assert.Equal("ecc ", await ConnectionOfAsync($"run --strategy ecc {files}"));
             Assert.Equal(expected, await ConnectionOfAsync($"run {files} --cluster attach"));
-            var (workload, warnings) = WorkloadChoice.Resolve(_cli.Captured!, _cli.DirectoryPath);
+            var (workload, warnings) = WorkloadChoice.Resolve(_cli.Captured!.Spec, _cli.DirectoryPath);
             Assert.Equal(5, workload.RecordCount);
             Assert.DoesNotContain(warnings, warning => warning.Contains("no effect", StringComparison.Ordinal));
         }
@@ -302,8 +302,7 @@ public sealed class ConnectionStringTests : IDisposable
         _ = await ConnectionOfAsync("run " + options);
         var run = _cli.Captured!;
 
-        var workload = WorkloadChoice.Resolve(run, _cli.DirectoryPath).Spec;
-        var saved = JsonSerializer.Serialize(RunManifest.Build(run, "id", DateTimeOffset.UnixEpoch, workload, ""));
+        var saved = JsonSerializer.Serialize(RunManifest.Build(run.Plan(), "id", DateTimeOffset.UnixEpoch, ""));
 
         Assert.DoesNotContain(Password, saved, StringComparison.Ordinal);
         Assert.Contains(Passwords.Placeholder, saved, StringComparison.Ordinal);
@@ -356,7 +355,7 @@ public sealed class ConnectionStringTests : IDisposable
     {
         Assert.True(await _cli.Run(line.Split(' ')) == 0, _cli.Error);
         var run = _cli.Captured!;
-        var settings = run.ClientSettings.OrderBy(each => each.Key, StringComparer.Ordinal);
-        return string.Join(' ', [run.Strategy, string.Join(',', run.AttachTo), .. settings.Select(each => $"{each.Key}={each.Value}")]);
+        var settings = run.Store.ClientSettings.OrderBy(each => each.Key, StringComparer.Ordinal);
+        return string.Join(' ', [run.System.Name, string.Join(',', run.Store.AttachTo), .. settings.Select(each => $"{each.Key}={each.Value}")]);
     }
 }

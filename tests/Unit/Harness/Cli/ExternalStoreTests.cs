@@ -175,10 +175,10 @@ public sealed class ExternalStoreTests : IDisposable
             : _cli.Captured!;
         object?[] facts =
         [
-            .. typeof(RunOptions).GetProperties()
+            .. typeof(RunRequest).GetProperties()
                 .Where(p => p.Name is not ("Spec" or "Argv" or "Arguments" or "Notes" or "Settings"))
                 .Select(property => property.GetValue(run)),
-            run.System.Launcher.Program, run.System.Launcher.Image, run.CompilePlan().ToJson(),
+            run.System.Launcher.Program, run.System.Launcher.Image, run.CompileFaults().ToJson(),
             run.Thresholds.All, shown,
             subcommand == "compare" ? (_cli.Comparison!.Repeat, _cli.Comparison.Force, _cli.Comparison.FailOn.Count,
                 _cli.Comparison.Strategies.Count, _cli.Comparison.BudgetNanos, _cli.Comparison.Rounds?.Soak)

@@ -18,7 +18,8 @@ public sealed class FindRateCommandTests
         Assert.Equal((0, ""), (await cli.Run(line.Split(' ')), cli.Error));
         var options = cli.Captured!;
         Assert.Equal((seconds * Second, warmup * Second, noRestart, 2000),
-            (options.DurationNanos, options.WarmupNanos, options.Faults.NoRestart, options.RatePerSecond));
+            (options.Load.DurationNanos, options.Load.WarmupNanos, options.Faults.Request.NoRestart,
+                options.RatePerSecond));
     }
 
     [Fact]
@@ -31,11 +32,11 @@ public sealed class FindRateCommandTests
         var run = SearchedRun.At(cli.Captured!, 2830, 3, "runs");
         Assert.Equal((2830, 10ul), (run.RatePerSecond, run.Seed));
 
-        Assert.Equal((0, ""), (await cli.Run([.. run.Arguments]), cli.Error));
+        Assert.Equal((0, ""), (await cli.Run([.. run.Output.Arguments]), cli.Error));
         var alone = cli.Captured!;
-        Assert.Equal((2830, 10 * Second, 2 * Second, 1, true), (alone.RatePerSecond, alone.DurationNanos,
-            alone.WarmupNanos, alone.Faults.Kill, alone.Faults.NoRestart));
-        Assert.Equal("9", alone.Properties["zeropadding"]);
+        Assert.Equal((2830, 10 * Second, 2 * Second, 1, true), (alone.RatePerSecond, alone.Load.DurationNanos,
+            alone.Load.WarmupNanos, alone.Faults.Request.Kill, alone.Faults.Request.NoRestart));
+        Assert.Equal("9", alone.Data.Properties["zeropadding"]);
         Assert.Equal(
             ["read.p99 < 10ms in steady", "read.p99 < 10ms in degraded"],
             alone.Thresholds.All.Select(limit => limit.Text));

@@ -26,7 +26,7 @@ public sealed class ImageChoiceTests : IDisposable
         Assert.Equal((0, ""), (await _cli.Run($"run --system {options}".Split(' ')), _cli.Error));
 
         var store = Assert.IsType<ExternalSystem>(_cli.Captured!.System);
-        Assert.Equal((ClusterKind.Docker, image), (_cli.Captured.Kind, store.Launcher.Image));
+        Assert.Equal((ClusterKind.Docker, image), (_cli.Captured.Place.Kind, store.Launcher.Image));
         Assert.Matches("^[0-9a-f]{32}$", store.File.CommonClientSettings()["password"]);
         Assert.Equal("{generated_password}", store.Redact(store.File.CommonClientSettings()["password"]));
     }
@@ -75,7 +75,7 @@ public sealed class ImageChoiceTests : IDisposable
     public async Task An_official_image_is_not_published_by_a_remote_engine()
     {
         await _cli.Run("run", "--system", "postgres", "--cluster", "docker");
-        var cluster = _cli.Captured!.ForCluster();
+        var cluster = _cli.Captured!.Plan().ForCluster();
 
         ContainerAccess.RequireLoopback("127.0.0.1", cluster);
         ContainerAccess.RequireLoopback("elsewhere", cluster with { NodeAccess = "direct" });

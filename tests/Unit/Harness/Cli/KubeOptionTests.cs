@@ -14,7 +14,7 @@ public sealed class KubeOptionTests
     {
         using var cli = new CliRun();
         Assert.Equal((0, ""), (await cli.Run(args.Split(' ')), cli.Error));
-        Assert.Equal(isEncrypted, cli.Captured!.Tls);
+        Assert.Equal(isEncrypted, cli.Captured!.Place.Tls);
     }
 
     [Fact]
@@ -25,10 +25,10 @@ public sealed class KubeOptionTests
             "run", "--cluster", "kubernetes", "--context", "bench", "--namespace", "me", "--harness-image", "r/t:1",
             "--generators", "3", "--node-cpus", "2", "--machine-wait", "10m", "--node-selector", "a=b"));
         var options = cli.Captured!;
-        Assert.Equal(("bench", "me", "r/t:1"), (options.Kube.Context, options.Kube.Namespace, options.Kube.Image));
-        Assert.Equal((3, 2.0), (options.Generators, options.NodeCpus));
-        Assert.Equal(TimeSpan.FromMinutes(10), options.Kube.MachineWait);
-        Assert.Equal("a=b", options.Kube.NodeSelector);
+        Assert.Equal(("bench", "me", "r/t:1"), (options.Place.Kube.Context, options.Place.Kube.Namespace, options.Place.Kube.Image));
+        Assert.Equal((3, 2.0), (options.Load.Generators, options.Place.NodeCpus));
+        Assert.Equal(TimeSpan.FromMinutes(10), options.Place.Kube.MachineWait);
+        Assert.Equal("a=b", options.Place.Kube.NodeSelector);
     }
 
     [Theory]
@@ -49,8 +49,8 @@ public sealed class KubeOptionTests
         using var cli = new CliRun();
         cli.Variables["TESTBED_TLS"] = "no";
         Assert.Equal(0, await cli.Run("run", "--cluster", "kubernetes"));
-        Assert.False(cli.Captured!.Tls);
-        Assert.Contains("--tls=false", cli.Captured.Arguments);
+        Assert.False(cli.Captured!.Place.Tls);
+        Assert.Contains("--tls=false", cli.Captured.Output.Arguments);
     }
 
     [Theory]

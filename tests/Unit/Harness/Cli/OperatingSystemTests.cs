@@ -56,8 +56,11 @@ public sealed class OperatingSystemTests
     [InlineData("Windows", "etcd --cluster docker", false)]
     [InlineData("Windows", "raft", false)]
     public async Task Resources_are_incomplete_where_child_processes_are_not_seen(
-        string os, string store, bool expected) =>
-        Assert.Equal(expected, OsSupport.WhyIncomplete(await ResolveAsync(os, "--system " + store)) is not null);
+        string os, string store, bool expected)
+    {
+        var run = await ResolveAsync(os, "--system " + store);
+        Assert.Equal(expected, OsSupport.WhyIncomplete(run.Store, run.Place) is not null);
+    }
 
     [Fact]
     public void A_kill_on_Windows_is_no_exit_of_the_node_itself()
@@ -80,7 +83,7 @@ public sealed class OperatingSystemTests
 
     private static HostOs Named(string name) => HostOs.All.Single(os => os.Name == name);
 
-    private static async Task<RunOptions> ResolveAsync(string os, string options)
+    private static async Task<RunRequest> ResolveAsync(string os, string options)
     {
         using var cli = new CliRun { Os = Named(os) };
         Assert.Equal(ExitCodes.Ok, await cli.Run(["run", .. options.Split(' ')]));

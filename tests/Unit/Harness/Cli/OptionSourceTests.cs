@@ -23,13 +23,14 @@ public sealed class OptionSourceTests
         await WriteAsync(cli, "rate=500\nclients=5\nrecords=55\nkill=1\n");
         var options = await RunAsync(cli, "run", "--options", "my.options", "--clients", "1");
         Assert.Equal((300, 1, 55, 1, "process"),
-            (options.RatePerSecond, options.Clients, options.Records, options.Faults.Kill, options.Kind.Name()));
+            (options.RatePerSecond, options.Load.Clients, options.Data.Records, options.Faults.Request.Kill,
+                options.Place.Kind.Name()));
         Wording.Hold(options.Spec.PlacesLine);
         Assert.Equal(["run", "--records", "55", "--kill", "1", "--rate", "300", "--clients", "1"],
-            options.Arguments);
-        Assert.Equal(["run", "--options", "my.options", "--clients", "1"], options.Argv);
+            options.Output.Arguments);
+        Assert.Equal(["run", "--options", "my.options", "--clients", "1"], options.Output.Argv);
         cli.Variables["TESTBED_OPTIONS"] = "my.options";
-        Assert.Equal(55, (await RunAsync(cli, "run")).Records);
+        Assert.Equal(55, (await RunAsync(cli, "run")).Data.Records);
     }
 
     [Fact]
@@ -40,11 +41,11 @@ public sealed class OptionSourceTests
         cli.Variables["TESTBED_FAULT"] = "kill:n1@5s\nkill:n2@6s\n";
         await WriteAsync(cli, "property=recordcount=5\np: insertorder=ordered\nfault=pause:n3@7s\nlabel=a\nlabel=b");
         var options = await RunAsync(cli, "run", "--options", "my.options", "-p", "zeropadding=8");
-        Assert.Equal(("6", "ordered", "8"), (options.Properties["recordcount"], options.Properties["insertorder"],
-            options.Properties["zeropadding"]));
-        Assert.Equal(["kill:n1@5s", "kill:n2@6s"], options.Faults.Faults);
-        Assert.Equal(["a", "b"], options.Labels);
-        Wording.Hold(options.Notes);
+        Assert.Equal(("6", "ordered", "8"), (options.Data.Properties["recordcount"], options.Data.Properties["insertorder"],
+            options.Data.Properties["zeropadding"]));
+        Assert.Equal(["kill:n1@5s", "kill:n2@6s"], options.Faults.Request.Faults);
+        Assert.Equal(["a", "b"], options.Output.Labels);
+        Wording.Hold(options.Spec.Notes);
     }
 
     [Fact]
@@ -135,7 +136,7 @@ public sealed class OptionSourceTests
         using var cli = new CliRun();
         await File.WriteAllBytesAsync(Path.Combine(cli.DirectoryPath, "my.options"), bytes, Cancel);
         var options = await RunAsync(cli, "run", "--options", "my.options");
-        Assert.True((500, 2) == (options.RatePerSecond, options.Faults.Kill), name);
+        Assert.True((500, 2) == (options.RatePerSecond, options.Faults.Request.Kill), name);
     }
 
     [Theory]
@@ -146,7 +147,7 @@ public sealed class OptionSourceTests
     {
         using var cli = new CliRun();
         await WriteAsync(cli, line);
-        Assert.Equal(20_000_000, (await RunAsync(cli, "run", "--options", "my.options")).MaxLagNanos);
+        Assert.Equal(20_000_000, (await RunAsync(cli, "run", "--options", "my.options")).Load.MaxLagNanos);
     }
 
     [Theory]
@@ -157,7 +158,7 @@ public sealed class OptionSourceTests
     {
         using var cli = new CliRun();
         await WriteAsync(cli, line);
-        Assert.Equal(!isOn, (await RunAsync(cli, "run", "--options", "my.options")).Report);
+        Assert.Equal(!isOn, (await RunAsync(cli, "run", "--options", "my.options")).Output.Report);
     }
 
     [Fact]
@@ -166,8 +167,8 @@ public sealed class OptionSourceTests
         using var cli = new CliRun();
         await WriteAsync(cli, "label=issue #5 # not this\nlabel=\"a # b\"\nlabel=--kill\n");
         var options = await RunAsync(cli, "run", "--options", "my.options");
-        Assert.Equal(["issue #5", "a # b", "--kill"], options.Labels);
-        Assert.Equal(["run", "--label", "issue #5", "--label", "a # b", "--label=--kill"], options.Arguments);
+        Assert.Equal(["issue #5", "a # b", "--kill"], options.Output.Labels);
+        Assert.Equal(["run", "--label", "issue #5", "--label", "a # b", "--label=--kill"], options.Output.Arguments);
     }
 
     [Theory]
@@ -215,7 +216,7 @@ public sealed class OptionSourceTests
         await WriteAsync(cli, "node-program=/file/node");
         Assert.Equal(
             Path.GetFullPath("/set/node", cli.DirectoryPath),
-            (await RunAsync(cli, "run", "--options", "my.options")).NodeProgram);
+            (await RunAsync(cli, "run", "--options", "my.options")).Place.NodeProgram);
         Assert.Equal(
             Path.GetFullPath("/file/node", cli.DirectoryPath),
             (await RunAsync(cli, "run", "--options", "my.options", "--system", "etcd")).System.Launcher.Program);
@@ -229,13 +230,13 @@ public sealed class OptionSourceTests
         Assert.Equal((0, ""), (await cli.Run("compare", "a", "b"), cli.Error));
         Assert.Equal(0, await cli.Run("compare", "--strategies", "raft,ecc"));
         Assert.Equal(500, cli.Comparison!.Run.RatePerSecond);
-        Assert.Equal(["run", "--rate", "500", "--system", "raft"], cli.Comparison.Run.Argv);
+        Assert.Equal(["run", "--rate", "500", "--system", "raft"], cli.Comparison.Run.Output.Argv);
     }
 
     private static Task WriteAsync(CliRun cli, string text) =>
         File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "my.options"), text, Cancel);
 
-    private static async Task<RunOptions> RunAsync(CliRun cli, params string[] words)
+    private static async Task<RunRequest> RunAsync(CliRun cli, params string[] words)
     {
         var exitCode = await cli.Run(words);
         Assert.True(exitCode == 0, cli.Error);

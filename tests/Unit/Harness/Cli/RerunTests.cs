@@ -17,14 +17,14 @@ public sealed class RerunTests
         Write(cli, ["run", "--kill", "1", "-p", "zeropadding=9", "--quiet", "--rate=300", "--label", "night"]);
         cli.Variables["TESTBED_RATE"] = "7";
         var options = await RerunAsync(cli, "rerun", "latest");
-        Assert.Equal((300, 1, 4711ul, true), (options.RatePerSecond, options.Faults.Kill, options.Seed,
+        Assert.Equal((300, 1, 4711ul, true), (options.RatePerSecond, options.Faults.Request.Kill, options.Seed,
             options.SeedGiven));
-        Assert.Equal(("9", "night", null, false), (options.Properties["zeropadding"],
-            Assert.Single(options.Labels), options.NodeProgram, options.Quiet));
+        Assert.Equal(("9", "night", null, false), (options.Data.Properties["zeropadding"],
+            Assert.Single(options.Output.Labels), options.Place.NodeProgram, options.Output.Quiet));
         Assert.Equal(
             ["run", "--kill", "1", "--property", "zeropadding=9", "--rate", "300", "--label", "night", "--seed",
                 "4711"],
-            options.Arguments);
+            options.Output.Arguments);
     }
 
     [Theory]
@@ -37,7 +37,7 @@ public sealed class RerunTests
         using var cli = new CliRun();
         Write(cli, ["run", "--code", "7,4", "--rate", "300"]);
         var options = await RerunAsync(cli, ["rerun", "latest", .. given.Split(' ')]);
-        Assert.Equal("run " + all, string.Join(' ', options.Arguments));
+        Assert.Equal("run " + all, string.Join(' ', options.Output.Arguments));
     }
 
     [Theory]
@@ -51,7 +51,7 @@ public sealed class RerunTests
             Options = new Dictionary<string, string> { ["node_program"] = Environment.ProcessPath! },
         });
         var options = await RerunAsync(cli, "rerun", "latest", "--system", system);
-        Assert.Equal(isKept, options.Arguments.Contains("--node-program"));
+        Assert.Equal(isKept, options.Output.Arguments.Contains("--node-program"));
     }
 
     [Fact]
@@ -59,9 +59,9 @@ public sealed class RerunTests
     {
         using var cli = new CliRun();
         Write(cli, ["run", "--kill", "2", "--kill-at", "3s", "--no-restart"]);
-        Assert.True((await RerunAsync(cli, "rerun", "latest", "--kill", "0")).Faults.IsEmpty);
+        Assert.True((await RerunAsync(cli, "rerun", "latest", "--kill", "0")).Faults.Request.IsEmpty);
         await File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "o"), "kill=1", Cancel);
-        Assert.Equal(1, (await RerunAsync(cli, "rerun", "latest", "--options", "o")).Faults.Kill);
+        Assert.Equal(1, (await RerunAsync(cli, "rerun", "latest", "--options", "o")).Faults.Request.Kill);
     }
 
     [Fact]
@@ -83,9 +83,9 @@ public sealed class RerunTests
                 },
             });
         var options = await RerunAsync(cli, "rerun", "latest");
-        Assert.Equal(("raft", "a", 128, 300, 1, 10ul), (options.Strategy, options.Workload, options.ValueBytes,
-            options.Records, options.Faults.Kill, options.Seed));
-        Assert.Equal(10_000_000_000, options.DurationNanos);
+        Assert.Equal(("raft", "a", 128, 300, 1, 10ul), (options.System.Name, options.Data.WorkloadName, options.Data.ValueBytes,
+            options.Data.Records, options.Faults.Request.Kill, options.Seed));
+        Assert.Equal(10_000_000_000, options.Load.DurationNanos);
     }
 
     [Fact]
@@ -103,10 +103,10 @@ public sealed class RerunTests
             WorkloadProperties = new Dictionary<string, string> { ["recordcount"] = "50", ["fieldcount"] = "4" },
         });
         var options = await RerunAsync(cli, "rerun", "latest");
-        Assert.Equal("50", options.Properties["recordcount"]);
-        var note = options.Notes[0];
+        Assert.Equal("50", options.Data.Properties["recordcount"]);
+        var note = options.Spec.Notes[0];
         Wording.Hold(note.Split(';')[0]);
-        Assert.Equal(100, (await RerunAsync(cli, "rerun", "latest", "--records", "100")).Records);
+        Assert.Equal(100, (await RerunAsync(cli, "rerun", "latest", "--records", "100")).Data.Records);
         File.Delete(file);
         Assert.Equal(64, await cli.Run("rerun", "latest"));
         Assert.StartsWith(
@@ -129,7 +129,7 @@ public sealed class RerunTests
             Options = new Dictionary<string, string> { ["workload"] = file },
             WorkloadProperties = new Dictionary<string, string> { [then.Split('=')[0]] = then.Split('=')[1] },
         });
-        var notes = string.Join('\n', (await RerunAsync(cli, "rerun", "latest")).Notes);
+        var notes = string.Join('\n', (await RerunAsync(cli, "rerun", "latest")).Spec.Notes);
         Assert.Equal(changed is not null, notes.Contains("has changed", StringComparison.Ordinal));
         Assert.Contains(changed ?? "", notes, StringComparison.Ordinal);
     }
@@ -143,8 +143,7 @@ public sealed class RerunTests
         await File.WriteAllTextAsync(limits, "read.p99 < 5s\nfailed < 1%", Cancel);
         var first = await RerunAsync(cli, "run", "--system", "mine.json", "--limits", "mine.txt", "--limit",
             "goodput > 5", "--chaos", "mild", "--rate", "1.5k", "--timeout", "1500us", "--label=--x");
-        var manifest = RunManifest.Build(first, "r", DateTimeOffset.UnixEpoch,
-            WorkloadChoice.Resolve(first, cli.DirectoryPath).Spec, first.CompilePlan().ToJson());
+        var manifest = RunManifest.Build(first.Plan(), "r", DateTimeOffset.UnixEpoch, "");
         var run = Write(cli, [], _ => manifest with { Argv = ["words are not read"] });
         await File.WriteAllTextAsync(run.In("system.json"), first.System.File?.Text, Cancel);
         Assert.DoesNotContain(await AsItWasAsync(), note => note.StartsWith("differences from", StringComparison.Ordinal));
@@ -158,17 +157,17 @@ public sealed class RerunTests
         _ = await AsItWasAsync();
         var looser = await RerunAsync(cli, "rerun", run.FullPath, "--limit", "goodput > 1");
         Assert.Equal(["read.p99 < 5s", "failed < 1%", "goodput > 1"], looser.Thresholds.All.Select(l => l.Text));
-        Wording.Hold(looser.Notes[0]);
+        Wording.Hold(looser.Spec.Notes[0]);
 
         async Task<IReadOnlyList<string>> AsItWasAsync()
         {
             var again = await RerunAsync(cli, "rerun", run.FullPath);
             Assert.Equal(("Before", store, 1500, 1_500_000, "--x", first.Seed), (again.System.Facts.Title,
-                again.System.File?.Path, again.RatePerSecond, again.TimeoutNanos, again.Labels[0],
+                again.System.File?.Path, again.RatePerSecond, again.Load.TimeoutNanos, again.Output.Labels[0],
                 again.Seed));
             Assert.Equal(first.Thresholds.All, again.Thresholds.All);
-            Assert.Equal(first.Faults.Faults, again.Faults.Faults);
-            return again.Notes;
+            Assert.Equal(first.Faults.Request.Faults, again.Faults.Request.Faults);
+            return again.Spec.Notes;
         }
     }
 
@@ -195,7 +194,7 @@ public sealed class RerunTests
         return directory;
     }
 
-    private static async Task<RunOptions> RerunAsync(CliRun cli, params string[] words)
+    private static async Task<RunRequest> RerunAsync(CliRun cli, params string[] words)
     {
         var exitCode = await cli.Run(words);
         Assert.True(exitCode == 0, cli.Error);

@@ -19,17 +19,18 @@ public sealed class RunOptionTests
     {
         var o = await Parse("run");
         Assert.Equal(
-            ("ecc", "b", 5, 3, "memory"), (o.Strategy, o.Workload, o.Nodes, o.DataElements, o.Level.Word()));
-        Assert.Equal((2000.0, "poisson", 64), (o.RatePerSecond, o.Arrival, o.Clients));
-        Assert.Equal((30 * Second, 5 * Second, Second), (o.DurationNanos, o.WarmupNanos, o.TimeoutNanos));
+            ("ecc", "b", 5, 3, "memory"), (o.System.Name, o.Data.WorkloadName, o.Store.Nodes, o.Store.DataElements, o.Store.Level.Word()));
+        Assert.Equal((2000.0, "poisson", 64), (o.RatePerSecond, o.Load.Arrival, o.Load.Clients));
+        Assert.Equal(
+            (30 * Second, 5 * Second, Second), (o.Load.DurationNanos, o.Load.WarmupNanos, o.Load.TimeoutNanos));
         Assert.Equal((4711ul, false), (o.Seed, o.SeedGiven));
-        Assert.True(o.Faults.IsEmpty);
+        Assert.True(o.Faults.Request.IsEmpty);
         Assert.True(o.Thresholds.IsEmpty);
-        Assert.True(o.Report);
-        Assert.Null(o.Records);
-        Assert.Null(o.ValueBytes);
-        Assert.Empty(o.LyingNodes);
-        Assert.EndsWith(Path.Combine("results", "runs"), o.ResultsRoot, StringComparison.Ordinal);
+        Assert.True(o.Output.Report);
+        Assert.Null(o.Data.Records);
+        Assert.Null(o.Data.ValueBytes);
+        Assert.Empty(o.Place.LyingNodes);
+        Assert.EndsWith(Path.Combine("results", "runs"), o.Output.ResultsRoot, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -47,19 +48,19 @@ public sealed class RunOptionTests
             "--max-read-p99", "5ms", "--max-write-p99", "1s", "--min-goodput", "1000",
             "--test-lying-node", "n2");
         Assert.Equal(
-            ("ecc", "a", 7, 4, "fsync"), (o.Strategy, o.Workload, o.Nodes, o.DataElements, o.Level.Word()));
-        Assert.Equal("uniform", o.Properties["requestdistribution"]);
-        Assert.Equal("0.4", o.Properties["readproportion"]);
-        Assert.Equal((1500.5, "constant", 9), (o.RatePerSecond, o.Arrival, o.Clients));
-        Assert.Equal((12 * Second, 0, Second / 4), (o.DurationNanos, o.WarmupNanos, o.TimeoutNanos));
-        Assert.Equal((500, 2048), (o.Records, o.ValueBytes));
+            ("ecc", "a", 7, 4, "fsync"), (o.System.Name, o.Data.WorkloadName, o.Store.Nodes, o.Store.DataElements, o.Store.Level.Word()));
+        Assert.Equal("uniform", o.Data.Properties["requestdistribution"]);
+        Assert.Equal("0.4", o.Data.Properties["readproportion"]);
+        Assert.Equal((1500.5, "constant", 9), (o.RatePerSecond, o.Load.Arrival, o.Load.Clients));
+        Assert.Equal((12 * Second, 0, Second / 4), (o.Load.DurationNanos, o.Load.WarmupNanos, o.Load.TimeoutNanos));
+        Assert.Equal((500, 2048), (o.Data.Records, o.Data.ValueBytes));
         Assert.Equal((99ul, true), (o.Seed, o.SeedGiven));
         Assert.Equal(("first try, night", false, 20_000_000L, true, 9000),
-            (string.Join(", ", o.Labels), o.Report, o.MaxLagNanos, o.Quiet, o.BasePort));
+            (string.Join(", ", o.Output.Labels), o.Output.Report, o.Load.MaxLagNanos, o.Output.Quiet, o.Place.BasePort));
         Assert.Equal((5_000_000, Second), (o.Thresholds.MaxReadP99Nanos, o.Thresholds.MaxWriteP99Nanos));
         Assert.Equal(1000, o.Thresholds.MinGoodput);
-        Assert.Equal([2], o.LyingNodes);
-        Assert.Equal(3, o.Tolerance);
+        Assert.Equal([2], o.Place.LyingNodes);
+        Assert.Equal(3, o.Store.Tolerance);
     }
 
     [Theory]
@@ -67,7 +68,7 @@ public sealed class RunOptionTests
     [InlineData("os")]
     [InlineData("fsync")]
     public async Task Every_durability_level_can_be_asked_for(string level) =>
-        Assert.Equal(level, (await Parse("run", "--durability", level)).Level.Word());
+        Assert.Equal(level, (await Parse("run", "--durability", level)).Store.Level.Word());
 
     [Fact]
     public async Task Fault_options_become_a_plan()
@@ -77,11 +78,11 @@ public sealed class RunOptionTests
             "--restart-at", "8s",
             "--pause", "1", "--pause-at", "10s", "--resume-at", "11s", "--fault", "stop:n3@20s for 2s",
             "--fault", "kill:any@24s for 2s", "--allow-outage");
-        var plan = o.CompilePlan();
+        var plan = o.CompileFaults();
         Assert.Equal([4 * Second, 10 * Second, 20 * Second, 24 * Second], plan.Faults.Select(f => f.AtNanos));
-        Assert.True(o.AllowOutage);
+        Assert.True(o.Faults.AllowOutage);
         var down = await Parse("run", "--kill", "1", "--no-restart");
-        Assert.Null(down.CompilePlan().Faults[0].HealAtNanos);
+        Assert.Null(down.CompileFaults().Faults[0].HealAtNanos);
     }
 
     [Theory]
@@ -93,7 +94,8 @@ public sealed class RunOptionTests
     [InlineData("ecc", 3, 3, 0)]
     public void Tolerance_is_what_the_protocols_give(
         string strategy, int nodes, int elements, int tolerance) => Assert.Equal(
-        tolerance, new TestRun { Strategy = strategy, Nodes = nodes, DataElements = elements }.Resolve().Tolerance);
+        tolerance, new TestRun { Strategy = strategy, Nodes = nodes,
+            DataElements = elements }.Resolve().Store.Tolerance);
 
     [Theory]
     [InlineData("run", "/set/node")]
@@ -104,7 +106,7 @@ public sealed class RunOptionTests
         using var cli = new CliRun { NodeProgram = "/set/node" };
         Assert.Equal(0, await cli.Run(line.Split(' ')));
         Assert.Equal(
-            expected is null ? null : Path.GetFullPath(expected, cli.DirectoryPath), cli.Captured!.NodeProgram);
+            expected is null ? null : Path.GetFullPath(expected, cli.DirectoryPath), cli.Captured!.Place.NodeProgram);
     }
 
     [Fact]
@@ -114,15 +116,15 @@ public sealed class RunOptionTests
         {
             var o = await Parse(
                 "run", "--nodes", nodes.ToString(System.Globalization.CultureInfo.InvariantCulture));
-            Assert.Equal((nodes - 1) / 2, o.Tolerance);
+            Assert.Equal((nodes - 1) / 2, o.Store.Tolerance);
         }
     }
 
     [Fact]
     public async Task The_rate_of_rebuilding_reaches_the_nodes_of_an_ecc_cluster()
     {
-        Assert.Equal(SystemSettings.None, (await Parse("run")).Settings);
-        var settings = (await Parse("run", "--rebuild-rate", "2MiB")).Settings;
+        Assert.Equal(SystemSettings.None, (await Parse("run")).Store.Settings);
+        var settings = (await Parse("run", "--rebuild-rate", "2MiB")).Store.Settings;
         var cluster = new ClusterOptions
         {
             Strategy = "ecc", LogDirectory = "logs", DataDirectory = "data", Seed = 1, Settings = settings,
@@ -143,13 +145,13 @@ public sealed class RunOptionTests
     [InlineData("ecc", "MixedElementDecode")]
     public async Task A_bug_may_be_planted_and_there_is_none_by_default(string strategy, string bug)
     {
-        Assert.Equal(bug, (await Parse("run", "--strategy", strategy, "--plant", bug)).Plant);
-        Assert.Null((await Parse("run", "--strategy", strategy)).Plant);
+        Assert.Equal(bug, (await Parse("run", "--strategy", strategy, "--plant", bug)).Place.Plant);
+        Assert.Null((await Parse("run", "--strategy", strategy)).Place.Plant);
     }
 
     [Fact]
     public async Task All_nodes_may_lie() =>
-    Assert.Equal([0, 1, 2, 3, 4], (await Parse("run", "--test-lying-node", "all")).LyingNodes);
+    Assert.Equal([0, 1, 2, 3, 4], (await Parse("run", "--test-lying-node", "all")).Place.LyingNodes);
 
     [Theory]
     [InlineData("1KiB", 1024)]
@@ -158,7 +160,7 @@ public sealed class RunOptionTests
     [InlineData("1kB", 1000)]
     [InlineData("1.5MiB", 1572864)]
     public async Task Sizes_are_read(string text, int bytes) =>
-    Assert.Equal(bytes, (await Parse("run", "--value-size", text)).ValueBytes);
+    Assert.Equal(bytes, (await Parse("run", "--value-size", text)).Data.ValueBytes);
 
     private static string AnySystem =>
         string.Join(", ", Forms.StoreNames) + ", or a store description file"
@@ -293,15 +295,15 @@ public sealed class RunOptionTests
     public async Task Addresses_and_what_was_said_of_a_running_cluster_are_kept_apart_from_defaults()
     {
         var bare = await Parse("run", "--cluster", "attach", "--nodes", "h0:1, 10.0.0.2:2,[::1]:3");
-        Assert.Equal((ClusterKind.Attach, 3), (bare.Kind, bare.Nodes));
-        Assert.Equal(["h0:1", "10.0.0.2:2", "[::1]:3"], bare.AttachTo);
+        Assert.Equal((ClusterKind.Attach, 3), (bare.Place.Kind, bare.Store.Nodes));
+        Assert.Equal(["h0:1", "10.0.0.2:2", "[::1]:3"], bare.Store.AttachTo);
         Assert.Equal([Flags.Cluster, Flags.Nodes], bare.Spec.Said.Values.Select(value => value.Flag));
         var said = await Parse(
             "run", "--cluster", "attach", "--nodes", "a:1,a:2,a:3", "--strategy", "ecc", "--code", "3,2",
             "--durability", "fsync", "--width", "fixed");
         Assert.Equal((true, (3, 2), DurabilityLevel.Fsync),
             (said.Spec.Has(Flags.Strategy), said.Spec.Find(Flags.Code), said.Spec.Durability));
-        Assert.Equal("fixed", said.Settings.Said(EccSystem.Width));
+        Assert.Equal("fixed", said.Store.Settings.Said(EccSystem.Width));
     }
 
     [Theory]
@@ -312,7 +314,7 @@ public sealed class RunOptionTests
     public async Task Puts_of_fixed_width_bear_only_the_nodes_beyond_f_and_k(string code, string width, int tolerance)
     {
         var options = await Parse("run", "--code", code, "--width", width);
-        Assert.Equal((width, tolerance), (options.Settings[EccSystem.Width], options.Tolerance));
+        Assert.Equal((width, tolerance), (options.Store.Settings[EccSystem.Width], options.Store.Tolerance));
     }
 
     [Fact]
@@ -357,18 +359,18 @@ public sealed class RunOptionTests
         string[] words = ["run", "--workload", "mine",
             .. arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries)];
         Assert.Equal((0, ""), (await cli.Run(words), cli.Error));
-        Assert.Equal(operations, cli.Captured!.OperationCount);
-        Assert.Equal(seconds, cli.Captured.DurationNanos / 1e9, 0.1);
+        Assert.Equal(operations, cli.Captured!.Load.OperationCount);
+        Assert.Equal(seconds, cli.Captured.Load.DurationNanos / 1e9, 0.1);
         var isWorthANote = operations is not null || seconds == 9;
-        Assert.Equal(isWorthANote ? 1 : 0, cli.Captured.Notes.Count);
+        Assert.Equal(isWorthANote ? 1 : 0, cli.Captured.Spec.Notes.Count);
     }
 
     [Fact]
     public async Task The_tiny_operation_count_of_a_shipped_workload_does_not_end_a_run()
     {
         var options = await Parse("run", "--workload", "a");
-        Assert.Equal((null, 30_000_000_000), (options.OperationCount, options.DurationNanos));
-        Assert.Equal(900, (await Parse("run", "-p", "operationcount=900")).OperationCount);
+        Assert.Equal((null, 30_000_000_000), (options.Load.OperationCount, options.Load.DurationNanos));
+        Assert.Equal(900, (await Parse("run", "-p", "operationcount=900")).Load.OperationCount);
     }
 
     [Fact]
@@ -382,7 +384,7 @@ public sealed class RunOptionTests
         Assert.Null(cli.Captured);
     }
 
-    private static async Task<RunOptions> Parse(params string[] args)
+    private static async Task<RunRequest> Parse(params string[] args)
     {
         using var cli = new CliRun();
         Assert.Equal((0, ""), (await cli.Run(args), cli.Error));

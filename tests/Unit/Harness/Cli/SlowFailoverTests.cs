@@ -21,7 +21,7 @@ public sealed class SlowFailoverTests
 
         Assert.Equal(0, await cli.Run(["run", "--system", file, "--node-program", Environment.ProcessPath!, .. options.Split(' ')]));
 
-        Assert.Equal(seconds * 1_000_000_000L, cli.Captured!.FailoverWaitNanos);
+        Assert.Equal(seconds * 1_000_000_000L, cli.Captured!.Faults.FailoverWaitNanos);
     }
 
     [Theory]

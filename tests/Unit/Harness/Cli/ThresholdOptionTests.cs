@@ -145,8 +145,8 @@ public sealed class ThresholdOptionTests
         using var cli = new CliRun();
         Assert.Equal(0, await cli.Run("run", "--markdown", "--junit", "junit.xml"));
         Assert.Equal((SummaryForm.Markdown, Path.Combine(cli.DirectoryPath, "junit.xml")),
-            (cli.Captured!.Form, cli.Captured.JUnitPath));
+            (cli.Captured!.Output.Form, cli.Captured.Output.JUnitPath));
         Assert.Equal(0, await cli.Run("run"));
-        Assert.Equal((SummaryForm.Text, null), (cli.Captured.Form, cli.Captured.JUnitPath));
+        Assert.Equal((SummaryForm.Text, null), (cli.Captured.Output.Form, cli.Captured.Output.JUnitPath));
     }
 }

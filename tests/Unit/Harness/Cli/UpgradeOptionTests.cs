@@ -15,7 +15,7 @@ public sealed class UpgradeOptionTests
         Assert.Equal((0, ""), (await cli.Run(["run", .. options.Split(' ')]), cli.Error));
         var run = cli.Captured!;
         Assert.Equal((In(cli, "next"), from is null ? null : In(cli, from), seconds * Second, seconds * Second / 6),
-            (run.UpgradeTo, run.NodeProgram, run.DurationNanos, run.UpgradeAtNanos));
+            (run.Faults.UpgradeTo, run.Place.NodeProgram, run.Load.DurationNanos, run.Faults.UpgradeAtNanos));
     }
 
     [Theory]
@@ -37,7 +37,7 @@ public sealed class UpgradeOptionTests
     {
         using var cli = WithPrograms();
         Assert.Equal(0, await cli.Run("run", "--system", "etcd", "--upgrade-from", "old", "--upgrade-to", "next"));
-        Assert.Equal((In(cli, "old"), In(cli, "next")), (cli.Captured!.System.Launcher.Program, cli.Captured.UpgradeTo));
+        Assert.Equal((In(cli, "old"), In(cli, "next")), (cli.Captured!.System.Launcher.Program, cli.Captured.Faults.UpgradeTo));
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class ValueTests
     [InlineData("4_096", 4096)]
     [InlineData("0.5M", 524_288)]
     public async Task Sizes_are_read_with_any_unit(string text, int bytes) =>
-        Assert.Equal(bytes, (await Run("--value-size", text)).ValueBytes);
+        Assert.Equal(bytes, (await Run("--value-size", text)).Data.ValueBytes);
 
     [Theory]
     [InlineData("+2000", 2000)]
@@ -29,7 +29,7 @@ public sealed class ValueTests
     [InlineData("3M", 3_000_000)]
     [InlineData("1'000'000", 1_000_000)]
     public async Task Counts_go_by_thousands(string text, int count) =>
-        Assert.Equal(count, (await Run("--records", text)).Records);
+        Assert.Equal(count, (await Run("--records", text)).Data.Records);
 
     [Theory]
     [InlineData("2k", 2000.0)]
@@ -53,7 +53,7 @@ public sealed class ValueTests
     [InlineData("2 Minutes", 120)]
     [InlineData("500ms", 0.5)]
     public async Task Times_are_read_with_any_unit_and_are_seconds_without(string text, double seconds) =>
-        Assert.Equal(seconds, (await Run("--duration", text)).DurationNanos / 1e9);
+        Assert.Equal(seconds, (await Run("--duration", text)).Load.DurationNanos / 1e9);
 
     [Theory]
     [InlineData("--value-size", "1,5")]
@@ -90,14 +90,14 @@ public sealed class ValueTests
         var options = await Run("--strategy", "Raft", "--durability", "FSync", "--kill", "1", "--kill-role", "Leader",
             "--workload", "A", "--fault", "Pause:Leader@10 for 5");
         Assert.Equal(("raft", "fsync", "leader"),
-            (options.Strategy, options.Level.Word(), options.Faults.KillRole));
-        Assert.Equal(2, options.CompilePlan().Faults.Count);
+            (options.System.Name, options.Store.Level.Word(), options.Faults.Request.KillRole));
+        Assert.Equal(2, options.CompileFaults().Faults.Count);
         using var cli = new CliRun();
         Assert.Equal(0, await cli.Run("compare", "--strategies", "Raft, ECC"));
         Assert.Equal(["raft", "ecc"], cli.Comparison!.Strategies);
     }
 
-    private static async Task<RunOptions> Run(params string[] options)
+    private static async Task<RunRequest> Run(params string[] options)
     {
         using var cli = new CliRun();
         Assert.Equal((0, ""), (await cli.Run(["run", .. options]), cli.Error));

@@ -14,7 +14,7 @@ public sealed class VaryTests : IDisposable
     private static readonly string[] Grid = ["--strategies", "raft,ecc", "--vary", "rate=100,200", "--repeat", "3"];
 
     private readonly CliRun _cli = new();
-    private readonly List<RunOptions> _made = [];
+    private readonly List<RunRequest> _made = [];
     private readonly View _view = new();
 
     private string Results => Path.Combine(_cli.DirectoryPath, "results", "runs");
@@ -30,7 +30,7 @@ public sealed class VaryTests : IDisposable
     {
         var options = await OptionsAsync(typed.Split(' '));
 
-        Assert.Equal(["1", "majority"], options.Cells.Select(cell => cell.Single().ClientSettings["write_concern"]));
+        Assert.Equal(["1", "majority"], options.Cells.Select(cell => cell.Single().Store.ClientSettings["write_concern"]));
         Assert.Equal("write_concern majority", options.Plan!.NameOf(1, 0));
     }
 
@@ -43,7 +43,7 @@ public sealed class VaryTests : IDisposable
     {
         var options = await OptionsAsync(words);
 
-        Assert.All(options.Cells.SelectMany(cell => cell), run => Assert.Equal("hunter2", run.ClientSettings["password"]));
+        Assert.All(options.Cells.SelectMany(cell => cell), run => Assert.Equal("hunter2", run.Store.ClientSettings["password"]));
         string[] labels = [.. options.Plan!.Sides, .. options.Plan.Axes.SelectMany(axis => axis.Values)];
         Assert.DoesNotContain("hunter2", string.Concat(labels), StringComparison.Ordinal);
     }
@@ -75,7 +75,7 @@ public sealed class VaryTests : IDisposable
                 "--rate 50 --kill-role leader --kill 2 --durability fsync --system raft",
             ],
             options.Cells.Select(cell => cell[0].Spec.OfRun.ToString()));
-        Assert.All(options.Cells, cell => Assert.Equal([1, 3], cell.Skip(1).Select(run => run.DataElements)));
+        Assert.All(options.Cells, cell => Assert.Equal([1, 3], cell.Skip(1).Select(run => run.Store.DataElements)));
     }
 
     [Fact]
@@ -83,19 +83,19 @@ public sealed class VaryTests : IDisposable
     {
         var codes = await OptionsAsync("--strategies", "raft,ecc", "--vary", "code=5,1;7,4");
         Assert.Equal(["raft (5 nodes)", "ecc (5,1)", "raft (7 nodes)", "ecc (7,4)"],
-            codes.Cells.SelectMany(cell => cell).Select(run => run.ClusterName));
+            codes.Cells.SelectMany(cell => cell).Select(run => run.Store.Name));
 
         var faults = await OptionsAsync(
             "--vary", "fault=none;partition:n0,n1@1s for 2s;kill:n1@1s fault=pause:n2@2s as=both");
         Assert.Equal(["", "partition:n0,n1@1s for 2s", "kill:n1@1s + pause:n2@2s"],
-            faults.Cells.Select(cell => string.Join(" + ", cell[0].Faults.Faults)));
+            faults.Cells.Select(cell => string.Join(" + ", cell[0].Faults.Request.Faults)));
         Assert.Equal(["none", "partition:n0,n1@1s for 2s", "both"], faults.Plan!.Axes[0].Values);
 
         var properties = await OptionsAsync(
             "--vary", "p.requestdistribution=uniform,latest", "-p", "zeropadding=9",
             "-p", "requestdistribution=zipfian");
         Assert.Equal([("uniform", "9"), ("latest", "9")], properties.Cells.Select(
-            cell => (cell[0].Properties["requestdistribution"], cell[0].Properties["zeropadding"])));
+            cell => (cell[0].Data.Properties["requestdistribution"], cell[0].Data.Properties["zeropadding"])));
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class VaryTests : IDisposable
 
         Assert.Equal([128L, 256L << 10], options.Plan!.Axes[0].Sizes);
         Assert.Equal([(300_000L, 2000.0), (1024L, 7.0)],
-            options.Cells.Select(c => (c[0].Records!.Value, c[0].RatePerSecond!.Value)));
+            options.Cells.Select(c => (c[0].Data.Records!.Value, c[0].RatePerSecond!.Value)));
     }
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class VaryTests : IDisposable
     {
         var run = (await OptionsAsync("--vary", "chaos=none,rough")).RunOf(1, 0, 99);
         Assert.Equal(0, await _cli.Run("run", "--chaos", "rough", "--seed", "99"));
-        Assert.Equal(_cli.Captured!.CompilePlan().ToJson(), run.CompilePlan().ToJson());
+        Assert.Equal(_cli.Captured!.CompileFaults().ToJson(), run.CompileFaults().ToJson());
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public sealed class VaryTests : IDisposable
         Assert.Equal(ExitCodes.Ok, await CompareAsync(Grid, seed: 5));
 
         Assert.Equal(13, _made.Count);
-        Assert.Equal(_made[4].Arguments, _made[5].Arguments);
+        Assert.Equal(_made[4].Output.Arguments, _made[5].Output.Arguments);
         Assert.Equal([.. Enumerable.Repeat(4711ul, 9), .. Enumerable.Repeat(4712ul, 4)], _made.Select(run => run.Seed));
         Assert.Equal(12, Rows().Where(row => row.Verdict == "VALID").DistinctBy(row => row.Run).Count());
 
@@ -261,19 +261,19 @@ public sealed class VaryTests : IDisposable
         }, TestContext.Current.CancellationToken);
 
     /// <summary>ECC takes half of Raft's time at 100 operations a second, and twice at others.</summary>
-    private FinishedRun Finished(RunOptions options, int exitCode)
+    private FinishedRun Finished(RunRequest options, int exitCode)
     {
         var run = new FakeRun(_made.Count)
         {
-            Seconds = 2, Kills = 0, Strategy = options.Strategy,
-            Slowness = options.Strategy == "raft" ? 1 : options.RatePerSecond == 100 ? 0.5 : 2,
+            Seconds = 2, Kills = 0, Strategy = options.System.Name,
+            Slowness = options.System.Name == "raft" ? 1 : options.RatePerSecond == 100 ? 0.5 : 2,
             Verdict = exitCode switch
             {
                 ExitCodes.Ok => VerdictKind.Valid, ExitCodes.Invalid => VerdictKind.Invalid, _ => VerdictKind.Void,
             },
         }.Build();
         var directory = RunDirectory.Create(
-            Results, DateTimeOffset.UnixEpoch, options.Strategy, "b", "none");
+            Results, DateTimeOffset.UnixEpoch, options.System.Name, "b", "none");
         directory.Write(run.Manifest with { RunId = directory.RunId, Seed = options.Seed });
         directory.Write(run.Summary with { ExitCode = exitCode });
         run = RunData.Load(directory.FullPath);

@@ -15,9 +15,9 @@ public sealed class GateCommandTests
         Assert.Equal(("old/testbed-node", null, 600_000_000_000, 0.1),
             (gate.Baseline, gate.Candidate, gate.BudgetNanos, gate.Allowed));
         Assert.Equal(("a", 1000, 1000L, 6_000_000_000, 1, "follower"),
-            (gate.Run.Workload, gate.Run.RatePerSecond, gate.Run.Records, gate.Run.DurationNanos,
-                gate.Run.Faults.Kill, gate.Run.Faults.KillRole));
-        Assert.Equal((200_000_000, false), (gate.Run.QuietNanos, gate.AsksForRuns));
+            (gate.Run.Data.WorkloadName, gate.Run.RatePerSecond, gate.Run.Data.Records, gate.Run.Load.DurationNanos,
+                gate.Run.Faults.Request.Kill, gate.Run.Faults.Request.KillRole));
+        Assert.Equal((200_000_000, false), (gate.Run.Context.QuietNanos, gate.AsksForRuns));
 
         Assert.Equal(0, await cli.Run(
             "gate", "--baseline=git:main", "--candidate=git:HEAD", "--budget=3m", "--allow=runs=20%",
@@ -27,7 +27,7 @@ public sealed class GateCommandTests
         Assert.Equal(("git:main", "git:HEAD", 180_000_000_000, 0.2, 0.05),
             (gate.Baseline, gate.Candidate, gate.BudgetNanos, gate.Allowed, gate.AllowedCosts["messages"]));
         Assert.Equal((300, 0, "any"),
-            (gate.Run.RatePerSecond, gate.Run.Faults.Kill, gate.Run.Faults.KillRole));
+            (gate.Run.RatePerSecond, gate.Run.Faults.Request.Kill, gate.Run.Faults.Request.KillRole));
         Assert.Equal(["--test-slow=30", "--test-chatter"], gate.TestCandidate);
         Assert.True(gate.AsksForRuns);
     }
@@ -51,7 +51,7 @@ public sealed class GateCommandTests
         using var cli = new CliRun();
         Assert.Equal(0, await cli.Run("gate", "init"));
         Assert.Equal(0, await cli.Run("gate", "--options", "testbed.gate.json", "--strategy", "raft"));
-        Assert.Equal(("git:HEAD^1", "raft"), (cli.Gate!.Baseline, cli.Gate.Run.Strategy));
+        Assert.Equal(("git:HEAD^1", "raft"), (cli.Gate!.Baseline, cli.Gate.Run.System.Name));
     }
 
     [Theory]

@@ -27,7 +27,7 @@ public sealed class StoreGateTests : IDisposable
     {
         Describe(Build + keys);
         Assert.Equal(0, await _cli.Run("gate", "--system", "mine.json", "--baseline", "git:main"));
-        Assert.Equal((kills, role), (_cli.Gate!.Run.Faults.Kill, _cli.Gate.Run.Faults.KillRole));
+        Assert.Equal((kills, role), (_cli.Gate!.Run.Faults.Request.Kill, _cli.Gate.Run.Faults.Request.KillRole));
     }
 
     [Fact]

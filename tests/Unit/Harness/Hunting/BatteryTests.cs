@@ -34,7 +34,7 @@ public sealed class BatteryTests
         Assert.InRange(trials.Sum(trial => trial.DurationNanos), Second, 45 * Second);
         Assert.All(trials, trial =>
         {
-            var faults = options.RunOf(trial).CompilePlan().Faults;
+            var faults = options.RunOf(trial).CompileFaults().Faults;
             var kind = Assert.Single(faults.Select(fault => fault.Kind).Distinct());
             Assert.Equal(kind.EndsNode ? nodes : 1, faults.Count(fault => fault.AtNanos < faults[0].HealAtNanos));
         });
@@ -45,7 +45,7 @@ public sealed class BatteryTests
     {
         var options = Options();
 
-        var faults = options.RunOf(Pass(new Battery(options.Scope), FailingOverIn(1000))[^1]).CompilePlan().Faults;
+        var faults = options.RunOf(Pass(new Battery(options.Scope), FailingOverIn(1000))[^1]).CompileFaults().Faults;
 
         Assert.Equal(
             [FaultTarget.Follower, FaultTarget.Follower, FaultTarget.Leader],
@@ -66,7 +66,7 @@ public sealed class BatteryTests
         battery.Record(longer, Run(), Counted, known);
 
         Assert.Matches("^partition:leader.* for 15s", Assert.Single(longer.Faults));
-        Assert.Equal(30_000_000_000, Options().RunOf(longer).FailoverWaitNanos);
+        Assert.Equal(30_000_000_000, Options().RunOf(longer).Faults.FailoverWaitNanos);
         Assert.True(battery.Results[0] is { State: BatteryState.Passed, Remark: not null });
     }
 
@@ -124,7 +124,7 @@ public sealed class BatteryTests
 
         var outages = Pass(new Battery(options.Scope), known).TakeLast(2);
 
-        Assert.All(outages, trial => Assert.Equal(2 * 3, options.RunOf(trial).CompilePlan().Faults.Count));
+        Assert.All(outages, trial => Assert.Equal(2 * 3, options.RunOf(trial).CompileFaults().Faults.Count));
     }
 
     [Fact]

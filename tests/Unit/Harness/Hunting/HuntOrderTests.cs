@@ -38,14 +38,16 @@ public sealed class HuntOrderTests
         foreach (var trial in Trials(options.Scope, 50))
         {
             var run = options.RunOf(trial);
-            var kinds = run.CompilePlan().Faults.Select(fault => fault.Kind).ToList();
+            var kinds = run.CompileFaults().Faults.Select(fault => fault.Kind).ToList();
             var why = $"seed {Seed}: {run.Spec}";
 
-            Assert.True(run.Level == Durability.Fsync || !kinds.Contains(FaultKinds.PowerOff), why);
-            Assert.True(kinds.Count(kind => kind.Harm == DataHarm.Damages) <= Math.Min(1, run.Tolerance), why);
+            Assert.True(run.Store.Level == Durability.Fsync || !kinds.Contains(FaultKinds.PowerOff), why);
+            Assert.True(kinds.Count(kind => kind.Harm == DataHarm.Damages) <= Math.Min(1, run.Store.Tolerance!.Value),
+                why);
             Assert.False(
-                run is { AllowOutage: true, Level: Durability.Memory } && kinds.Exists(kind => kind.EndsNode), why);
-            Assert.False(run.AllowOutage && kinds.Exists(kind => kind.Empties), why);
+                run is { Faults.AllowOutage: true, Store.Level: Durability.Memory }
+                    && kinds.Exists(kind => kind.EndsNode), why);
+            Assert.False(run.Faults.AllowOutage && kinds.Exists(kind => kind.Empties), why);
             Assert.True(kinds.Count == 1 || kinds.TrueForAll(kind => kind.Harm != DataHarm.Damages), why);
         }
     }
@@ -57,12 +59,13 @@ public sealed class HuntOrderTests
         var trials = Trials(options.Scope, 100);
         var runs = trials.ConvertAll(trial => options.RunOf(trial));
 
-        Assert.True(runs[0] is { Faults.IsEmpty: true, RatePerSecond: null, Nodes: 3, Level: Durability.Fsync });
+        Assert.True(runs[0] is { Faults.Request.IsEmpty: true, RatePerSecond: null, Store.Nodes: 3,
+            Store.Level: Durability.Fsync });
         Assert.Equal(
             options.Scope.Choices.Faults.Concat(["compact", "defragment"]).ToHashSet(),
-            runs.SelectMany(run => run.CompilePlan().Faults).Select(fault => fault.Kind.Name).ToHashSet());
-        Assert.Equal([1, 2, 3, 5], runs.Select(run => run.Nodes).Distinct().Order());
-        Assert.Equal(4, runs.Select(run => run.NamedSettings.GetValueOrDefault("snapshot-count")).Distinct().Count());
+            runs.SelectMany(run => run.CompileFaults().Faults).Select(fault => fault.Kind.Name).ToHashSet());
+        Assert.Equal([1, 2, 3, 5], runs.Select(run => run.Store.Nodes).Distinct().Order());
+        Assert.Equal(4, runs.Select(run => run.Place.NamedSettings.GetValueOrDefault("snapshot-count")).Distinct().Count());
         Assert.Equal(Enum.GetValues<ClientMode>().ToHashSet(), trials.Select(trial => trial.Mode).ToHashSet());
     }
 
@@ -95,7 +98,7 @@ public sealed class HuntOrderTests
             Pace.Of(known, options.Scope.Clusters[0]));
         Assert.All(
             Trials(options.Scope, 10, known: known).Skip(1),
-            trial => Assert.NotEmpty(options.RunOf(trial).CompilePlan().Faults));
+            trial => Assert.NotEmpty(options.RunOf(trial).CompileFaults().Faults));
     }
 
     [Fact]
@@ -107,7 +110,7 @@ public sealed class HuntOrderTests
         List<PlannedFault> LongKills(StoreKnowledge? knowledge) =>
         [
             .. Trials(options.Scope, 16, known: knowledge).Where(trial => trial.Pair is null)
-                .SelectMany(trial => options.RunOf(trial).CompilePlan().Faults)
+                .SelectMany(trial => options.RunOf(trial).CompileFaults().Faults)
                 .Where(fault => fault.Kind == FaultKinds.Kill && fault.Target == FaultTarget.Leader)
                 .Where(fault => fault.HealAtNanos - fault.AtNanos >= 1.5 * failover),
         ];
@@ -125,7 +128,7 @@ public sealed class HuntOrderTests
         var options = Options(KnownSystems.Of("etcd"), spec => spec with { Nodes = 3 });
 
         var aims = Trials(options.Scope, 30, known: known)
-            .Select(trial => options.RunOf(trial).CompilePlan().Faults.Select(fault => fault.Trigger)
+            .Select(trial => options.RunOf(trial).CompileFaults().Faults.Select(fault => fault.Trigger)
                 .Where(trigger => trigger?.Kind == EventKind.LogLine).Select(trigger => trigger!.Pattern).ToHashSet())
             .Where(patterns => patterns.Count > 0).ToList();
 
@@ -149,7 +152,7 @@ public sealed class HuntOrderTests
         options = options.Within(new() { Operations = { [OperationType.Delete] = "it has none" } });
 
         Assert.All(Trials(options.Scope, 12), trial =>
-            Assert.Empty(WorkloadChoice.Resolve(options.RunOf(trial), "/nowhere").Warnings));
+            Assert.Empty(options.RunOf(trial).Data.Warnings));
     }
 
     [Fact]
@@ -160,8 +163,8 @@ public sealed class HuntOrderTests
 
         Assert.All(Trials(options.Scope, 30).Select(trial => options.RunOf(trial)), run =>
         {
-            Assert.Equal(("a", Durability.Os, 77), (run.Workload, run.Level, run.RatePerSecond));
-            Assert.All(run.CompilePlan().Faults, fault => Assert.Equal(FaultKinds.Pause, fault.Kind));
+            Assert.Equal(("a", Durability.Os, 77), (run.Data.WorkloadName, run.Store.Level, run.RatePerSecond));
+            Assert.All(run.CompileFaults().Faults, fault => Assert.Equal(FaultKinds.Pause, fault.Kind));
         });
     }
 

@@ -24,7 +24,7 @@ public sealed class HuntTests : IDisposable
     private readonly ScratchDirectory _results = new();
     private readonly CancellationTokenSource _ctrlC = new();
     private readonly StringWriter _out = new() { NewLine = "\n" };
-    private readonly List<RunOptions> _runs = [];
+    private readonly List<RunRequest> _runs = [];
     private readonly VirtualClock _time = new();
     private RunSpec _spec = RunSpec.Empty.With(HuntOptions.Only, [FaultKinds.Kill], null);
     private int? _hangingRun;
@@ -50,7 +50,7 @@ public sealed class HuntTests : IDisposable
         Assert.Equal(ExitCodes.Void, await HuntAsync(_ => CauseKind.LoadLate));
 
         Assert.Equal([null, 200, 100], _runs.Select(run => run.RatePerSecond));
-        Assert.Equal([0, 3, 6], _runs.Select(run => run.WarmupNanos / 1_000_000_000));
+        Assert.Equal([0, 3, 6], _runs.Select(run => run.Load.WarmupNanos / 1_000_000_000));
         Assert.Equal(3, RunDirectory.List(Path.Combine(Hunt, RunSeries.VoidDirectory)).Count);
     }
 
@@ -72,11 +72,11 @@ public sealed class HuntTests : IDisposable
     [Fact]
     public async Task A_finding_is_shrunk_and_counted_anew_without_void_runs()
     {
-        var exitCode = await HuntAsync(run => !run.CompilePlan().Faults.Any(fault => fault.Kind == FaultKinds.Kill)
+        var exitCode = await HuntAsync(run => !run.CompileFaults().Faults.Any(fault => fault.Kind == FaultKinds.Kill)
             ? null : _runs.Count % 2 == 0 ? CauseKind.LoadLate : CauseKind.Crashed);
 
         Assert.Equal(ExitCodes.Invalid, exitCode);
-        Assert.Single(_runs[^1].CompilePlan().Faults);
+        Assert.Single(_runs[^1].CompileFaults().Faults);
         Assert.Contains("in 2 of 2 repeats", _out.ToString(), StringComparison.Ordinal);
     }
 
@@ -252,7 +252,7 @@ public sealed class HuntTests : IDisposable
         var trials = Enumerable.Range(0, 11).Select(_ => order.Next(new StoreKnowledge()));
 
         var run = options.RunOf(trials.First(trial => trial.Load == HuntLoad.Scans));
-        Assert.Equal(deletes, run.Properties["deleteproportion"]);
+        Assert.Equal(deletes, run.Data.Properties["deleteproportion"]);
     }
 
     [Fact]
@@ -271,8 +271,8 @@ public sealed class HuntTests : IDisposable
 
         Assert.DoesNotMatch("partition:|power-off|leader|follower", string.Concat(trials.SelectMany(trial => trial.Faults)));
         Assert.DoesNotContain("e", options.Scope.Choices.Workloads);
-        Assert.Equal(1, options.RunOf(trials[0]).Clients);
-        Assert.Equal("0", options.RunOf(trials[0]).Properties["deleteproportion"]);
+        Assert.Equal(1, options.RunOf(trials[0]).Load.Clients);
+        Assert.Equal("0", options.RunOf(trials[0]).Data.Properties["deleteproportion"]);
     }
 
     [Theory]
@@ -339,7 +339,7 @@ public sealed class HuntTests : IDisposable
 
         Assert.Equal(ExitCodes.Ok, await HuntAsync(_ => null));
 
-        var faults = _runs.Sum(run => run.CompilePlan().Faults.Count);
+        var faults = _runs.Sum(run => run.CompileFaults().Faults.Count);
         Assert.Matches($"reached +{faults} faults", _out.ToString());
         Assert.Matches("never +a restart", _out.ToString());
         Assert.Matches("(?s)untested .*workloads: [^\n]*a,", _out.ToString());
@@ -364,15 +364,15 @@ public sealed class HuntTests : IDisposable
         Assert.Single(_runs, HasSetting);
         Assert.Matches("(?s)skipped.*log-bytes=4096", _out.ToString());
 
-        static bool HasSetting(RunOptions run) => run.NamedSettings.GetValueOrDefault("log-bytes") == "4096";
+        static bool HasSetting(RunRequest run) => run.Place.NamedSettings.GetValueOrDefault("log-bytes") == "4096";
     }
 
     [Fact]
     public async Task A_size_at_which_the_cluster_does_not_start_is_named_and_given_no_more()
     {
-        await HuntAsync(run => run.Nodes == 5 ? CauseKind.ClusterDidNotStart : null, minutes: 30);
+        await HuntAsync(run => run.Store.Nodes == 5 ? CauseKind.ClusterDidNotStart : null, minutes: 30);
 
-        Assert.Single(_runs, run => run.Nodes == 5);
+        Assert.Single(_runs, run => run.Store.Nodes == 5);
         Assert.Matches("(?s)skipped.*5 nodes at fsync", _out.ToString());
     }
 
@@ -385,7 +385,7 @@ public sealed class HuntTests : IDisposable
         Assert.Equal([LogFile.MaxLineLength, 5], LogFile.Lines(log).Select(line => line.Length));
     }
 
-    private static bool HasFaults(RunOptions run) => run.CompilePlan().Faults.Count > 0;
+    private static bool HasFaults(RunRequest run) => run.CompileFaults().Faults.Count > 0;
 
     private FinishedRun TinyRun(string results, IRunView view)
     {
@@ -415,7 +415,7 @@ public sealed class HuntTests : IDisposable
 
     /// <summary>Six runs fit the budget. Those after a crash are quick, so that shrinking comes to its end.</summary>
     private async Task<int> HuntAsync(
-        Func<RunOptions, CauseKind?> causeOf, int jobs = 1, int minutes = 10, int? nodes = null)
+        Func<RunRequest, CauseKind?> causeOf, int jobs = 1, int minutes = 10, int? nodes = null)
     {
         var spec = _spec.With(HuntOptions.Tries, 2, null)
             .With(HuntOptions.Jobs, jobs, null).With(HuntOptions.Budget, minutes * 60_000_000_000, null);
@@ -428,7 +428,7 @@ public sealed class HuntTests : IDisposable
         var host = new SeriesHost(view, _ctrlC.Token) { MakeRun = Make, Time = _time };
         return await HuntExecutor.ExecuteAsync(new HuntOptions(spec, Context), host);
 
-        Task<FinishedRun> Make(RunOptions run, IRunView seen, CancellationToken cancel)
+        Task<FinishedRun> Make(RunRequest run, IRunView seen, CancellationToken cancel)
         {
             _runs.Add(run);
             if (_runs.Count == _hangingRun)
@@ -439,12 +439,12 @@ public sealed class HuntTests : IDisposable
             var cause = causeOf(run);
             _time.Advance(TimeSpan.FromSeconds(_hasCrashed ? 1 : 100));
             _hasCrashed |= cause == CauseKind.Crashed;
-            var made = TinyRun(run.ResultsRoot, seen);
+            var made = TinyRun(run.Output.ResultsRoot, seen);
             Promise? broken = cause == CauseKind.PromiseBroken ? Promise.Linearizable : null;
             Cause[] causes = cause is { } kind ? [new Cause(kind, "") { Fault = _failedFault, Promise = broken }] : [];
             var summary = made.Summary.WithCauses(causes) with
             {
-                Faults = [.. run.CompilePlan().Faults.Select(Applied)],
+                Faults = [.. run.CompileFaults().Faults.Select(Applied)],
             };
             var directory = RunDirectory.Open(made.DirectoryPath);
             directory.Write(summary);

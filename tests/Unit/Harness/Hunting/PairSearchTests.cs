@@ -60,7 +60,7 @@ public sealed class PairSearchTests
         var options = Etcd;
         var trial = PairTrials(options, failoverMillis: 1000)[1];
 
-        var faults = options.RunOf(trial).CompilePlan().Faults;
+        var faults = options.RunOf(trial).CompileFaults().Faults;
 
         var second = faults.First(fault => fault.Trigger is not null);
         var first = faults.Last(fault => fault.Kind == FaultKinds.Partition && fault.AtNanos < second.AtNanos);

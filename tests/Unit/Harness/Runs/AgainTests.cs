@@ -29,7 +29,7 @@ public sealed class AgainTests
             Names(options with { NodeProgram = "/other" }));
         Assert.Contains("DOCKER_HOST=unix:///run/docker.sock", Names(options with { Kind = ClusterKind.Docker }));
 
-        IEnumerable<string> Names(RunOptions run) =>
+        IEnumerable<string> Names(RunRequest run) =>
             RunEnvironment.Of(variables, run).Select(v => $"{v.Key}={v.Value}");
     }
 

@@ -16,12 +16,12 @@ public sealed class AttachmentTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task What_the_nodes_say_becomes_the_options()
+    public async Task What_the_nodes_say_becomes_the_facts()
     {
         var nodes = new SayingNodes(3, "ecc", 2);
         var resolved = await nodes.ResolveAsync(["a2:1", "a0:1", "a1:1"]);
         Assert.Equal(("ecc", 3, 2, "fsync", "aot"),
-            (resolved.Strategy, resolved.Nodes, resolved.DataElements, resolved.Level.Word(),
+            (resolved.System.Name, resolved.Nodes, resolved.DataElements, resolved.Level.Word(),
                 resolved.NodeBuild));
         Assert.Equal(["a0:1", "a1:1", "a2:1"], resolved.AttachTo);
     }
@@ -84,7 +84,7 @@ public sealed class AttachmentTests
             .With(Flags.Level, DurabilityWords.Parse(durability));
         if (fits)
         {
-            Assert.Equal("ecc", (await nodes.ResolveAsync(["a0:1", "a1:1", "a2:1"], typed)).Strategy);
+            Assert.Equal("ecc", (await nodes.ResolveAsync(["a0:1", "a1:1", "a2:1"], typed)).System.Name);
             return;
         }
 
@@ -147,9 +147,9 @@ public sealed class AttachmentTests
 
         public Dictionary<string, Dictionary<string, string>> Statuses { get; } = [];
 
-        public Task<RunOptions> ResolveAsync(
+        public Task<StoreFacts> ResolveAsync(
             string[] addresses, RunSpec? typed = null, string? width = null) =>
-            Attachment.ResolveAsync(
+            Attachment.FindAsync(
                 new TestRun
                 {
                     Spec = typed ?? RunSpec.Empty, Kind = ClusterKind.Attach, AttachTo = addresses,

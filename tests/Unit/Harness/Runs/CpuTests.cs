@@ -160,7 +160,7 @@ public sealed class CpuTests
         options = clients == 0 ? options : options with { RatePerSecond = null, Clients = clients };
         var usage = new CpuUsage(cpus, nodes, generator) { BusiestNode = busiest };
 
-        var warning = usage.Warning(options, lagMillis * 1_000_000L);
+        var warning = usage.Warning(options.Resolve().Load, options, lagMillis * 1_000_000L);
 
         Assert.Equal(certainty, warning?.Split(", ")[2].Split(" the bottleneck")[0]);
     }
@@ -170,8 +170,11 @@ public sealed class CpuTests
     {
         var usage = new CpuUsage(2, 0.03, 0.34) { Disturbance = new(2, 1.6, 0, [new(0, Second, 1.6, 0)]) };
 
-        Assert.NotNull(usage.Warning(new TestRun { RatePerSecond = null, Clients = 64 }, null));
-        Assert.Null(usage.Warning(new TestRun(), Second));
+        var closed = new TestRun { RatePerSecond = null, Clients = 64 }.Resolve();
+        var open = new TestRun().Resolve();
+
+        Assert.NotNull(usage.Warning(closed.Load, closed.Store, null));
+        Assert.Null(usage.Warning(open.Load, open.Store, Second));
         Wording.Hold(usage.WhyLate("ECC"));
     }
 

@@ -7,7 +7,6 @@ using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
 
@@ -324,7 +323,7 @@ public sealed class DataSetTests : IDisposable
     public async Task Records_whose_description_was_evicted_can_be_removed_by_their_prefix(string load)
     {
         var set = await LoadAsync(load);
-        var workload = WorkloadChoice.Resolve(Options(load), _cli.DirectoryPath).Spec;
+        var workload = Options(load).Data.Workload;
         Task RemoveBy(string prefix) =>
             DataSetRemover.RemoveByPrefixAsync(Options(load), workload, prefix, View, Cancel);
         _store.Values[set.Prefix + "theirs"] = [1];
@@ -379,7 +378,7 @@ public sealed class DataSetTests : IDisposable
         return run.Summary;
     }
 
-    private RunOptions Options(string options)
+    private RunRequest Options(string options)
     {
         var spec = new RunSpec(StoreSpec.FromClient("mine", () => _store)).WithOption("--data-set", "users");
         var words = ("--rate max --clients 4 --warmup 0s --timeout 30s --seed 1 --no-report true "

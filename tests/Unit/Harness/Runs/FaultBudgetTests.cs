@@ -219,7 +219,7 @@ public sealed class FaultBudgetTests
     private static FaultBudget Budget(string strategy, string level)
     {
         var options = new TestRun { Strategy = strategy }.Resolve();
-        return new FaultBudget(options.System, options.Layout, isVolatile: level == "memory");
+        return new FaultBudget(options.System, options.Store.Layout, isVolatile: level == "memory");
     }
 
     private static SeenNode Seen(string nodes, char letter, int node)

@@ -18,7 +18,7 @@ public sealed class FindRateTests : IDisposable
     private const double Highest = 2500;
     private readonly ScratchDirectory _temporary = new();
     private readonly StringWriter _said = new() { NewLine = "\n" };
-    private readonly List<RunOptions> _made = [];
+    private readonly List<RunRequest> _made = [];
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -51,7 +51,7 @@ public sealed class FindRateTests : IDisposable
         var page = await File.ReadAllTextAsync(Path.Combine(directory, "index.html"), Cancel);
         Assert.Contains("meets reads.p99 &lt; 10ms", page, StringComparison.Ordinal);
         Assert.Contains("harness find-rate --rate 1000 --limit ", page, StringComparison.Ordinal);
-        Assert.All(_made, run => Assert.Equal(Path.Combine(directory, "runs"), run.ResultsRoot));
+        Assert.All(_made, run => Assert.Equal(Path.Combine(directory, "runs"), run.Output.ResultsRoot));
         Assert.Equal(_made.Count, _made.Select(run => run.Seed).Distinct().Count());
     }
 
@@ -149,7 +149,7 @@ public sealed class FindRateTests : IDisposable
     {
         await Assert.ThrowsAsync<ResultsException>(() => FindAsync(run =>
         {
-            Directory.CreateDirectory(Path.Combine(_made[0].ResultsRoot, "..", "find-rate.csv", "in the way"));
+            Directory.CreateDirectory(Path.Combine(_made[0].Output.ResultsRoot, "..", "find-rate.csv", "in the way"));
             return run;
         }));
         Wording.Hold(Said);
@@ -203,7 +203,7 @@ public sealed class FindRateTests : IDisposable
             MakeRun = (run, _, _) => Task.FromResult(Make(run, change ?? (summary => summary))),
         });
 
-    private FinishedRun Make(RunOptions run, Func<Summary, Summary> change)
+    private FinishedRun Make(RunRequest run, Func<Summary, Summary> change)
     {
         _made.Add(run);
         var micros = run.RatePerSecond <= Highest ? 2_000 : 50_000;
@@ -213,7 +213,7 @@ public sealed class FindRateTests : IDisposable
             Sample.Summary($"r{_made.Count}", complete: true) with { Limits = [], Operations = [reads] },
             run.Thresholds.All));
         var data = new RunData { Manifest = Sample.Manifest(summary.RunId), Summary = summary };
-        var directory = Path.Combine(run.ResultsRoot, summary.RunId);
+        var directory = Path.Combine(run.Output.ResultsRoot, summary.RunId);
         Directory.CreateDirectory(directory);
         return new FinishedRun(directory, summary, "", "", data);
     }

@@ -81,7 +81,7 @@ public sealed class FoundTests
         {
             Level = DurabilityWords.Parse(level), Faults = new FaultRequest { Faults = ["power-off:1@1s"] },
         };
-        var plan = options.Resolve().CompilePlan();
+        var plan = options.Resolve().CompileFaults();
         var found = Findings() with
         {
             Faults =
@@ -134,7 +134,7 @@ public sealed class FoundTests
     }
 
     private static (VerdictKind Verdict, string Reason, int ExitCode) Judge(
-        RunOptions options, HistoryOperation[] history, RunFindings found, long corrupt = 0, long failedUpdates = 0)
+        RunRequest options, HistoryOperation[] history, RunFindings found, long corrupt = 0, long failedUpdates = 0)
     {
         OperationSummary reads = new("measured", "read", 4, 0, 0, 0, 0, 0, 4, 1, 1, 1, 1, 1, 1, 1, 0, 1);
         var metrics = new RunMetrics
@@ -143,7 +143,7 @@ public sealed class FoundTests
             Corrupt = corrupt, Reasons = [], Clamped = 0, Problem = null,
             Operations = [reads, reads with { Operation = "update", Ok = 0, Failed = failedUpdates }],
         };
-        var judged = RunVerdict.Of(options, found, metrics, HistoryCheck.Run(history, corrupt), null);
+        var judged = RunVerdict.Of(options.Plan(), found, metrics, HistoryCheck.Run(history, corrupt), null);
         return (judged.Verdict, judged.Reason, judged.ExitCode);
     }
 

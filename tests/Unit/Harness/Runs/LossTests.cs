@@ -167,7 +167,7 @@ public sealed class LossTests : IDisposable
     {
         var options = new TestRun { AllowOutage = allowOutage };
         var plan =
-            (options with { AllowOutage = true, Faults = new FaultRequest { Kill = 3 } }).Resolve().CompilePlan();
+            (options with { AllowOutage = true, Faults = new FaultRequest { Kill = 3 } }).Resolve().CompileFaults();
         var directory = RunDirectory.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill3");
         var tracker = new PhaseTracker(plan, PlainView.Quiet(TextWriter.Null), (_, _) => { }, directory, _ => { },
             () => 0);
@@ -192,7 +192,7 @@ public sealed class LossTests : IDisposable
         }.WithFaults(tracker.Records, _watch));
     }
 
-    private Summary Build(RunOptions options, RunFindings found)
+    private Summary Build(RunRequest options, RunFindings found)
     {
         var metrics = new RunMetrics
         {
@@ -202,7 +202,7 @@ public sealed class LossTests : IDisposable
         };
         var directory = RunDirectory.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill3");
         return RunSummary.Build(
-            options, directory, found with { Check = HistoryCheck.Run([]), Metrics = metrics }, new DiskGuard());
+            options.Plan(), directory, found with { Check = HistoryCheck.Run([]), Metrics = metrics }, new DiskGuard());
     }
 
     private static LoadReport Read(long unfinished, long ok) => new()

@@ -1,6 +1,5 @@
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Tests.Unit.Runs;
 
@@ -28,12 +27,13 @@ public sealed class PlannedPhaseTests
     {
         var options = new TestRun { UpgradeTo = "node", DurationNanos = 60_000_000_000 };
         Assert.Equal("warm-up -5, steady 0, upgrade 10", Planned(options));
-        var (workload, _) = WorkloadChoice.Resolve(options, Environment.CurrentDirectory);
+        var workload = options.Resolve().Data.Workload;
         Assert.Equal(["steady", "upgrade", "recovered"],
-            RunScope.Of(workload, options.Resolve().CompilePlan(), options).Phases);
+            RunScope.Of(workload, options.Resolve().CompileFaults(), options).Phases);
     }
 
-    private static string Planned(RunOptions options) => string.Join(", ", PlannedPhases
-        .Of(options.CompilePlan(), options.WarmupNanos, options.DurationNanos, options.UpgradeAtNanos)
+    private static string Planned(RunRequest options) => string.Join(", ", PlannedPhases
+        .Of(options.CompileFaults(), options.Load.WarmupNanos, options.Load.DurationNanos,
+            options.Faults.UpgradeAtNanos)
         .Select(phase => FormattableString.Invariant($"{phase.Name} {phase.FromNanos / 1e9}")));
 }

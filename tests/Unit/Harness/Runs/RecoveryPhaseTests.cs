@@ -12,7 +12,7 @@ public sealed class RecoveryPhaseTests : IDisposable
     private const long Second = 1_000_000_000;
 
     private readonly ScratchDirectory _scratch = new();
-    private readonly FaultPlan _plan = new TestRun { Faults = new FaultRequest { Kill = 2 } }.Resolve().CompilePlan();
+    private readonly FaultPlan _plan = new TestRun { Faults = new FaultRequest { Kill = 2 } }.Resolve().CompileFaults();
     private readonly List<string> _phases = [];
     private readonly PhaseTracker _tracker;
     private long? _caughtUp;

@@ -59,13 +59,13 @@ public sealed class ShrinkTests
         var made = ShortRun.Of(run, [Fault(9, 100, 102), Fault(12, 110, 111)]);
         Assert.Equal(
             "run --rate 300 --duration 19s --fail-fast --fault kill:n1@3s for 2s --fault kill:n1@13s for 1s",
-            string.Join(' ', made.Arguments));
-        Assert.Equal(19 * Second, made.DurationNanos);
-        Assert.Equal([3 * Second, 13 * Second], made.CompilePlan().Faults.Select(fault => fault.AtNanos));
+            string.Join(' ', made.Output.Arguments));
+        Assert.Equal(19 * Second, made.Load.DurationNanos);
+        Assert.Equal([3 * Second, 13 * Second], made.CompileFaults().Faults.Select(fault => fault.AtNanos));
 
-        Assert.Equal(30 * Second, ShortRun.Of(run, []).DurationNanos);
+        Assert.Equal(30 * Second, ShortRun.Of(run, []).Load.DurationNanos);
         var open = Fault(1, 100, 101) with { HealAtNanos = null };
-        Assert.Equal(503 * Second, ShortRun.Of(run, [open]).DurationNanos);
+        Assert.Equal(503 * Second, ShortRun.Of(run, [open]).Load.DurationNanos);
     }
 
     [Fact]

@@ -9,7 +9,7 @@ using Testbed.Operations;
 namespace Testbed.Tests.Unit.Runs;
 
 /// <summary>
-/// Builds a <see cref="RunOptions"/> without the checks of a user's run, so that a test can have a fake store, a
+/// Builds a <see cref="RunRequest"/> without the checks of a user's run, so that a test can have a fake store, a
 /// duration of six nanoseconds or a fault that the machine lacks.
 /// </summary>
 internal sealed record TestRun
@@ -27,7 +27,8 @@ internal sealed record TestRun
 
     public int Nodes { get; init; } = 5;
 
-    public int DataElements { get; init; } = 3;
+    /// <summary>Null: a majority of the nodes.</summary>
+    public int? DataElements { get; init; }
 
     public Durability? Level { get; init; } = Durability.Memory;
 
@@ -62,7 +63,7 @@ internal sealed record TestRun
 
     public long MaxLagNanos { init => Set(Flags.MaxLag, value); }
 
-    public long OperationCount { init => _spec = _spec.Derive(RunLength.OperationCount, value); }
+    public long OperationCount { init => _spec = _spec.Derive(LoadSettings.OperationCountFlag, value); }
 
     public bool AllowOutage { init => Set(Flags.AllowOutage, value); }
 
@@ -89,20 +90,41 @@ internal sealed record TestRun
             .With(Flags.Threshold, value.Limits);
     }
 
-    public static implicit operator RunOptions(TestRun run) => run.Resolve();
+    public static implicit operator RunRequest(TestRun run) => run.Resolve();
 
-    public RunOptions Resolve()
+    public static implicit operator RunPlan(TestRun run) => run.Resolve().Plan();
+
+    public static implicit operator StoreSetup(TestRun run) => run.Resolve().Store;
+
+    public RunRequest Resolve()
     {
-        var cluster = new ResolvedCluster(Described ?? KnownSystems.Of(Strategy), Nodes, DataElements, Settings, Level)
+        // Derived values do not appear in the run's arguments.
+        var spec = Spec.Derive(Flags.Nodes, new NodeChoice(AttachTo.Count > 0 ? AttachTo.Count : Nodes, AttachTo));
+        if (Described is not null || Strategy != KnownSystems.Default.Name)
         {
-            AttachTo = AttachTo,
-        };
-        var context = new RunContext("", ResultsRoot, Seed)
+            spec = spec.Derive(Flags.Strategy, Described ?? KnownSystems.Of(Strategy));
+        }
+
+        if (DataElements is { } elements)
         {
-            Os = HostOs.Linux,
-            RunningCluster = cluster, QuietNanos = QuietNanos, RoomOf = RoomOf,
+            spec = spec.Derive(Flags.Code, (Nodes, elements));
+        }
+
+        if (Level is { } level && AttachTo.Count == 0)
+        {
+            spec = spec.Derive(Flags.Level, level);
+        }
+
+        foreach (var (option, flag) in Flags.OfStores.Where(own => Settings.Said(own.Option) is not null))
+        {
+            spec = spec.Derive(flag, Settings.Said(option)!);
+        }
+
+        var context = new RunContext(Environment.CurrentDirectory, ResultsRoot, Seed)
+        {
+            Os = HostOs.Linux, QuietNanos = QuietNanos, RoomOf = RoomOf,
         };
-        return new RunOptions(Spec, context);
+        return new RunRequest(spec, context);
     }
 
     private void Set<T>(Flag<T> flag, T value) => _spec = _spec.With(flag, value, null);

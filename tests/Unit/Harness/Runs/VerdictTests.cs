@@ -210,7 +210,7 @@ public sealed class VerdictTests : IDisposable
     }
 
     private Summary Summarise(
-        RunOptions options, OperationSummary? measured, RunFindings? found = null,
+        RunRequest options, OperationSummary? measured, RunFindings? found = null,
         Func<RunMetrics, RunMetrics>? change = null, DiskGuard? disk = null)
     {
         found ??= new RunFindings { FinalRead = Final, Replicas = new(ReplicaState.Equal) };
@@ -221,7 +221,7 @@ public sealed class VerdictTests : IDisposable
             Corrupt = 0, Reasons = [], Clamped = 0, Problem = null,
         };
         found = found with { Check = HistoryCheck.Run([]), Metrics = change?.Invoke(metrics) ?? metrics };
-        return RunSummary.Build(options, DirectoryPath(), found, disk ?? new DiskGuard());
+        return RunSummary.Build(options.Plan(), DirectoryPath(), found, disk ?? new DiskGuard());
     }
 
     private RunDirectory DirectoryPath() =>
@@ -231,7 +231,7 @@ public sealed class VerdictTests : IDisposable
     private (Func<Func<long>, PhaseTracker> Tracker, List<string> Phases, Func<FaultState, FaultRecord> Fault)
         Track()
     {
-        var plan = new TestRun { Faults = new FaultRequest { Kill = 1 } }.Resolve().CompilePlan();
+        var plan = new TestRun { Faults = new FaultRequest { Kill = 1 } }.Resolve().CompileFaults();
         List<string> phases = [];
         return (
             successes => new PhaseTracker(plan, PlainView.Quiet(TextWriter.Null),

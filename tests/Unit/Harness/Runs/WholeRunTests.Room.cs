@@ -97,7 +97,7 @@ public sealed partial class WholeRunTests
     {
         _store.LacksDelete = true;
 
-        var prepared = await PreparedRun.OfAsync(AsGuest(cleansUp: true), TestContext.Current.CancellationToken);
+        var prepared = await RunPlanner.PlanAsync(AsGuest(cleansUp: true), TestContext.Current.CancellationToken);
 
         Assert.Contains(prepared.Notes, note => note.Contains("client.delete", StringComparison.Ordinal));
     }

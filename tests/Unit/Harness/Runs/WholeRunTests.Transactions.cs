@@ -74,7 +74,7 @@ public sealed partial class WholeRunTests
         Flag Blamed(RunSpec spec) =>
             Assert.Throws<UsageException>(() => RunResolver.Resolve(spec, new(".", ".", 1))).About[0];
 
-        Assert.Equal(Isolation.StrictSerializable, RunResolver.Resolve(etcd, new(".", ".", 1)).Promises.Isolation);
+        Assert.Equal(Isolation.StrictSerializable, RunResolver.Resolve(etcd, new(".", ".", 1)).Store.Promises.Isolation);
         Assert.Equal(Flags.Workload, Blamed(etcd.With(Flags.Strategy, KnownSystems.Of("raft"))));
         Assert.Equal(Flags.Workload, Blamed(etcd.With(Flags.Promises, Promises.Nothing)));
         Assert.Equal(Flags.Promises, Blamed(etcd.With(Flags.Promises, Promises.Linearizable)));

@@ -382,7 +382,7 @@ public sealed partial class WholeRunTests : IDisposable
         }
     };
 
-    private (Summary Summary, RunDirectory DirectoryPath) Run(RunOptions options)
+    private (Summary Summary, RunDirectory DirectoryPath) Run(RunRequest options)
     {
         var result = _time.Run(() => RunExecutor.MakeAsync(options, _view, _time, _ => _host, _ctrlC.Token));
         TestContext.Current.TestOutputHelper?.WriteLine(result.Text);

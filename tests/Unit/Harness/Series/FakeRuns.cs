@@ -17,7 +17,7 @@ internal sealed class FakeRuns : IDisposable
     private readonly StringWriter _output = new() { NewLine = "\n" };
     private readonly StringWriter _progress = new() { NewLine = "\n" };
 
-    public List<RunOptions> Made { get; } = [];
+    public List<RunRequest> Made { get; } = [];
 
     public string Root => _results.FullPath;
 
@@ -36,7 +36,7 @@ internal sealed class FakeRuns : IDisposable
 
     public void Dispose() => _results.Dispose();
 
-    public SeriesHost Host(Func<RunOptions, CauseKind[]> causesOf, bool isVerbose = false)
+    public SeriesHost Host(Func<RunRequest, CauseKind[]> causesOf, bool isVerbose = false)
     {
         var screen = new PlainView(_output, _progress) { IsVerbose = isVerbose };
         return new SeriesHost(screen, TestContext.Current.CancellationToken)
@@ -46,11 +46,11 @@ internal sealed class FakeRuns : IDisposable
         };
     }
 
-    private FinishedRun Make(RunOptions options, IRunView view, Func<RunOptions, CauseKind[]> causesOf)
+    private FinishedRun Make(RunRequest options, IRunView view, Func<RunRequest, CauseKind[]> causesOf)
     {
         Made.Add(options);
         _time.Advance(TimeSpan.FromSeconds(10));
-        var directory = RunDirectory.Create(options.ResultsRoot, _time.GetUtcNow(), options.Strategy, "b", "none");
+        var directory = RunDirectory.Create(options.Output.ResultsRoot, _time.GetUtcNow(), options.System.Name, "b", "none");
         view.RunBegins(directory, options.Seed);
         view.Phase("start");
 
@@ -59,11 +59,11 @@ internal sealed class FakeRuns : IDisposable
         var summary = Change(run.Summary.WithCauses(kinds.Select(kind => new Cause(kind, ""))));
         directory.Write(run.Manifest with
         {
-            RunId = directory.RunId, Seed = options.Seed, FaultPlan = options.CompilePlan().ToJson(),
-            Round = options.Round,
+            RunId = directory.RunId, Seed = options.Seed, FaultPlan = options.CompileFaults().ToJson(),
+            Round = options.Context.Round,
         });
         directory.Write(summary with { RunId = $"{Made.Count}", VerdictReason = string.Join(", ", kinds) });
-        var faults = options.Faults.IsEmpty ? [] : Faults;
+        var faults = options.Faults.Request.IsEmpty ? [] : Faults;
         run = RunData.Load(directory.FullPath) with { Nodes = Samples(run), Faults = faults };
         return new FinishedRun(directory.FullPath, run.Summary, "", "", run);
     }

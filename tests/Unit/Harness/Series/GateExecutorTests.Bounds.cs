@@ -29,7 +29,7 @@ public sealed partial class GateExecutorTests
     {
         Assert.Equal(ExitCodes.Void, await BoundedGateAsync(budgetSeconds: 170, Causes));
 
-        CauseKind[] Causes(RunOptions run) => run.Round != RoundKind.LeaderKill || !IsCandidate(run) ? []
+        CauseKind[] Causes(RunRequest run) => run.Context.Round != RoundKind.LeaderKill || !IsCandidate(run) ? []
             : [AttemptOf(run) == 0 ? CauseKind.AllowedAnomaly : CauseKind.LoadLate];
     }
 
@@ -38,8 +38,9 @@ public sealed partial class GateExecutorTests
     {
         Assert.Equal(ExitCodes.Undecided, await BoundedGateAsync(budgetSeconds: 900, Causes));
 
-        CauseKind[] Causes(RunOptions run) =>
-            run.Round == RoundKind.Kill && IsCandidate(run) && AttemptOf(run) % 2 == 0 ? [CauseKind.LoadLate] : [];
+        CauseKind[] Causes(RunRequest run) =>
+            run.Context.Round == RoundKind.Kill && IsCandidate(run) && AttemptOf(run) % 2 == 0
+                ? [CauseKind.LoadLate] : [];
     }
 
     [Fact]
@@ -52,7 +53,7 @@ public sealed partial class GateExecutorTests
 
                 // The script's last entry repeats for ever.
                 await gate.BoundedGateAsync(budgetSeconds, run =>
-                    run.Round < troubled || (isOnlyCandidate && !IsCandidate(run)) ? []
+                    run.Context.Round < troubled || (isOnlyCandidate && !IsCandidate(run)) ? []
                         : troubles[script[Math.Min(gate.AttemptOf(run), script.Length - 1)]]);
             },
             iter: 12, threads: 1);
@@ -71,10 +72,11 @@ public sealed partial class GateExecutorTests
             },
             iter: 8, threads: 1);
 
-    private int AttemptOf(RunOptions run) => (_runs.Made.Count(each => each.Round == run.Round) - 1) / 2;
+    private int AttemptOf(RunRequest run) =>
+        (_runs.Made.Count(each => each.Context.Round == run.Context.Round) - 1) / 2;
 
     /// <summary>Makes all runs alike except for their p99. Null means that too many operations failed.</summary>
-    private void ChangeP99(Func<RunOptions, double?> micros)
+    private void ChangeP99(Func<RunRequest, double?> micros)
     {
         Summary? first = null;
         _runs.Change = summary =>
@@ -88,13 +90,13 @@ public sealed partial class GateExecutorTests
         };
     }
 
-    private async Task<int> BoundedGateAsync(int budgetSeconds, Func<RunOptions, CauseKind[]> causesOf)
+    private async Task<int> BoundedGateAsync(int budgetSeconds, Func<RunRequest, CauseKind[]> causesOf)
     {
         var maxRuns = 2 * ((budgetSeconds / 20) + (MaxRoundsPastBudget * LagLimit.Attempts));
         MakeRunsAlike();
         return await GateAsync(WithoutCounters, Causes, "--strategy=raft", $"--budget={budgetSeconds}s");
 
-        CauseKind[] Causes(RunOptions run)
+        CauseKind[] Causes(RunRequest run)
         {
             Assert.InRange(_runs.Made.Count, 0, maxRuns);
             return causesOf(run);

@@ -30,7 +30,7 @@ public sealed partial class GateExecutorTests : IDisposable
     {
         Assert.Equal(ExitCodes.Void, await GateAsync(WithoutCounters, _ => [CauseKind.LoadLate], option));
 
-        Assert.Equal(millis, _runs.Made.Select(run => run.MaxLagNanos / 1_000_000).Distinct());
+        Assert.Equal(millis, _runs.Made.Select(run => run.Load.MaxLagNanos / 1_000_000).Distinct());
     }
 
     [Theory]
@@ -81,7 +81,8 @@ public sealed partial class GateExecutorTests : IDisposable
 
         Assert.Equal(soaks, _runs.Made.Count(IsSoakOfCandidate));
         Assert.All(_runs.Made.Where(IsSoakOfCandidate), run =>
-            Assert.True(run is { Slices: null, DurationNanos: >= 30_000_000_000, Precondition: > 0 }));
+            Assert.True(run is { Context.Slices: null, Load.DurationNanos: >= 30_000_000_000,
+                Load.Precondition: > 0 }));
     }
 
     [Theory]
@@ -107,8 +108,8 @@ public sealed partial class GateExecutorTests : IDisposable
 
         await GateAsync(WithoutCounters, _ => [], "--kill=0", "--budget=3m", option);
 
-        var counted = _runs.Made.Where(run => run.Round is RoundKind.Main or RoundKind.Saturation);
-        Assert.Equal([warmupMillis], counted.Select(run => run.WarmupNanos / 1_000_000).Distinct());
+        var counted = _runs.Made.Where(run => run.Context.Round is RoundKind.Main or RoundKind.Saturation);
+        Assert.Equal([warmupMillis], counted.Select(run => run.Load.WarmupNanos / 1_000_000).Distinct());
     }
 
     [Theory]
@@ -124,12 +125,12 @@ public sealed partial class GateExecutorTests : IDisposable
         _runs.Change = summary =>
         {
             first ??= summary;
-            if (_runs.Made[^1].Round != RoundKind.Soak)
+            if (_runs.Made[^1].Context.Round != RoundKind.Soak)
             {
                 return isSideBySide ? first with { Slices = new(40, 50_000_000, 0) } : first;
             }
 
-            return _runs.Made.Count(run => run.Round == RoundKind.Soak) > 1 ? first : first with
+            return _runs.Made.Count(run => run.Context.Round == RoundKind.Soak) > 1 ? first : first with
             {
                 Disturbance = isSideBySide ? null : new(2, 1, 0, [new(0, disturbedSeconds * 1_000_000_000, 1, 0)]),
                 Operations = [.. first.Operations.Select(each => each with { LatencyP999Us = tailMillis * 1000 })],
@@ -163,7 +164,7 @@ public sealed partial class GateExecutorTests : IDisposable
         _runs.Change = summary =>
         {
             first ??= summary;
-            var millis = Path.GetFileName(_runs.Made[^1].NodeProgram) == "new" ? candidateMillis : baselineMillis;
+            var millis = Path.GetFileName(_runs.Made[^1].Place.NodeProgram) == "new" ? candidateMillis : baselineMillis;
             var round = (_runs.Made.Count - 1) / 2;
             return first with { Footprint = new Footprint(millis[(round + 1) % 2] * 1_000_000L) };
         };
@@ -203,10 +204,10 @@ public sealed partial class GateExecutorTests : IDisposable
 
         Assert.Equal(exitCode, await GateAsync(WithoutCounters, Causes, "--kill=0", "--budget=20m"));
 
-        CauseKind[] Causes(RunOptions run)
+        CauseKind[] Causes(RunRequest run)
         {
-            var attempt = (_runs.Made.Count(each => each.Round == RoundKind.Main) - 1) / 2;
-            var isLate = run.Round == RoundKind.Main && IsCandidate(run) == isCandidateLate && attempt % 2 == 0;
+            var attempt = (_runs.Made.Count(each => each.Context.Round == RoundKind.Main) - 1) / 2;
+            var isLate = run.Context.Round == RoundKind.Main && IsCandidate(run) == isCandidateLate && attempt % 2 == 0;
             return isLate ? [CauseKind.LoadLate] : [];
         }
     }
@@ -220,7 +221,7 @@ public sealed partial class GateExecutorTests : IDisposable
 
         Assert.Equal(exitCode, await GateAsync(
             WithoutCounters,
-            run => run.Round == RoundKind.LeaderKill && (both || IsCandidate(run)) ? [CauseKind.LoadShed] : [],
+            run => run.Context.Round == RoundKind.LeaderKill && (both || IsCandidate(run)) ? [CauseKind.LoadShed] : [],
             "--strategy=raft"));
         Assert.Equal(both, Read("gate.md").Contains("the leader's kill", StringComparison.Ordinal));
     }
@@ -232,10 +233,10 @@ public sealed partial class GateExecutorTests : IDisposable
 
         Assert.Equal(ExitCodes.Void, await GateAsync(WithoutCounters, Causes, "--kill=0"));
 
-        CauseKind[] Causes(RunOptions run)
+        CauseKind[] Causes(RunRequest run)
         {
-            var isRepeat = _runs.Made.Count(each => each.Round == run.Round) > 2;
-            return run.Round == RoundKind.Connections && isRepeat ? [CauseKind.LoadShed] : [];
+            var isRepeat = _runs.Made.Count(each => each.Context.Round == run.Context.Round) > 2;
+            return run.Context.Round == RoundKind.Connections && isRepeat ? [CauseKind.LoadShed] : [];
         }
     }
 
@@ -245,7 +246,8 @@ public sealed partial class GateExecutorTests : IDisposable
         MakeRunsAlike();
 
         Assert.Equal(ExitCodes.Ok, await GateAsync(WithoutCounters, _ => [], "--strategy=raft", "--budget=161s"));
-        Assert.Equal([RoundKind.LeaderKill, RoundKind.Soak], _runs.Made[^4..].Select(run => run.Round).Distinct());
+        Assert.Equal(
+            [RoundKind.LeaderKill, RoundKind.Soak], _runs.Made[^4..].Select(run => run.Context.Round).Distinct());
     }
 
     [Theory]
@@ -270,7 +272,7 @@ public sealed partial class GateExecutorTests : IDisposable
         await GateAsync(WithoutCounters, _ => [], "--limit=downtime<1s", "--budget=70s");
 
         Assert.Contains(_runs.Made, run => !run.Thresholds.IsEmpty);
-        Assert.All(_runs.Made, run => Assert.Equal(run.Faults.IsEmpty, run.Thresholds.IsEmpty));
+        Assert.All(_runs.Made, run => Assert.Equal(run.Faults.Request.IsEmpty, run.Thresholds.IsEmpty));
     }
 
     [Fact]
@@ -278,7 +280,7 @@ public sealed partial class GateExecutorTests : IDisposable
     {
         await GateAsync(WithoutCounters, _ => [], "--strategy=raft", "--allow=leader-stall=off", "--allow=connections=off");
 
-        Assert.DoesNotContain(_runs.Made, run => run.Round is RoundKind.LeaderKill or RoundKind.Connections);
+        Assert.DoesNotContain(_runs.Made, run => run.Context.Round is RoundKind.LeaderKill or RoundKind.Connections);
     }
 
     [Theory]
@@ -312,8 +314,8 @@ public sealed partial class GateExecutorTests : IDisposable
 
         await GateAsync(WithoutCounters, _ => [], "--soak=0s", "--allow=recovery=off", "--allow=connections=off");
 
-        var last = _runs.Made.Last(run => run.Round == RoundKind.Kill);
-        Assert.Equal(loadMillis * 1_000_000, last.DurationNanos - last.CompilePlan().Faults[0].HealAtNanos);
+        var last = _runs.Made.Last(run => run.Context.Round == RoundKind.Kill);
+        Assert.Equal(loadMillis * 1_000_000, last.Load.DurationNanos - last.CompileFaults().Faults[0].HealAtNanos);
     }
 
     private void MakeRunsAlike()
@@ -322,9 +324,9 @@ public sealed partial class GateExecutorTests : IDisposable
         _runs.Change = summary => summary with { Operations = (first ??= summary).Operations, Bytes = first.Bytes };
     }
 
-    private static bool IsCandidate(RunOptions run) => Path.GetFileName(run.NodeProgram) == "new";
+    private static bool IsCandidate(RunRequest run) => Path.GetFileName(run.Place.NodeProgram) == "new";
 
-    private static bool IsSoakOfCandidate(RunOptions run) => run.Round == RoundKind.Soak && IsCandidate(run);
+    private static bool IsSoakOfCandidate(RunRequest run) => run.Context.Round == RoundKind.Soak && IsCandidate(run);
 
     private string Read(string name) =>
         File.ReadAllText(Directory.GetFiles(_runs.Root, name, SearchOption.AllDirectories).Single());
@@ -342,7 +344,7 @@ public sealed partial class GateExecutorTests : IDisposable
         return GateAsync(WithoutCounters, _ => [], "--kill=0", option);
     }
 
-    private async Task<int> GateAsync(string candidate, Func<RunOptions, CauseKind[]> causesOf, params string[] more)
+    private async Task<int> GateAsync(string candidate, Func<RunRequest, CauseKind[]> causesOf, params string[] more)
     {
         string[] sides = ["--baseline", Script("old", WithoutCounters), "--candidate", Script("new", candidate)];
         Assert.Equal(0, await _cli.Run(["gate", .. sides, "--results", _runs.Root, .. more]));

@@ -15,14 +15,14 @@ public sealed class RoundTests : IDisposable
 {
     private readonly FakeRuns _runs = new();
     private readonly CliRun _cli = new();
-    private Func<RunOptions, CauseKind[]> _causes = _ => [];
-    private Func<RunOptions, double> _cpu = _ => 100;
-    private Func<RunOptions, bool> _hasBacklog = _ => false;
+    private Func<RunRequest, CauseKind[]> _causes = _ => [];
+    private Func<RunRequest, double> _cpu = _ => 100;
+    private Func<RunRequest, bool> _hasBacklog = _ => false;
     private string _systems = "raft,ecc";
     private double _idleCpus;
     private bool _isVerbose = true;
 
-    private List<RunOptions> Main => _runs.Made.FindAll(run => run.Round == RoundKind.Main);
+    private List<RunRequest> Main => _runs.Made.FindAll(run => run.Context.Round == RoundKind.Main);
 
     public void Dispose()
     {
@@ -33,13 +33,13 @@ public sealed class RoundTests : IDisposable
     [Fact]
     public async Task A_small_difference_is_decided_in_six_rounds_however_much_the_machine_drifts()
     {
-        _cpu = run => (100 + (run.Seed % 3 * 60)) * (run.Strategy == "ecc" ? 1.08 : 1) + (_runs.Made.Count % 3 * 0.1);
+        _cpu = run => (100 + (run.Seed % 3 * 60)) * (run.System.Name == "ecc" ? 1.08 : 1) + (_runs.Made.Count % 3 * 0.1);
 
         Assert.Equal(0, await CompareAsync("--budget", "1h"));
 
-        Assert.Equal("reererrereer", string.Concat(Main.Select(run => run.Strategy[0])));
+        Assert.Equal("reererrereer", string.Concat(Main.Select(run => run.System.Name[0])));
         Assert.Equal(6, Main.DistinctBy(run => run.Seed).Count());
-        Assert.All(Main, run => Assert.NotNull(run.Slices));
+        Assert.All(Main, run => Assert.NotNull(run.Context.Slices));
         Assert.Matches(@"node CPU per operation .* 1\.08x .* worse", _runs.Output);
     }
 
@@ -71,10 +71,10 @@ public sealed class RoundTests : IDisposable
     {
         Assert.Equal(0, await CompareAsync("--kill", "2", "--budget", "1h"));
 
-        var victims = _runs.Made.Where(run => run is { Round: RoundKind.Kill, Strategy: "raft" })
-            .Select(run => string.Join(' ', run.CompilePlan().Faults.Take(2).Select(fault => fault.Target)));
+        var victims = _runs.Made.Where(run => run is { Context.Round: RoundKind.Kill, System.Name: "raft" })
+            .Select(run => string.Join(' ', run.CompileFaults().Faults.Take(2).Select(fault => fault.Target)));
         Assert.Equal([new("follower leader", 8), new("follower follower", 3)], victims.CountBy(text => text));
-        Assert.All(Main, run => Assert.True(run.Faults.IsEmpty));
+        Assert.All(Main, run => Assert.True(run.Faults.Request.IsEmpty));
     }
 
     [Theory]
@@ -83,14 +83,14 @@ public sealed class RoundTests : IDisposable
     [InlineData(60_000, 2)]
     public void The_leader_is_killed_as_often_as_the_cluster_can_recover_in_a_round(long waveMillis, int waves)
     {
-        RunOptions run = new TestRun { Strategy = "raft", Faults = new() { Kill = 2 } };
+        RunRequest run = new TestRun { Strategy = "raft", Faults = new() { Kill = 2 } };
         var plan = new RoundPlan([run, run], ["a", "b"]) { WaveNanos = waveMillis * 1_000_000 };
 
         var shaped = plan.Shape(run, RoundKind.Kill, index: 1);
 
-        var kills = shaped.CompilePlan().Faults.Chunk(2);
+        var kills = shaped.CompileFaults().Faults.Chunk(2);
         Assert.Equal(Enumerable.Repeat("leader", waves), kills.Select(wave => wave[1].Target.ToString()));
-        Assert.True(shaped.FailoverWaitNanos > 0);
+        Assert.True(shaped.Faults.FailoverWaitNanos > 0);
     }
 
     [Theory]
@@ -102,9 +102,9 @@ public sealed class RoundTests : IDisposable
 
         await CompareAsync("--kill", "1", "--kill-role", role, "--budget", "121s", "--soak", "0s");
 
-        var kills = _runs.Made.FindAll(run => run is { Round: RoundKind.Kill, Slices: null });
+        var kills = _runs.Made.FindAll(run => run is { Context.Round: RoundKind.Kill, Context.Slices: null });
         Assert.Equal((2 * 1, 2 * 4), (Main.Count, kills.Count));
-        Assert.Equal([role], kills.SelectMany(run => run.CompilePlan().Faults).Select(f => $"{f.Target}").Distinct());
+        Assert.Equal([role], kills.SelectMany(run => run.CompileFaults().Faults).Select(f => $"{f.Target}").Distinct());
     }
 
     [Theory]
@@ -139,7 +139,8 @@ public sealed class RoundTests : IDisposable
     {
         await CompareAsync("--kill", "1", "--budget", "1s");
 
-        Assert.Equal([RoundKind.Trial, RoundKind.Main, RoundKind.Kill], _runs.Made.Select(run => run.Round).Distinct());
+        Assert.Equal(
+            [RoundKind.Trial, RoundKind.Main, RoundKind.Kill], _runs.Made.Select(run => run.Context.Round).Distinct());
     }
 
     [Theory]
@@ -151,7 +152,8 @@ public sealed class RoundTests : IDisposable
     {
         await CompareAsync("--kill", "1", "--budget", "1s", option);
 
-        Assert.Equal([(1, 30_000_000_000)], Main.Select(run => (run.Faults.Kill, run.DurationNanos)).Distinct());
+        Assert.Equal(
+            [(1, 30_000_000_000)], Main.Select(run => (run.Faults.Request.Kill, run.Load.DurationNanos)).Distinct());
     }
 
     [Fact]
@@ -160,7 +162,7 @@ public sealed class RoundTests : IDisposable
         await CompareAsync("--repeat", "2");
 
         Assert.Equal(4, _runs.Made.Count);
-        Assert.All(_runs.Made, run => Assert.True(run is { Slices: null, DurationNanos: 30_000_000_000 }));
+        Assert.All(_runs.Made, run => Assert.True(run is { Context.Slices: null, Load.DurationNanos: 30_000_000_000 }));
     }
 
     [Theory]
@@ -173,11 +175,11 @@ public sealed class RoundTests : IDisposable
         string option, double idleCpus, CauseKind? ofTrial)
     {
         _idleCpus = idleCpus;
-        _causes = run => run.Round == RoundKind.Trial && ofTrial is { } cause ? [cause] : [];
+        _causes = run => run.Context.Round == RoundKind.Trial && ofTrial is { } cause ? [cause] : [];
 
         Assert.Equal(0, await CompareAsync("--budget", "1s", option));
 
-        Assert.Equal([null, null], Main.Select(run => run.Slices));
+        Assert.Equal([null, null], Main.Select(run => run.Context.Slices));
         Assert.Contains("whole runs, not slices, because", _runs.Output, StringComparison.Ordinal);
     }
 
@@ -206,23 +208,23 @@ public sealed class RoundTests : IDisposable
     [Fact]
     public async Task Where_slices_hide_a_backlog_real_time_decides()
     {
-        _hasBacklog = run => run is { Strategy: "ecc", Slices: null };
+        _hasBacklog = run => run is { System.Name: "ecc", Context.Slices: null };
 
         Assert.Equal(ExitCodes.Missed, await CompareAsync("--budget", "1h", "--fail-on", "write-p50>+200%"));
 
-        Assert.Equal(2 * 2, _runs.Made.Count(run => run.Round == RoundKind.Soak));
+        Assert.Equal(2 * 2, _runs.Made.Count(run => run.Context.Round == RoundKind.Soak));
         Assert.Contains("caution: ECC has a p50 of 600 ms in real time", _runs.Output, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_backlog_that_does_not_come_again_leaves_the_slices_in_force()
     {
-        _hasBacklog = run => run.Round == RoundKind.Soak && _runs.Made.Count <= 6;
+        _hasBacklog = run => run.Context.Round == RoundKind.Soak && _runs.Made.Count <= 6;
 
         Assert.Equal(0, await CompareAsync("--budget", "1h"));
 
-        Assert.Equal(2 * 2, _runs.Made.Count(run => run.Round == RoundKind.Soak));
-        Assert.All(Main, run => Assert.NotNull(run.Slices));
+        Assert.Equal(2 * 2, _runs.Made.Count(run => run.Context.Round == RoundKind.Soak));
+        Assert.All(Main, run => Assert.NotNull(run.Context.Slices));
     }
 
     [Theory]
@@ -244,7 +246,7 @@ public sealed class RoundTests : IDisposable
     [InlineData("writes.p99>+10%", ExitCodes.Ok)]
     public async Task A_rule_takes_the_names_of_thresholds(string rule, int exitCode)
     {
-        _cpu = run => run.Strategy == "ecc" ? 200 : 100;
+        _cpu = run => run.System.Name == "ecc" ? 200 : 100;
 
         Assert.Equal(exitCode, await CompareAsync("--budget", "1h", "--fail-on", rule));
     }
@@ -257,7 +259,7 @@ public sealed class RoundTests : IDisposable
             Operations = [.. (sameLatencies ??= summary.Operations).Select(each =>
                 _hasBacklog(_runs.Made[^1]) ? each with { LatencyP50Us = 600_000, OfferedP50Us = 600_000 } : each)],
             Bytes = summary.Bytes with { CpuMicrosPerOperation = _cpu(_runs.Made[^1]) },
-            Slices = _runs.Made[^1].Slices is null ? null : new SliceMetrics(40, 50_000_000, _idleCpus),
+            Slices = _runs.Made[^1].Context.Slices is null ? null : new SliceMetrics(40, 50_000_000, _idleCpus),
         };
         more = _isVerbose ? [.. more, "--verbose"] : more;
         Assert.Equal(0, await _cli.Run(["compare", "--strategies", _systems, "--results", _runs.Root, .. more]));

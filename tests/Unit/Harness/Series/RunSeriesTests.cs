@@ -154,6 +154,6 @@ public sealed class RunSeriesTests : IDisposable
     private static Summary Disturbed(Summary run) =>
         run with { Disturbance = new(2, 1.5, 0, [new(0, 1_000_000_000, 1.5, 0)]) };
 
-    private RunSeries Begin(Func<RunOptions, CauseKind[]> causesOf, SeriesPurpose purpose = SeriesPurpose.Measuring) =>
+    private RunSeries Begin(Func<RunRequest, CauseKind[]> causesOf, SeriesPurpose purpose = SeriesPurpose.Measuring) =>
         new("test", _runs.Root, purpose, _runs.Host(causesOf));
 }

@@ -32,7 +32,7 @@ public sealed class ShrinkExecutorTests : IDisposable
 
         Assert.Contains("seen with 1 of 2 faults, in 3 of 3 runs\n  pause", _runs.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("may not be minimal", _runs.Output, StringComparison.Ordinal);
-        Assert.DoesNotContain(_runs.Made, run => run.FailFast);
+        Assert.DoesNotContain(_runs.Made, run => run.Load.FailFast);
         var kept = Assert.Single(RunDirectory.List(Shrunk));
         Assert.Equal(kept.RunId, RunDirectory.Open(Path.Combine(Shrunk, RunDirectory.LatestName)).RunId);
     }
@@ -75,9 +75,9 @@ public sealed class ShrinkExecutorTests : IDisposable
         await repeater.TryAsync(repeater.Prefix!.Faults);
 
         // No other plan is cut before the cut is known to keep the symptom.
-        Assert.Equal(20 * Second, _runs.Made[^2].DurationNanos);
-        Assert.Equal(seconds * Second, _runs.Made[^1].DurationNanos);
-        Assert.Equal(expected, string.Join(", ", _runs.Made[^1].CompilePlan().Faults.Select(FaultText.Of)));
+        Assert.Equal(20 * Second, _runs.Made[^2].Load.DurationNanos);
+        Assert.Equal(seconds * Second, _runs.Made[^1].Load.DurationNanos);
+        Assert.Equal(expected, string.Join(", ", _runs.Made[^1].CompileFaults().Faults.Select(FaultText.Of)));
     }
 
     [Theory]
@@ -88,12 +88,12 @@ public sealed class ShrinkExecutorTests : IDisposable
     {
         using var series = NewSeries();
         var repeater = await RepeaterAsync(
-            series, ["pause:n0@2s for 15s"], Promise.Linearizable, _ => _runs.Made[^1].DurationNanos >= neededSeconds * Second);
+            series, ["pause:n0@2s for 15s"], Promise.Linearizable, _ => _runs.Made[^1].Load.DurationNanos >= neededSeconds * Second);
 
         Assert.Equal(TryOutcome.Shown, await repeater.TryAsync(repeater.Whole));
         Assert.Equal(TryOutcome.Shown, await repeater.TryAsync(repeater.Whole));
 
-        Assert.Equal(expected, string.Join(", ", _runs.Made.Skip(1).Select(run => run.DurationNanos / Second)));
+        Assert.Equal(expected, string.Join(", ", _runs.Made.Skip(1).Select(run => run.Load.DurationNanos / Second)));
     }
 
     [Theory]
@@ -104,13 +104,13 @@ public sealed class ShrinkExecutorTests : IDisposable
         var time = new FakeTimeProvider();
         await using var store = new MemoryStore(new FakeHost(time), time) { Bootstraps = bootstraps };
         var faults = new FaultRequest { Faults = ["kill:all@2s for 1s"] };
-        RunOptions run = new TestRun
+        RunRequest run = new TestRun
         {
             Described = store, Nodes = 3, Faults = faults, AllowOutage = true, ResultsRoot = _runs.Root,
         };
         using var series = NewSeries();
         var repeater = new Repeater(
-            series, run, new Cause(CauseKind.KeysUnanswered, ""), _ => _runs.Made[^1].CompilePlan().Faults.Count > 0);
+            series, run, new Cause(CauseKind.KeysUnanswered, ""), _ => _runs.Made[^1].CompileFaults().Faults.Count > 0);
 
         var smallest = await new PlanShrinker(1, repeater.TryAsync).ShrinkAsync(repeater.Whole);
 
@@ -124,7 +124,7 @@ public sealed class ShrinkExecutorTests : IDisposable
         RunSeries series, string[] plan, Promise broken, Func<Summary, bool> shows)
     {
         var faults = new FaultRequest { Faults = plan };
-        RunOptions run = new TestRun { Faults = faults, DurationNanos = 20 * Second, ResultsRoot = _runs.Root };
+        RunRequest run = new TestRun { Faults = faults, DurationNanos = 20 * Second, ResultsRoot = _runs.Root };
         _runs.Change = summary => summary with
         {
             Phases = [new PhaseSpan(PhaseNames.Steady, 10 * Second, 30 * Second)],
@@ -143,9 +143,10 @@ public sealed class ShrinkExecutorTests : IDisposable
             new(0, "stale read", null, null, "", [new OperationEntry(0, "read", 0, null, 0, at * Second, "ok")]);
     }
 
-    private static bool HasPause(RunOptions run) => run.CompilePlan().Faults.Any(each => each.Kind == FaultKinds.Pause);
+    private static bool HasPause(RunRequest run) =>
+        run.CompileFaults().Faults.Any(each => each.Kind == FaultKinds.Pause);
 
-    private Task<int> ShrinkAsync(Func<RunOptions, CauseKind[]> causesOf)
+    private Task<int> ShrinkAsync(Func<RunRequest, CauseKind[]> causesOf)
     {
         var faults = new FaultRequest { Faults = ["pause:n0@2s for 1s", "kill:n1@6s for 1s"] };
         var options = new ShrinkOptions

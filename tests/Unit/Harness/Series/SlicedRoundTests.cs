@@ -128,7 +128,7 @@ public sealed class SlicedRoundTests : IDisposable
 
     private List<Summary> Round(Func<TestRun, TestRun> change)
     {
-        List<RunOptions> sides = [change(OptionsOf(0)), change(OptionsOf(1))];
+        List<RunRequest> sides = [change(OptionsOf(0)), change(OptionsOf(1))];
         var host = new SeriesHost(new PlainView(TextWriter.Null, TextWriter.Null), _ctrlC.Token)
         {
             Time = _time,

@@ -47,8 +47,8 @@ public sealed class MemberTests
     {
         using var cli = new CliRun();
         Assert.Equal(0, await cli.Run("run", "--system", "etcd", "--fault", "replace:n1@5s"));
-        Assert.Equal(FaultKinds.Replace, Assert.Single(cli.Captured!.CompilePlan().Faults).Kind);
+        Assert.Equal(FaultKinds.Replace, Assert.Single(cli.Captured!.CompileFaults().Faults).Kind);
         Assert.Equal(0, await cli.Run("run", "--system", "etcd", "--chaos", "rough", "--duration", "20m", "--seed", "1"));
-        Assert.DoesNotContain(cli.Captured.CompilePlan().Faults, fault => fault.Kind == FaultKinds.Replace);
+        Assert.DoesNotContain(cli.Captured.CompileFaults().Faults, fault => fault.Kind == FaultKinds.Replace);
     }
 }

@@ -250,9 +250,9 @@ public sealed class SystemFileTests
     public void Keys_are_kept_apart_where_the_store_may_outlive_the_run()
     {
         const string start = "\"start\": { \"program\": \"x\" },";
-        Assert.True(OptionsWith("").Resolve().MayHoldOthersKeys);
-        Assert.False(OptionsWith(start).Resolve().MayHoldOthersKeys);
-        Assert.True((OptionsWith(start) with { Kind = ClusterKind.Attach }).Resolve().MayHoldOthersKeys);
+        Assert.True(OptionsWith("").Resolve().Store.MayHoldOthersKeys);
+        Assert.False(OptionsWith(start).Resolve().Store.MayHoldOthersKeys);
+        Assert.True((OptionsWith(start) with { Kind = ClusterKind.Attach }).Resolve().Store.MayHoldOthersKeys);
     }
 
     [Theory]

@@ -142,8 +142,8 @@ public sealed partial class ComparisonChartTests
     private static RunData Killed(string store, int round)
     {
         RunData run = new FakeRun(round) { Strategy = store, Seconds = 3 * (round + 1), Kills = 1 }.Build();
-        RunOptions options = new TestRun { Faults = new() { Kill = 1 } };
-        FaultPlan plan = options.CompilePlan();
+        RunRequest options = new TestRun { Faults = new() { Kill = 1 } };
+        FaultPlan plan = options.CompileFaults();
         FaultRow kill = run.Faults[0] with { Id = plan.Faults[0].Id };
         long stallNanos = (store == "raft" ? 100 * Milli : 30 * Milli) << round;
         string leader = round < 3 ? kill.Node : "n2";

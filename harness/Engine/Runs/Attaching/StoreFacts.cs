@@ -1,0 +1,73 @@
+using Testbed.Harness.Clusters;
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>
+/// The facts about a run's store. For a cluster that the harness starts, they follow from its setup. For an attached
+/// store, <see cref="StoreSurvey"/> replaces the setup's values with those that the store reports.
+/// </summary>
+internal sealed record StoreFacts : StoreSetup
+{
+    public StoreFacts(StoreSetup setup)
+        : base(setup)
+    {
+    }
+
+    /// <summary>
+    /// The number of initial members that an attached cluster reports. 0 means that all nodes are initial members.
+    /// </summary>
+    public int Founders { get; init; }
+
+    /// <summary>The build that the nodes report, or null if it is determined from the program file.</summary>
+    public string? NodeBuild { get; init; }
+
+    /// <summary>The configuration that an attached external store reports, or null.</summary>
+    public AttachedStore? Attached { get; init; }
+
+    /// <summary>The user's containers that run the nodes. There may then be fewer addresses than nodes.</summary>
+    public FoundContainers? Containers { get; init; }
+
+    /// <summary>The measured distance to an attached store, or null if it was not measured.</summary>
+    public Distance? Distance { get; init; }
+
+    /// <summary>The lines that say which nodes were found or left out. They are shown before the run, too.</summary>
+    public IReadOnlyList<string> NodeNotes { get; init; } = [];
+
+    /// <summary>Remarks on the store's configuration.</summary>
+    public IReadOnlyList<string> Remarks { get; init; } = [];
+
+    /// <summary>The lines about the store in the run's summary.</summary>
+    public IEnumerable<string> Notes =>
+        Caveats.Count > 0 && ConfiguredPromises.Note(System.Facts.Promises, Caveats) is { } weakened
+            ? [.. NodeNotes, .. Remarks, weakened] : [.. NodeNotes, .. Remarks];
+
+    // Built-in nodes report their own layout.
+    public override int? Tolerance =>
+        System.UsesBundledNode ? System.Tolerates(Layout) : base.Tolerance ?? Attached?.Tolerance;
+
+    /// <summary>
+    /// The number of nodes that faults may take down at once without <c>--allow-outage</c>. This is a policy, not a
+    /// fact: whether a user's containers fail over is for the run to find out, so it may always take down one.
+    /// </summary>
+    public int MaxDown
+    {
+        get
+        {
+            if (Containers is null)
+            {
+                return Tolerance ?? 0;
+            }
+
+            // Any two nodes of a sharded store may be the only ones of a shard.
+            var minority = System.Facts.IsSharded ? 1 : (Nodes - 1) / 2;
+            return Math.Max(1, Tolerance ?? minority);
+        }
+    }
+
+    /// <summary>True unless it is certain that no other node can take over from the leader.</summary>
+    public bool MayFailOver => System.Facts.HasLeader && (Tolerance is { } known ? known > 0 : Nodes > 1);
+
+    public StoreFacts WithAddresses(IReadOnlyList<string> addresses, IEnumerable<string> notes) =>
+        this with { AttachTo = addresses, Nodes = addresses.Count, NodeNotes = [.. NodeNotes, .. notes] };
+}

@@ -1,0 +1,43 @@
+using Testbed.Faults;
+using Testbed.Harness.Runs.Specs;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>The options that disturb a run: faults, or a rolling upgrade.</summary>
+internal sealed class FaultSettings(RunSpec spec)
+{
+    public FaultRequest Request => new()
+    {
+        Kill = spec.Get(Flags.Kill),
+        KillRole = spec.Get(Flags.KillRole),
+        KillAtNanos = spec.Find(Flags.KillAt),
+        RestartAtNanos = spec.Find(Flags.RestartAt),
+        NoRestart = spec.Get(Flags.NoRestart),
+        Pause = spec.Get(Flags.Pause),
+        PauseAtNanos = spec.Find(Flags.PauseAt),
+        ResumeAtNanos = spec.Find(Flags.ResumeAt),
+        Faults = spec.Get(Flags.Fault),
+    };
+
+    /// <summary>The level of <c>--chaos</c>, or null if there are no random faults.</summary>
+    public ChaosLevel? Chaos => ChaosLevel.All.FirstOrDefault(level => level.Name == spec.Get(Flags.Chaos));
+
+    /// <summary>True if the run has faults, including random ones that have not been drawn yet.</summary>
+    public bool AreAsked => !Request.IsEmpty || Chaos is not null;
+
+    /// <summary>The limit of each wait for a successor or a recovery, or 0 if the schedule does not wait.</summary>
+    public long FailoverWaitNanos => AreAsked ? spec.Get(Flags.FailoverWait) : 0;
+
+    public bool AllowOutage => spec.Get(Flags.AllowOutage);
+
+    public string? UpgradeTo => spec.Get(Flags.UpgradeTo);
+
+    /// <summary>
+    /// The start of the upgrade relative to the start of the measurement, or null without an upgrade.
+    /// </summary>
+    public long? UpgradeAtNanos => UpgradeTo is null ? null : spec.Get(Flags.Duration) / 6;
+
+    /// <summary>Returns true if the whole schedule or one of its faults may wait, and so prolong the run.</summary>
+    public bool MayWait(FaultPlan schedule) =>
+        FailoverWaitNanos > 0 || schedule.Faults.Any(fault => fault.FailoverWaitNanos > 0);
+}

@@ -1,0 +1,50 @@
+using Testbed.Harness.Runs.Specs;
+using Testbed.Workloads;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>The options that say how much load is offered, by how many clients, and for how long.</summary>
+internal sealed class LoadSettings(RunSpec spec)
+{
+    /// <summary>An internal option that is derived from the workload. Users cannot set it directly.</summary>
+    public static readonly Flag<long> OperationCountFlag =
+        new("operationcount", Forms.Count(1, long.MaxValue), "The number of operations after which the measurement phase ends.");
+
+    public LoadShape Shape => LoadShape.Of(spec.Get(Flags.Rate));
+
+    public string Arrival => spec.Get(Flags.Arrival);
+
+    public int Clients => spec.Get(Flags.Clients);
+
+    public bool AreClientsChosen => spec.IsExplicit(Flags.Clients);
+
+    public int Connections => spec.Get(Flags.Connections);
+
+    public bool PinsClients => spec.Get(Flags.PinClients);
+
+    /// <summary>The number of generator processes, or 0 if the harness generates the load itself.</summary>
+    public int Generators => spec.Get(Flags.Generators);
+
+    public long DurationNanos => spec.Get(Flags.Duration);
+
+    public bool UntilInterrupted => spec.Get(Flags.UntilInterrupted);
+
+    /// <summary>
+    /// The time to plan for, including the warm-up. A run that waits for Ctrl-C usually ends long before its limit.
+    /// </summary>
+    public long ExpectedNanos =>
+        WarmupNanos + (UntilInterrupted ? Math.Min(DurationNanos, Flags.Duration.Default) : DurationNanos);
+
+    /// <summary>The number of operations after which the measurement ends, or null for no limit.</summary>
+    public long? OperationCount => spec.Find(OperationCountFlag);
+
+    public long Precondition => spec.Get(Flags.Precondition);
+
+    public long WarmupNanos => spec.Get(Flags.Warmup);
+
+    public long TimeoutNanos => spec.Get(Flags.Timeout);
+
+    public long MaxLagNanos => spec.Get(Flags.MaxLag);
+
+    public bool FailFast => spec.Get(Flags.FailFast);
+}

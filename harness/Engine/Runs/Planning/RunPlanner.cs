@@ -1,0 +1,144 @@
+using System.Globalization;
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.DataSets;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Runs.Upgrades;
+using Testbed.Harness.Systems.External;
+using Testbed.Operations;
+using Testbed.Reports;
+using Testbed.Workloads;
+
+namespace Testbed.Harness.Runs.Planning;
+
+/// <summary>Looks at the store, and then turns a request into a plan. It starts and writes nothing.</summary>
+internal static class RunPlanner
+{
+    /// <summary>Throws the same errors as the run would.</summary>
+    public static async Task<RunPlan> PlanAsync(RunRequest request, CancellationToken cancel)
+    {
+        if (!request.Store.IsAttached && request.Place.Image is null && request.System.Launcher.Missing is { } missing)
+        {
+            throw new ClusterStartException(OfficialImages.Offer(request.System, missing));
+        }
+
+        await BuildFormats.RequireAsync(request, cancel);
+        var run = await StoreSurvey.MakeAsync(request, cancel);
+
+        // Even a run with keys of its own needs the data set, which gives the store its size.
+        var stored = run.Data.DataSet is null ? null : await DataSetRun.FindAsync(run, cancel);
+        using var guard = await SpaceFit.OpenGuardAsync(run, cancel);
+        var plan = Plan(run, stored, guard.Survey);
+        if (plan.Store.Containers is not null)
+        {
+            await CheckContainersAsync(plan, cancel);
+        }
+
+        return plan;
+    }
+
+    /// <summary>Throws if the cluster would fail to start. Does not start anything.</summary>
+    public static Task CheckStartAsync(RunPlan plan, CancellationToken cancel)
+    {
+        RunNeeds.Require(plan);
+
+        // If no certificate is given, the run generates one.
+        return ClusterFactory.CheckAsync(plan.Place.Kind, plan.ForCluster(plan.Schedule) with
+        {
+            Certificates = plan.Place.Certificates ?? (plan.Place.Tls ? "" : null),
+        }, cancel);
+    }
+
+    private static RunPlan Plan(SurveyedRun run, DataSet? stored, SpaceSurvey space)
+    {
+        if (run.Request.AwaitsSurvey)
+        {
+            run = run with { Request = FaultRules.Resolve(run.Request, run.Store) };
+        }
+
+        var dataSet = DataSetRules.WhyNot(run.Data.Workload) is null ? stored : null;
+        run = SpaceFit.OfRun(run, WorkloadOf(run.Request, dataSet), space);
+        run = DistanceFit.Of(run);
+        if (stored is not null && dataSet is null && run.System.Client.CanDelete)
+        {
+            run = run.Deriving(Flags.CleanUp, true);
+        }
+
+        var counted = WithOperationCount(run.Request);
+        var workload = WorkloadOf(counted, dataSet);
+        var schedule = run.Request.CompileFaults(run.Store);
+        UsageException.ThrowIf(dataSet is not null && schedule.Faults.Any(fault => fault.Phase == FaultPhase.Load),
+            "--fault: a run on a data set has no load phase; choose another phase, or omit --data-set", Flags.Fault);
+        List<string> notes = [.. counted.Data.Warnings, .. NotesOf(run, workload)];
+        if (run.Store.IsAttached)
+        {
+            UsageException.ThrowIf(workload.FillsMisses && !run.System.UsesBundledNode && !run.Data.AllowsEvictions,
+                $"workload {workload.Name} is meant to make the store evict keys, which may be those of other applications; "
+                + "add --allow-evictions if the store holds nothing that you need", Flags.Workload);
+            var writes = RunSize.Planned(run.Load, workload, sharesRecords: dataSet is not null).Writes;
+            run = SpaceFit.Admit(run, writes, space);
+            notes.Add(SpaceFit.Announce(run.Store, writes, space));
+        }
+
+        return new RunPlan(run, workload, schedule) { DataSet = dataSet, Notes = [.. notes, .. run.Adjustments] };
+    }
+
+    private static WorkloadSpec WorkloadOf(RunRequest request, DataSet? dataSet) =>
+        dataSet is null ? request.Data.Workload : DataSetRules.Fit(request, dataSet);
+
+    private static List<string> NotesOf(SurveyedRun run, WorkloadSpec workload)
+    {
+        List<string> notes = [.. run.Store.NodeNotes, .. run.Request.Spec.Notes];
+        if (run.Store.Distance is { } distance)
+        {
+            notes.Add($"the round trip to the store is {Units.Micros(distance.RoundTrip.TotalMicroseconds)}");
+        }
+
+        if (run is { Data.CleansUp: true, Store.MayHoldOthersKeys: true, System.Client.CanDelete: false })
+        {
+            notes.Add($"--clean-up has no effect because the {run.System.Name} client does not support deletes; "
+                + "add client.delete to the store description");
+        }
+
+        if (OsSupport.WhyIncomplete(run.Store, run.Place) is { } incomplete)
+        {
+            notes.Add(incomplete);
+        }
+
+        if (DataSetRules.OwnKeysNote(run.Data, workload) is { } ownKeys)
+        {
+            notes.Add(ownKeys);
+        }
+
+        return notes;
+    }
+
+    /// <summary>Refuses faults that could do lasting harm to the user's containers.</summary>
+    private static async Task CheckContainersAsync(RunPlan plan, CancellationToken cancel)
+    {
+        await plan.Context.UserContainers!.CheckAsync(plan.ForCluster(plan.Schedule), cancel);
+        var isInMemory = plan.Store.Attached?.Durability == Durability.Memory.Word();
+        var endsNode = plan.Schedule.Faults.Any(fault => fault.Kind.EndsNode);
+        UsageException.ThrowIf(isInMemory && endsNode && !plan.Faults.AllowOutage,
+            "this store keeps writes only in memory, so ending a node can erase your own data; use pause, or accept that with --allow-outage");
+    }
+
+    /// <summary>
+    /// Derives the operation count from rate and duration unless the user gave one. YCSB needs the expected number of
+    /// inserts to size the set of popular records.
+    /// </summary>
+    private static RunRequest WithOperationCount(RunRequest request)
+    {
+        if (request.Load is not { Shape: LoadShape.Open open, OperationCount: null })
+        {
+            return request;
+        }
+
+        var count = (long)Math.Ceiling(open.OperationsIn(request.Load.ExpectedNanos));
+        var properties = new Dictionary<string, string>(request.Data.Properties)
+        {
+            ["operationcount"] = count.ToString(CultureInfo.InvariantCulture),
+        };
+        return request.With(request.Spec.With(Flags.Properties, properties));
+    }
+}

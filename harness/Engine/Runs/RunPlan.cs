@@ -1,0 +1,60 @@
+using System.Globalization;
+using Testbed.Faults;
+using Testbed.Harness.Runs.DataSets;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Results;
+using Testbed.Workloads;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>
+/// Everything that a run will do, decided before anything is started or written. <c>--dry-run</c> prints it, and
+/// <see cref="RunSession"/> executes it.
+/// </summary>
+internal sealed record RunPlan : SurveyedRun
+{
+    public RunPlan(SurveyedRun run, WorkloadSpec workload, FaultPlan schedule)
+        : base(run)
+    {
+        Workload = workload;
+        Schedule = schedule;
+    }
+
+    public WorkloadSpec Workload { get; }
+
+    public FaultPlan Schedule { get; }
+
+    /// <summary>The data set whose records the run uses, or null if it loads its own.</summary>
+    public DataSet? DataSet { get; init; }
+
+    /// <summary>The lines that tell the user, before the run, what was found and how the options were read.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
+    public RunSize Size => RunSize.Planned(Load, Workload, sharesRecords: DataSet is not null);
+
+    public bool WaitsForFailovers => Faults.MayWait(Schedule);
+
+    /// <summary>The word for the run's faults in the name of its directory.</summary>
+    public string FaultWord
+    {
+        get
+        {
+            if (Faults.UpgradeTo is not null)
+            {
+                return PhaseNames.Upgrade;
+            }
+
+            if (Schedule.Faults.Count == 0)
+            {
+                // The directory is named before the run, and somebody else may take an attached store down.
+                return Store.MayHoldOthersKeys ? "attached" : "healthy";
+            }
+
+            var asked = Faults.Request;
+            return Word("kill", asked.Kill) + Word("pause", asked.Pause) + Word("faults", asked.Faults.Count);
+        }
+    }
+
+    private static string Word(string name, int count) =>
+        count == 0 ? "" : name + count.ToString(CultureInfo.InvariantCulture);
+}

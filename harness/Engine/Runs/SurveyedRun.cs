@@ -1,0 +1,96 @@
+using Testbed.Client;
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>
+/// A request together with the facts about its store. That is enough to connect to the store, and to fit the request's
+/// defaults to it.
+/// </summary>
+internal record SurveyedRun(RunRequest Request, StoreFacts Store)
+{
+    /// <summary>The lines that say how defaults were fitted to the store. The summary repeats them.</summary>
+    public IReadOnlyList<string> Adjustments { get; private init; } = [];
+
+    /// <summary>The most operations in flight for which an attached store has space, or null for no limit.</summary>
+    public int? MaxInFlight { get; init; }
+
+    public SystemDescription System => Store.System;
+
+    public RunContext Context => Request.Context;
+
+    public Placement Place => Request.Place;
+
+    public LoadSettings Load => Request.Load;
+
+    public DataSettings Data => Request.Data;
+
+    public FaultSettings Faults => Request.Faults;
+
+    public OutputSettings Output => Request.Output;
+
+    public Thresholds Thresholds => Request.Thresholds;
+
+    public ulong Seed => Request.Seed;
+
+    /// <summary>Returns true if the user set the option, so that it must not be fitted.</summary>
+    public bool IsChosen(Flag flag) => Request.Spec.IsExplicit(flag);
+
+    public SurveyedRun Deriving<T>(Flag<T> flag, T value) =>
+        this with { Request = Request.With(Request.Spec.Derive(flag, value)) };
+
+    public SurveyedRun Noting(string note) => this with { Adjustments = [.. Adjustments, note] };
+
+    /// <summary>Returns the options for starting the cluster. The caller must set the directories.</summary>
+    public ClusterOptions ForCluster(FaultPlan? plan = null) => new()
+    {
+        Strategy = System.Name,
+        System = System,
+        AttachTo = Store.AttachTo,
+        Containers = Store.Containers,
+        UserContainers = Context.UserContainers,
+        Nodes = Store.Nodes,
+        DataElements = Store.DataElements,
+        Settings = Store.Settings,
+        NamedSettings = Place.NamedSettings,
+        Durability = Store.Level.GetValueOrDefault(),
+        Certificates = Place.Certificates,
+        BasePort = Place.BasePort,
+        LyingNodes = Place.LyingNodes,
+        Plant = Place.Plant,
+        TestArguments = Context.TestArguments,
+        NodeProgram = Place.NodeProgram,
+        Seed = Seed,
+        Faults = [.. (plan?.Faults ?? []).Select(fault => fault.Kind).Distinct()],
+        Events = [.. (plan?.Faults ?? []).Select(fault => fault.Trigger?.Kind).OfType<EventKind>().Distinct()],
+        NodeCpus = Place.NodeCpus,
+        NodeMemoryBytes = Place.NodeMemoryBytes,
+        NodeDiskBytes = Place.NodeDiskBytes,
+        NodeAccess = Place.NodeAccess,
+        NodeImage = Place.NodeImage,
+        Kube = Place.Kube,
+        Platform = Place.Platform,
+        LogDirectory = "",
+        DataDirectory = "",
+    };
+
+    public KvClientOptions ForClient(ICluster cluster) => new()
+    {
+        CodecKernel = CodecKernel.Forced,
+        Strategy = System.Name,
+        Nodes = cluster.Addresses,
+        Founders = Store.Founders,
+        DataElements = Store.DataElements,
+        Certificates = Place.Certificates,
+        RoundTrip = Store.Distance?.Farthest ?? TimeSpan.Zero,
+
+        // Attached nodes remember clients from earlier runs, and reusing a client identity would break the uniqueness
+        // of versions. The offered operations still depend only on the run's seed.
+        Seed = Store.IsAttached ? (ulong)Random.Shared.NextInt64() : Seed,
+        TestPlant = Place.Plant,
+    };
+}
