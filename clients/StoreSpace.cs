@@ -19,7 +19,7 @@ internal sealed record SpaceLimit(string Name, long Bytes, WhenFull WhenFull);
 
 /// <summary>The mean size of a workload's records.</summary>
 /// <param name="IsStable">True if a record keeps its size and is never deleted, so it can be updated in place.</param>
-internal readonly record struct RecordShape(long KeyBytes, long ValueBytes, bool IsStable)
+internal readonly record struct MeanRecord(long KeyBytes, long ValueBytes, bool IsStable)
 {
     public long Bytes => KeyBytes + ValueBytes;
 }
@@ -40,7 +40,7 @@ internal sealed record SpaceCost(long Insert, long Update = 0)
 }
 
 /// <summary>A server's report of how much more it can store. Reading it changes nothing on the server.</summary>
-internal sealed record StoreSpace(Func<RecordShape, SpaceCost> CostOf)
+internal sealed record StoreSpace(Func<MeanRecord, SpaceCost> CostOf)
 {
     /// <summary>The limit, or null if none is known.</summary>
     public SpaceLimit? Limit { get; init; }

@@ -54,7 +54,7 @@ internal sealed class EtcdSpace(string address, ClientSecurity security)
     }
 
     // etcd fills nine tenths of a page, and bbolt keeps at least two entries together on whole pages.
-    private static SpaceCost CostOf(RecordShape record)
+    private static SpaceCost CostOf(MeanRecord record)
     {
         var entry = record.Bytes + EntryOverheadBytes;
         var together = Math.Max(2, PageBytes * 9 / 10 / entry);

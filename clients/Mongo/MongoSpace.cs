@@ -32,7 +32,7 @@ internal static class MongoSpace
     }
 
     // A write goes to the journal and the oplog, and a new record to the collection too.
-    private static SpaceCost CostOf(RecordShape record)
+    private static SpaceCost CostOf(MeanRecord record)
     {
         var document = record.Bytes + DocumentOverheadBytes;
         return new SpaceCost(3 * document, 2 * document) { Fixed = JournalBytes };

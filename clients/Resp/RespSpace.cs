@@ -76,7 +76,7 @@ internal static class RespSpace
     }
 
     // The buffers of requests and replies count against maxmemory, and may be twice as large as their contents.
-    private static SpaceCost RedisCostOf(RecordShape record)
+    private static SpaceCost RedisCostOf(MeanRecord record)
     {
         var stored = Allocated(record.KeyBytes) + Allocated(record.ValueBytes) + RedisBytesPerKey;
         return new SpaceCost(stored)
@@ -85,7 +85,7 @@ internal static class RespSpace
         };
     }
 
-    private static SpaceCost GarnetCostOf(RecordShape record)
+    private static SpaceCost GarnetCostOf(MeanRecord record)
     {
         var stored = record.Bytes + GarnetBytesPerRecord;
         return new SpaceCost(stored, record.IsStable ? 0 : stored) { UnreportedWrites = UnreportedWrites };

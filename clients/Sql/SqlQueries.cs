@@ -49,7 +49,7 @@ internal sealed class SqlQueries : INodeQueries
     }
 
     // An update leaves an old row and a log record in PostgreSQL, and both versions in MySQL's binary log.
-    private static SpaceCost CostOf(RecordShape record)
+    private static SpaceCost CostOf(MeanRecord record)
     {
         var row = record.Bytes + RowOverheadBytes;
         return new SpaceCost(2 * row, 2 * row);

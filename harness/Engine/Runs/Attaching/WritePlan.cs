@@ -20,7 +20,7 @@ internal sealed record WritePlan(WorkloadSpec Workload, long Records)
     /// <summary>The clients that send as fast as the store responds, in a closed loop or to precondition it.</summary>
     public int FastClients { get; init; }
 
-    public RecordShape Record => new(KeyBytes, ValueBytes, IsStable);
+    public MeanRecord Record => new(KeyBytes, ValueBytes, IsStable);
 
     /// <summary>The mean number of new keys for each operation of the load.</summary>
     public double InsertShare => Share(OperationType.Insert) + Share(OperationType.Append);
