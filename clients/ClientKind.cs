@@ -27,7 +27,7 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
         Server = new()
         {
             Scheme = UrlScheme.Etcd, YcsbBindings = [], Programs = ["etcd"], Primary = null,
-            PlaceOf = _ => "the key space",
+            PlaceOf = setting => setting(EtcdKeys.PrefixSetting) is { } prefix ? $"the prefix '{prefix}'" : "the key space",
             Self = EtcdStatus("member_id"), Groups = [EtcdStatus("cluster_id")],
         },
     };

@@ -118,7 +118,7 @@ public sealed class SharedServerTests : IDisposable
             await poll.WaitForNextTickAsync(Cancel);
         }
 
-        await RunAsync(Refused, "etcdctl alarm disarm", Modest);
+        await ExpectAsync(VerdictTable.VoidExitCode, "etcdctl alarm disarm", $"run --nodes {_nodes} --dry-run");
     }
 
     [Fact]

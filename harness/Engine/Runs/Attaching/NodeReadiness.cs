@@ -1,5 +1,6 @@
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Runs;
 
@@ -35,6 +36,13 @@ internal static class NodeReadiness
 
                 if (attempt > 1 && TimeProvider.System.GetElapsedTime(begun) >= FailureTimeout)
                 {
+                    // A full etcd reports only that it is unhealthy.
+                    if (probe is ExternalProbe external
+                        && await external.AlarmAtAsync(address, limit.Token) is { } alarm)
+                    {
+                        throw new AttachException($"cannot attach to {store}: {address} {alarm}");
+                    }
+
                     return NotReady(FailureTimeout);
                 }
 

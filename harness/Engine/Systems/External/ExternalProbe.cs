@@ -115,6 +115,21 @@ internal sealed class ExternalProbe(
     public Task<NodeSurvey?> SurveyAsync(string address, CancellationToken cancel) =>
         _transport.DriverOf(nodes[address]).SurveyAsync(cancel).WaitAsync(cancel);
 
+    /// <summary>Returns the <see cref="StoreSpace.Alarm"/> of a node that fails its probe, or null.</summary>
+    public async Task<string?> AlarmAtAsync(string address, CancellationToken cancel)
+    {
+        try
+        {
+            // If the probe is a query, the driver has failed already.
+            return ready.Query is null ? (await DriverAt(address).SpaceAsync(cancel)).Alarm : null;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException && !cancel.IsCancellationRequested)
+        {
+            // The node is down, or its client has no queries.
+            return null;
+        }
+    }
+
     /// <summary>Returns the driver that queries a node. The probe keeps owning it.</summary>
     public INodeQueries DriverAt(string address) => _transport.DriverOf(nodes[address]);
 
