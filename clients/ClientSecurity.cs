@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Testbed.Clients.Connections;
 
 namespace Testbed.Clients;
 
@@ -36,6 +37,7 @@ public sealed class ClientSecurity
         string? FileOf(string name) =>
             Setting(name) is { } path ? Path.Combine(options.Directory, path) : null;
 
+        Time = options.Time;
         (User, Password) = (Setting("user"), Setting("password"));
         var (authority, certificate, key) = (FileOf("tls_ca"), FileOf("tls_cert"), FileOf("tls_key"));
         var verify = Setting("tls_verify");
@@ -67,6 +69,9 @@ public sealed class ClientSecurity
         _authorities = usesSystem ? null : Load("tls_ca", () => Certificates(authority!));
         _identity = (certificate ?? key) is { } file ? Load("tls_cert and tls_key", () => Identity(file, key)) : null;
     }
+
+    /// <inheritdoc cref="ExternalClientOptions.Time"/>
+    public TimeProvider Time { get; }
 
     public static IReadOnlyList<string> Settings { get; } =
         ["user", "password", "tls", "tls_ca", "tls_cert", "tls_key", "tls_verify"];
@@ -157,8 +162,7 @@ public sealed class ClientSecurity
     /// </summary>
     public async Task<string?> TlsMismatchAsync(string address, CancellationToken cancel)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        timeout.CancelAfter(CheckTimeout);
+        using var timeout = new TimeLimit(CheckTimeout, Time, cancel);
         var (hasCertificate, isAgreed) = (false, false);
         try
         {
@@ -184,7 +188,8 @@ public sealed class ClientSecurity
             }
 
             var handshake = stream.AuthenticateAsClientAsync(tls, timeout.Token);
-            await handshake.WaitAsync(HandshakeTime, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await handshake.WaitAsync(HandshakeTime, Time, cancel)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (UsesTls && !handshake.IsCompletedSuccessfully
                 && await AnswersPlainTextAsync(server, timeout.Token))
             {
@@ -195,7 +200,7 @@ public sealed class ClientSecurity
 
             // In TLS 1.3 a server rejects the client's certificate only after the handshake.
             isAgreed = true;
-            timeout.CancelAfter(AlertTimeout);
+            timeout.Restart(AlertTimeout);
             _ = await stream.ReadAsync(new byte[1], timeout.Token);
             return null;
         }

@@ -50,7 +50,7 @@ public readonly record struct ClientAnswer(Outcome Outcome, string? Reason = nul
 /// </summary>
 public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
 {
-    private const int MaxEndMillis = 5_000;
+    private static readonly TimeSpan MaxEnd = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan TlsCheckPause = TimeSpan.FromMilliseconds(300);
 
@@ -76,6 +76,9 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
 
     /// <summary>Notes for the summary about problems that the client worked around.</summary>
     public virtual IEnumerable<string> Warnings => [];
+
+    /// <inheritdoc cref="ExternalClientOptions.Time"/>
+    private protected TimeProvider Time => options.Time;
 
     public void Submit(KvOperation operation)
     {
@@ -108,14 +111,14 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
         }
 
         await CloseAsync();
-        var until = Environment.TickCount64 + MaxEndMillis;
-        while (Volatile.Read(ref _outstanding) > 0 && Environment.TickCount64 < until)
+        var begun = Time.GetTimestamp();
+        while (Volatile.Read(ref _outstanding) > 0 && Time.GetElapsedTime(begun) < MaxEnd)
         {
-            await Task.Delay(Tick);
+            await Task.Delay(Tick, Time);
         }
 
         // Limit the wait, so that a stuck library or program cannot hang disposal.
-        await Task.WhenAny(ReleaseAsync().AsTask(), Task.Delay(MaxEndMillis));
+        await Task.WhenAny(ReleaseAsync().AsTask(), Task.Delay(MaxEnd, Time));
     }
 
     /// <summary>Opens the connections that the next phase needs. It may end early if the store refuses them.</summary>
@@ -188,7 +191,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     {
         while (Fault is null)
         {
-            await Task.Delay(TlsCheckPause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(TlsCheckPause, Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_hasRead || _hasWritten || stop.IsCancellationRequested)
             {
                 return;

@@ -71,6 +71,9 @@ public sealed record ExternalClientOptions
     /// </summary>
     public TimeSpan RoundTrip { get; init; }
 
+    /// <summary>The clock of the client's timeouts and pauses. The stores' drivers keep their own.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>The size of a pool unless the setting <c>pool_size</c> is given. Null selects the default.</summary>
     public int? MaxConnections { get; init; }
 

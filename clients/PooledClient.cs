@@ -68,7 +68,7 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
         _nodes =
         [
             .. _options.Nodes.Select((address, node) => new PooledNode<T>(
-                address, cancel => logIn(node, cancel), Classify, _options, _use, TimeProvider.System)),
+                address, cancel => logIn(node, cancel), Classify, _options, _use, Time)),
         ];
         Search();
     }

@@ -74,7 +74,7 @@ internal abstract class RoutingClient : ExternalClient
     {
         _options = options.Nodes.Count > 0 ? options
             : throw new ExternalClientException("the client needs the address of at least one node");
-        _silence = new SilenceWatch(TimeProvider.System, options.RoundTrip);
+        _silence = new SilenceWatch(Time, options.RoundTrip);
         _lastFaults = new StoreFault?[options.Nodes.Count];
     }
 
@@ -143,7 +143,7 @@ internal abstract class RoutingClient : ExternalClient
     // Use the thread pool, because client libraries are too slow to call on the load generator's scheduling thread.
     protected override void Begin(KvOperation operation) => _ = Task.Run(async () =>
     {
-        using var deadline = new Deadline(operation.TimeoutMicros, _stop.Token);
+        using var deadline = new Deadline(operation.TimeoutMicros, Time, _stop.Token);
         var answer = await AnswerAsync(new StoreCall(operation, deadline));
         End(operation, deadline.Report(answer));
     });
@@ -216,7 +216,7 @@ internal abstract class RoutingClient : ExternalClient
 
             call.IsWritten &= !fault.NothingDone;
             var repeats = !call.IsWritten && fault.IsTransient;
-            await Task.Delay(repeats ? Pause : TimeSpan.Zero, deadline)
+            await Task.Delay(repeats ? Pause : TimeSpan.Zero, Time, deadline)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!repeats || deadline.IsCancellationRequested)
             {
@@ -288,14 +288,14 @@ internal abstract class RoutingClient : ExternalClient
                 await probe;
             }
 
-            await Task.Delay(ProbePause, CancellationToken.None);
+            await Task.Delay(ProbePause, Time, CancellationToken.None);
         }
     }
 
     private async Task ProbeAsync(int node, TaskCompletionSource<int> server)
     {
         var limit = ProbeTimeout + ConnectionPolicy.LoginTravel(_options.RoundTrip);
-        using var timeout = new CancellationTokenSource(limit);
+        using var timeout = new CancellationTokenSource(limit, Time);
         try
         {
             if (await ServesAsync(node, timeout.Token))

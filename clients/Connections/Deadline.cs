@@ -11,14 +11,15 @@ internal sealed class Deadline : IDisposable
     /// <summary>The error of an operation that timed out in the client's own queue.</summary>
     public static readonly StoreFault PoolFull = new("the client had no free connection", IsTransient: false);
 
-    private readonly CancellationTokenSource _source;
-    private readonly long _begun = TimeProvider.System.GetTimestamp();
+    private readonly TimeLimit _source;
+    private readonly TimeProvider _time;
+    private readonly long _begun;
 
-    public Deadline(long timeoutMicros, CancellationToken stop)
+    public Deadline(long timeoutMicros, TimeProvider time, CancellationToken stop)
     {
         Timeout = TimeSpan.FromMicroseconds(timeoutMicros);
-        _source = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        _source.CancelAfter(Timeout);
+        (_time, _begun) = (time, time.GetTimestamp());
+        _source = new TimeLimit(Timeout, time, stop);
     }
 
     public TimeSpan Timeout { get; }
@@ -33,14 +34,14 @@ internal sealed class Deadline : IDisposable
     /// the timer fired, so this does not prove that it was never sent.
     /// </summary>
     public bool EndedInQueue => _source.IsCancellationRequested && Queued >= Timeout / 2
-        && TimeProvider.System.GetElapsedTime(_begun) - Queued < Timeout / 2;
+        && _time.GetElapsedTime(_begun) - Queued < Timeout / 2;
 
     /// <summary>Records a wait in the client's own queue, and postpones the deadline unless it has passed.</summary>
     public void AddQueued(TimeSpan wait)
     {
         Queued += wait;
-        var left = Timeout + Queued - TimeProvider.System.GetElapsedTime(_begun);
-        _source.CancelAfter(left > TimeSpan.Zero ? left : TimeSpan.Zero);
+        var left = Timeout + Queued - _time.GetElapsedTime(_begun);
+        _source.Restart(left > TimeSpan.Zero ? left : TimeSpan.Zero);
     }
 
     /// <summary>Adds the time in the queue to an operation's result.</summary>

@@ -19,7 +19,7 @@ internal enum Delivery
 }
 
 /// <summary>A request that is waiting for its response.</summary>
-/// <param name="deadline">The deadline as a value of <see cref="Environment.TickCount64"/>.</param>
+/// <param name="deadline">The deadline as a value of <see cref="CoarseTime.NowMillis"/>.</param>
 /// <param name="isLoad">
 /// True if the request carries an operation of the load. Only then does its continuation run on the socket event
 /// thread, where it must not block. Logins, probes and queries continue on the thread pool, because their callers may
@@ -29,9 +29,4 @@ internal abstract class PendingCall(long deadline, bool isLoad) : TaskCompletion
     isLoad ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously)
 {
     public long Deadline => deadline;
-
-    public static long After(long millis) => Environment.TickCount64 + millis;
-
-    public static TimeSpan Until(long deadline) =>
-        TimeSpan.FromMilliseconds(Math.Clamp(deadline - Environment.TickCount64, 0, int.MaxValue));
 }

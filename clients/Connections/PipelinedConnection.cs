@@ -25,7 +25,7 @@ internal abstract class PipelinedConnection : IDisposable
     private const int MaxReadsInRow = 16;
 
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Timer _timer;
+    private readonly ITimer _timer;
     private ArrayBufferWriter<byte> _writing = new();
     private Stream? _stream;
     private long _timerDue = long.MaxValue;
@@ -35,7 +35,14 @@ internal abstract class PipelinedConnection : IDisposable
     private bool _isUnreachable;
     private volatile bool _isClosed;
 
-    protected PipelinedConnection() => _timer = new Timer(_ => ExpireCalls());
+    protected PipelinedConnection(TimeProvider time)
+    {
+        Time = time;
+        _timer = time.CreateTimer(_ => ExpireCalls(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>The clock of the calls' deadlines.</summary>
+    public TimeProvider Time { get; }
 
     public bool IsClosed => _isClosed;
 
@@ -71,7 +78,7 @@ internal abstract class PipelinedConnection : IDisposable
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
-            using var timeout = new CancellationTokenSource(ConnectionPolicy.LoginTimeout);
+            using var timeout = new CancellationTokenSource(ConnectionPolicy.LoginTimeout, Time);
             var socket = await CountingStream.ConnectAsync(server, network, onEventThread: true, timeout.Token);
             using var stream = tls is null ? socket : new SslStream(socket);
             lock (Gate)
@@ -236,7 +243,7 @@ internal abstract class PipelinedConnection : IDisposable
         if (deadline < _timerDue && !_isClosed)
         {
             _timerDue = deadline;
-            _timer.Change(PendingCall.Until(deadline), Timeout.InfiniteTimeSpan);
+            _timer.Change(Time.Until(deadline), Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -249,7 +256,7 @@ internal abstract class PipelinedConnection : IDisposable
         PendingCall[] late;
         lock (Gate)
         {
-            var now = Environment.TickCount64;
+            var now = Time.NowMillis();
             var isLate = Calls.Where(call => !call.Task.IsCompleted).ToLookup(call => call.Deadline <= now);
             (late, _timerDue) = ([.. isLate[true]], long.MaxValue);
             _isStalled |= late.Length > 0;

@@ -8,10 +8,12 @@ internal sealed class ProbePool<T> : IDisposable
 
     private readonly ConnectionPool<T> _pool;
 
-    public ProbePool(string address, Func<CancellationToken, Task<T>> logIn, Func<Exception, StoreFault> faultOf) =>
+    public ProbePool(
+        string address, Func<CancellationToken, Task<T>> logIn, Func<Exception, StoreFault> faultOf,
+        TimeProvider time) =>
         _pool = new ConnectionPool<T>(
             FullServers.Asking(address, logIn, faultOf, () => _pool!.Count == 0), faultOf, PoolSize.Of(MaxConnections),
-            TimeSpan.Zero, TimeProvider.System);
+            TimeSpan.Zero, time);
 
     public async Task<TResult> UseAsync<TResult>(Func<T, Task<TResult>> query, CancellationToken cancel)
     {

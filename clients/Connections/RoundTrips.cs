@@ -7,14 +7,14 @@ internal static class RoundTrips
     /// <summary>
     /// Returns the shortest duration of a few requests. Logins, compilation and a busy machine only make them longer.
     /// </summary>
-    public static async Task<TimeSpan> MeasureAsync(Func<Task> request)
+    public static async Task<TimeSpan> MeasureAsync(TimeProvider time, Func<Task> request)
     {
         var shortest = TimeSpan.MaxValue;
         for (var i = 0; i < Samples; i++)
         {
-            var begun = TimeProvider.System.GetTimestamp();
+            var begun = time.GetTimestamp();
             await request();
-            var took = TimeProvider.System.GetElapsedTime(begun);
+            var took = time.GetElapsedTime(begun);
             shortest = took < shortest ? took : shortest;
         }
 

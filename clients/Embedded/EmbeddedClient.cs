@@ -33,7 +33,7 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
 
     private async Task CarryOutAsync(KvOperation operation)
     {
-        var deadline = PendingCall.After(operation.TimeoutMicros / 1000);
+        var deadline = Time.After(operation.TimeoutMicros / 1000);
         var request = new ExecCall(operation, Interlocked.Increment(ref _lastNumber), deadline);
         End(operation, await AnswerAsync(request));
     }
@@ -60,9 +60,9 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
                     return Unanswered(request, IsClosed ? "client closed" : "the store's program ended");
             }
 
-            await Task.Delay(Math.Max(PauseMillis, request.BackoffMillis));
+            await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(PauseMillis, request.BackoffMillis)), Time);
         }
-        while (!IsClosed && Environment.TickCount64 < request.DeadlineMillis);
+        while (!IsClosed && Time.NowMillis() < request.DeadlineMillis);
 
         var reason = request.LastError ?? "the store is down, or busy with earlier requests";
         return new ClientAnswer(Outcome.Failed, IsClosed ? "client closed" : reason);
@@ -70,7 +70,7 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
 
     private ExecCall? RetryOf(ExecCall request, in ExecReply reply, in ClientAnswer answer) =>
         reply.Code != EmbeddedRelay.BrokenProtocol && ExecAnswers.IsRetryable(request, reply, answer)
-            ? request.NextAttempt(Interlocked.Increment(ref _lastNumber), answer.Reason)
+            ? request.NextAttempt(Interlocked.Increment(ref _lastNumber), answer.Reason, Time)
             : null;
 
     private ClientAnswer Interpret(ExecCall request, EmbeddedCall call)
@@ -103,10 +103,10 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
     {
         lock (_connecting)
         {
-            if (_connection is null || (_connection.IsClosed && Environment.TickCount64 >= _nextConnectMillis))
+            if (_connection is null || (_connection.IsClosed && Time.NowMillis() >= _nextConnectMillis))
             {
-                _connection = new EmbeddedConnection(_relay, _stop.Token);
-                _nextConnectMillis = PendingCall.After(PauseMillis);
+                _connection = new EmbeddedConnection(_relay, Time, _stop.Token);
+                _nextConnectMillis = Time.After(PauseMillis);
             }
 
             return _connection;

@@ -29,6 +29,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
     private readonly Stream _input;
     private readonly Action<string> _log;
     private readonly StrayOutput _stray;
+    private readonly TimeProvider _time;
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _writing = new(1);
@@ -44,11 +45,13 @@ public sealed class EmbeddedRelay : IAsyncDisposable
     /// <param name="input">The program's standard input.</param>
     /// <param name="output">The program's standard output.</param>
     /// <param name="log">Writes a line to the node's log.</param>
-    public EmbeddedRelay(IPEndPoint address, Stream input, Stream output, Action<string> log, StrayOutput stray)
+    public EmbeddedRelay(
+        IPEndPoint address, Stream input, Stream output, Action<string> log, StrayOutput stray, TimeProvider time)
     {
         _input = input;
         _log = log;
         _stray = stray;
+        _time = time;
         _listener = new TcpListener(address);
         _running = RunAsync(output);
     }
@@ -59,8 +62,8 @@ public sealed class EmbeddedRelay : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // Limit the wait, so that a pipe that never closes cannot block the node's restart.
-        await Task.WhenAll(_stop.CancelAsync(), _running, _closingInput ?? Task.CompletedTask).WaitAsync(CloseTimeout)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_stop.CancelAsync(), _running, _closingInput ?? Task.CompletedTask)
+            .WaitAsync(CloseTimeout, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _listener.Dispose();
     }
 

@@ -83,7 +83,7 @@ internal sealed class EtcdClient : ExternalClient
 
     private async Task CarryOutAsync(KvOperation operation)
     {
-        var deadline = PendingCall.After(Math.Max(1, operation.TimeoutMicros / 1000));
+        var deadline = Time.After(Math.Max(1, operation.TimeoutMicros / 1000));
         End(operation, await (operation.Kind == RequestKind.Transaction ? TransactAsync(operation, deadline)
             : AnswerAsync(EtcdRequest.Of(operation, _keys), deadline)));
     }
@@ -107,7 +107,7 @@ internal sealed class EtcdClient : ExternalClient
             var login = member.LoginAsync();
             if (!login.IsCompleted)
             {
-                await ((Task)login.WaitAsync(PendingCall.Until(deadline), _stop.Token))
+                await ((Task)login.WaitAsync(Time.Until(deadline), Time, _stop.Token))
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
@@ -131,7 +131,7 @@ internal sealed class EtcdClient : ExternalClient
             {
                 // The member enforces the deadline too, and its own timeout error may arrive first.
                 var reason = IsClosed ? "client closed"
-                    : !fault.NothingDone && PendingCall.After(PauseMillis) >= deadline ? EtcdFault.Late
+                    : !fault.NothingDone && Time.After(PauseMillis) >= deadline ? EtcdFault.Late
                     : fault.Reason;
                 return new ClientAnswer(isUndone ? Outcome.Failed : Outcome.Unknown, reason)
                 {
@@ -149,14 +149,14 @@ internal sealed class EtcdClient : ExternalClient
     private async ValueTask<bool> MayRepeatAsync(int attempt, long deadline)
     {
         var pause = attempt % ((_members.Length / 2) + 1) == 0 ? PauseMillis : 0;
-        if (IsClosed || PendingCall.After(pause) >= deadline)
+        if (IsClosed || Time.After(pause) >= deadline)
         {
             return false;
         }
 
         if (pause > 0)
         {
-            await Task.Delay(pause, CancellationToken.None);
+            await Task.Delay(TimeSpan.FromMilliseconds(pause), Time, CancellationToken.None);
         }
 
         return true;
@@ -178,7 +178,7 @@ internal sealed class EtcdClient : ExternalClient
 
             try
             {
-                await reachable.WaitAsync(PendingCall.Until(deadline), _stop.Token);
+                await reachable.WaitAsync(Time.Until(deadline), Time, _stop.Token);
             }
             catch (Exception ended) when (ended is TimeoutException or OperationCanceledException)
             {

@@ -67,11 +67,13 @@ internal sealed class EtcdMember : IAsyncDisposable
         (_address, _network) = (address, network);
         _server = HostAndPort.Parse(address, security.UsesTls ? 443 : 80);
         _travelMillis = (long)(2 * roundTrip.TotalMilliseconds);
-        _line = new NodeLine<GrpcConnection>(ConnectAsync, roundTrip, TimeProvider.System)
+        _line = new NodeLine<GrpcConnection>(ConnectAsync, roundTrip, Time)
         {
             Changed = _ => Connected(),
         };
     }
+
+    private TimeProvider Time => _security.Time;
 
     private long SilenceMillis => (long)SilenceWatch.Limit.TotalMilliseconds + _travelMillis;
 
@@ -145,7 +147,7 @@ internal sealed class EtcdMember : IAsyncDisposable
     public EtcdMemberState Look()
     {
         if (_state == EtcdMemberState.Serving && Volatile.Read(ref _waiting) > 0
-            && Environment.TickCount64 - Volatile.Read(ref _heardMillis) > SilenceMillis)
+            && Time.NowMillis() - Volatile.Read(ref _heardMillis) > SilenceMillis)
         {
             Doubt(EtcdMemberState.Doubtful);
         }
@@ -160,14 +162,14 @@ internal sealed class EtcdMember : IAsyncDisposable
     {
         if (Interlocked.Increment(ref _waiting) == 1)
         {
-            Volatile.Write(ref _heardMillis, Environment.TickCount64);
+            Volatile.Write(ref _heardMillis, Time.NowMillis());
         }
     }
 
     public void Answered()
     {
         Interlocked.Decrement(ref _waiting);
-        Volatile.Write(ref _heardMillis, Environment.TickCount64);
+        Volatile.Write(ref _heardMillis, Time.NowMillis());
         if (_state != EtcdMemberState.Serving)
         {
             Serves();
@@ -203,15 +205,15 @@ internal sealed class EtcdMember : IAsyncDisposable
             _line.Discard(closed);
         }
 
-        var patience = PendingCall.Until(Math.Min(deadline, PendingCall.After(ProbeMillis)));
-        var connecting = _line.ConnectAsync().WaitAsync(patience, _stop);
+        var patience = Time.Until(Math.Min(deadline, Time.After(ProbeMillis)));
+        var connecting = _line.ConnectAsync().WaitAsync(patience, Time, _stop);
         await ((Task)connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return connecting.IsCompletedSuccessfully ? await connecting : null;
     }
 
     private async Task<GrpcConnection> ConnectAsync(CancellationToken cancel)
     {
-        var connection = new GrpcConnection(_address, _security.UsesTls);
+        var connection = new GrpcConnection(_address, _security.UsesTls, Time);
         var tls = _security.UsesTls ? _security.Tls(_server.Host) : null;
         tls?.ApplicationProtocols = [SslApplicationProtocol.Http2];
         _ = connection.RunAsync(_server, tls, _network, _stop);
@@ -275,7 +277,7 @@ internal sealed class EtcdMember : IAsyncDisposable
         }
 
         var request = new AuthenticateRequest { Name = user, Password = _security.Password ?? "" };
-        var deadline = PendingCall.After((long)ConnectionPolicy.FirstLoginPatience.TotalMilliseconds);
+        var deadline = Time.After((long)ConnectionPolicy.FirstLoginPatience.TotalMilliseconds);
         var (answer, fault) = await CallAsync(request, null, deadline);
         return answer is AuthenticateResponse login ? new EtcdLogin(login.Token)
             : fault.Reason == EtcdFault.AuthIsOff ? new EtcdLogin()
@@ -286,7 +288,7 @@ internal sealed class EtcdMember : IAsyncDisposable
     {
         var login = LoginAsync();
         var (token, fault) = await login;
-        var deadline = PendingCall.After(ProbeMillis + _travelMillis);
+        var deadline = Time.After(ProbeMillis + _travelMillis);
         if (fault is null && await CallAsync(Probe, token, deadline) is (null, var why))
         {
             fault = why;
@@ -306,6 +308,6 @@ internal sealed class EtcdMember : IAsyncDisposable
             _state = EtcdMemberState.Away;
         }
 
-        await Task.Delay(ProbePause, CancellationToken.None);
+        await Task.Delay(ProbePause, Time, CancellationToken.None);
     }
 }

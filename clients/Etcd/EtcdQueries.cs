@@ -30,7 +30,7 @@ internal sealed class EtcdQueries(ExternalClientOptions options) : INodeQueries
         };
     }
 
-    public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) => RoundTrips.MeasureAsync(async () =>
+    public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) => RoundTrips.MeasureAsync(options.Time, async () =>
         _ = await ListMembersAsync() ?? throw new IOException("the member does not respond"));
 
     public async Task<StoreSpace> SpaceAsync(CancellationToken cancel) =>
@@ -48,7 +48,7 @@ internal sealed class EtcdQueries(ExternalClientOptions options) : INodeQueries
     {
         await _member.OpenAsync();
         var login = _member.LoginAsync();
-        var deadline = PendingCall.After((long)ConnectionPolicy.FirstLoginPatience.TotalMilliseconds);
+        var deadline = options.Time.After((long)ConnectionPolicy.FirstLoginPatience.TotalMilliseconds);
         var (answer, fault) = await _member.CallAsync(request, (await login).Token, deadline);
         if (answer is null)
         {

@@ -41,7 +41,8 @@ internal sealed class GrpcConnection : PipelinedConnection, IConnection
     private bool _hasSettings, _headersEndStream;
     private volatile bool _isDraining;
 
-    public GrpcConnection(string authority, bool usesTls)
+    public GrpcConnection(string authority, bool usesTls, TimeProvider time)
+        : base(time)
     {
         HeaderBlocks.Write(_common, ":method", "POST");
         HeaderBlocks.Write(_common, ":scheme", usesTls ? "https" : "http");
@@ -272,7 +273,7 @@ internal sealed class GrpcConnection : PipelinedConnection, IConnection
         _headersOut.Write<byte>(call.Stream == 1 ? [32] : []);
         HeaderBlocks.Write(_headersOut, ":path", call.Method);
         _headersOut.Write(_common.WrittenSpan);
-        var millis = Math.Clamp(call.Deadline - Environment.TickCount64, 1, MaxTimeoutMillis);
+        var millis = Math.Clamp(call.Deadline - Time.NowMillis(), 1, MaxTimeoutMillis);
         HeaderBlocks.Write(_headersOut, "grpc-timeout", $"{millis}m");
         if (call.Token is { } token)
         {

@@ -1,4 +1,5 @@
 using Testbed.Client;
+using Testbed.Clients.Connections;
 using Testbed.Operations;
 
 namespace Testbed.Clients.Exec;
@@ -43,10 +44,10 @@ internal sealed class ExecCall(KvOperation operation, long number, long deadline
     public int BackoffMillis { get; private init; }
 
     /// <summary>Creates the next attempt. Returns null if the deadline would pass during its backoff.</summary>
-    public ExecCall? NextAttempt(long nextNumber, string? error)
+    public ExecCall? NextAttempt(long nextNumber, string? error, TimeProvider time)
     {
         var backoff = Math.Clamp(2 * BackoffMillis, MinBackoffMillis, MaxBackoffMillis);
-        return Environment.TickCount64 + backoff < DeadlineMillis
+        return time.After(backoff) < DeadlineMillis
             ? new ExecCall(Operation, nextNumber, DeadlineMillis) { LastError = error, BackoffMillis = backoff }
             : null;
     }

@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Testbed.Client;
+using Testbed.Clients.Connections;
 using Testbed.Operations;
 
 namespace Testbed.Clients.Exec;
@@ -37,7 +38,7 @@ internal sealed class ExecClient : ExternalClient
     private readonly ManualResetEventSlim _ready = new();
     private readonly Thread _writer;
     private readonly Thread _reader;
-    private readonly Timer _timer;
+    private readonly ITimer _timer;
     private volatile bool _gone;
     private volatile bool _hasLocalReads;
     private long _lastNumber = ExecMessages.Init;
@@ -64,7 +65,7 @@ internal sealed class ExecClient : ExternalClient
         _reader = new Thread(Read) { IsBackground = true, Name = "testbed exec reader" };
         _reader.Start();
         _writer.Start();
-        _timer = new Timer(static client => ((ExecClient)client!).Sweep(), this, Tick, Tick);
+        _timer = Time.CreateTimer(static client => ((ExecClient)client!).Sweep(), this, Tick, Tick);
     }
 
     public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>
@@ -77,7 +78,7 @@ internal sealed class ExecClient : ExternalClient
     protected override void Begin(KvOperation operation)
     {
         var call = new ExecCall(operation, Interlocked.Increment(ref _lastNumber),
-            Environment.TickCount64 + (operation.TimeoutMicros / 1000));
+            Time.After(operation.TimeoutMicros / 1000));
         _calls[call.Number] = call;
 
         // If the program has exited, this call may have been added after the pending calls were failed. Fail it now.
@@ -177,7 +178,7 @@ internal sealed class ExecClient : ExternalClient
             return;
         }
 
-        Volatile.Write(ref _writingSince, Environment.TickCount64);
+        Volatile.Write(ref _writingSince, Time.NowMillis());
         _program.Input.Write(text.WrittenSpan);
         _program.Input.Flush();
         Volatile.Write(ref _writingSince, 0);
@@ -270,7 +271,7 @@ internal sealed class ExecClient : ExternalClient
                 }
 
                 if (ExecAnswers.IsRetryable(call, reply, answer)
-                    && call.NextAttempt(Interlocked.Increment(ref _lastNumber), answer.Reason) is { } retry)
+                    && call.NextAttempt(Interlocked.Increment(ref _lastNumber), answer.Reason, Time) is { } retry)
                 {
                     _ = RetryAsync(retry);
                     return;
@@ -285,7 +286,7 @@ internal sealed class ExecClient : ExternalClient
     {
         // Register the call before the backoff, so that Sweep fails it if the program exits or the client is closed.
         _calls[call.Number] = call;
-        await Task.Delay(call.BackoffMillis);
+        await Task.Delay(TimeSpan.FromMilliseconds(call.BackoffMillis), Time);
         try
         {
             _queue.Add(call);
@@ -329,7 +330,7 @@ internal sealed class ExecClient : ExternalClient
     /// <summary>Ends the calls that have timed out, or all calls if no more replies can arrive.</summary>
     private void Sweep()
     {
-        var now = Environment.TickCount64;
+        var now = Time.NowMillis();
         if (!_gone && Volatile.Read(ref _writingSince) is > 0 and var since
             && now - since > WriteTimeoutMillis)
         {

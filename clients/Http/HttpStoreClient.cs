@@ -41,13 +41,13 @@ internal sealed class HttpStoreClient : ExternalClient
         _options = options;
         _api = options.Http ?? throw new ExternalClientException("a client of kind 'http' requires request definitions");
         _rules = new HttpRules(_api, options);
-        _leader = options.Leader is { } probe ? new LeaderSearch(probe, options.Nodes.Count) : null;
+        _leader = options.Leader is { } probe ? new LeaderSearch(probe, options.Nodes.Count, Time) : null;
         _preferred = (int)(options.Seed % (ulong)options.Nodes.Count);
         var security = new ClientSecurity(options);
-        _silence = new SilenceWatch(TimeProvider.System, options.RoundTrip);
+        _silence = new SilenceWatch(Time, options.RoundTrip);
         var limit = RoutingClient.CountOf(options, PoolSetting);
         var size = limit ?? Math.Max(DefaultPoolSize, options.MaxConnections ?? 0);
-        _pools = new HttpPools(size, limit is null ? SpareConnections : 0, TimeProvider.System, options.RoundTrip);
+        _pools = new HttpPools(size, limit is null ? SpareConnections : 0, Time, options.RoundTrip);
         _transport = new HttpTransport(security, _pools, HttpBody.LimitFor(options.MaxValueBytes));
         _tlsWatch = new(() => WatchTlsAsync(security, options.OwnNodes, _stop.Token));
     }
@@ -96,7 +96,7 @@ internal sealed class HttpStoreClient : ExternalClient
             _api.KeyEncoding.Encode(operation.Key.Span),
             hasValue ? _api.ValueEncoding.Encode(operation.Value.Span) : [],
             operation.ExpectsValue ? _api.ValueEncoding.Encode(operation.Expected.Span) : []);
-        using var deadline = new Deadline(operation.TimeoutMicros, _stop.Token);
+        using var deadline = new Deadline(operation.TimeoutMicros, Time, _stop.Token);
         try
         {
             var call = new HttpCall(endpoint, arguments, operation.IsRead) { Deadline = deadline };
@@ -175,7 +175,7 @@ internal sealed class HttpStoreClient : ExternalClient
             var stays = node == _options.PinnedNode && (isLocal || !step.IsRefusal);
             if (stays || attempts % (count + 1) == 0)
             {
-                await Task.Delay(Pause, deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Pause, Time, deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
             if (deadline.IsCancellationRequested)

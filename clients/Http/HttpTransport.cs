@@ -129,7 +129,7 @@ internal sealed class HttpTransport : IDisposable
         var header = context.InitialRequestMessage.Headers.Host;
         var host = header is null ? context.DnsEndPoint.Host.Trim('[', ']') : HostAndPort.Parse(header, 443).Host;
         var logins = _logins.GetOrAdd(
-            context.DnsEndPoint, node => new HttpLogins(limit => LogInAsync(node, host, limit), TimeProvider.System));
+            context.DnsEndPoint, node => new HttpLogins(limit => LogInAsync(node, host, limit), _security.Time));
         return logins.OpenAsync(cancel);
     }
 

@@ -13,7 +13,7 @@ public interface ILeaderProbe : IDisposable
 /// Caches the leader until a write to it fails. All writes share one search, so an election costs a few probes instead
 /// of one per write. Thread-safe.
 /// </summary>
-internal sealed class LeaderSearch(ILeaderProbe probe, int nodes)
+internal sealed class LeaderSearch(ILeaderProbe probe, int nodes, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -28,7 +28,7 @@ internal sealed class LeaderSearch(ILeaderProbe probe, int nodes)
         while (!deadline.IsCancellationRequested)
         {
             var found = Search();
-            await ((Task)found.WaitAsync(Pause, deadline)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)found.WaitAsync(Pause, time, deadline)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (found.IsCompleted)
             {
                 return await found;
@@ -70,7 +70,7 @@ internal sealed class LeaderSearch(ILeaderProbe probe, int nodes)
         var leads = await probe.LeadsAsync(node);
         if (!leads)
         {
-            await Task.Delay(Pause);
+            await Task.Delay(Pause, time);
         }
 
         lock (_lock)

@@ -12,7 +12,7 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
 
     private readonly MongoConcerns _concerns = new(options.Settings);
     private readonly ProbePool<MongoConnection> _pool =
-        new(address, new MongoLogin(address, options).OpenAsync, MongoFaults.Of);
+        new(address, new MongoLogin(address, options).OpenAsync, MongoFaults.Of, options.Time);
 
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
     {
@@ -49,7 +49,8 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
         return response.ToJson();
     }
 
-    public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) => RoundTrips.MeasureAsync(() => HelloAsync(cancel));
+    public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) =>
+        RoundTrips.MeasureAsync(options.Time, () => HelloAsync(cancel));
 
     /// <summary>Counts each of our connections twice, because of its monitor. Needs the role clusterMonitor.</summary>
     public async Task<long?> FreeConnectionsAsync(CancellationToken cancel)

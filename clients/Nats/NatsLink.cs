@@ -18,7 +18,7 @@ internal sealed class NatsLink(NatsConnection connection) : IConnection
             : throw new ExternalClientException($"'{node}' is not a valid address; use host:port");
         var security = new ClientSecurity(options);
         NodeLine<NatsLink>? line = null;
-        line = new NodeLine<NatsLink>(LogInAsync, options.RoundTrip, TimeProvider.System);
+        line = new NodeLine<NatsLink>(LogInAsync, options.RoundTrip, options.Time);
         return line;
 
         async Task<NatsLink> LogInAsync(CancellationToken cancel)

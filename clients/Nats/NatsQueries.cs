@@ -42,7 +42,7 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
     }, cancel);
 
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) =>
-        RoundTrips.MeasureAsync(() => QueryAsync(Info, cancel));
+        RoundTrips.MeasureAsync(options.Time, () => QueryAsync(Info, cancel));
 
     public Task<StoreSpace> SpaceAsync(CancellationToken cancel) => _line.UseAsync(async (link, token) =>
     {

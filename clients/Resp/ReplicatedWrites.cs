@@ -46,7 +46,7 @@ internal sealed class ReplicatedWrites(RespConnection connection, int replicas)
         while (TakeRound() is { } round)
         {
             // Use a client-side timeout too, because a frozen primary never replies and may have been replaced.
-            var call = connection.Send(PendingCall.After(2 * WaitMillis), isAsked: false, _wait);
+            var call = connection.Send(connection.Time.After(2 * WaitMillis), isAsked: false, _wait);
             var delivery = await call.Task;
             round.SetResult(delivery == Delivery.Answered && call.Reply.Number >= replicas);
         }

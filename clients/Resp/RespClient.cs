@@ -114,7 +114,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
 
     private async Task CarryOutAsync(KvOperation operation)
     {
-        var deadline = PendingCall.After(Math.Max(1, operation.TimeoutMicros / 1000));
+        var deadline = Time.After(Math.Max(1, operation.TimeoutMicros / 1000));
         var (pause, redirects, isAsked) = (FirstPauseMillis, 0, false);
         for (var node = _routes.Choose(operation); ;)
         {
@@ -159,7 +159,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
 
             _routes.Doubt();
             var isUndone = fault.NothingDone || operation.IsRead;
-            if (!isUndone || !fault.IsTransient || IsClosed || PendingCall.After(pause) >= deadline)
+            if (!isUndone || !fault.IsTransient || IsClosed || Time.After(pause) >= deadline)
             {
                 var reason = IsClosed ? "client closed" : fault.Reason;
                 End(operation, new(isUndone ? Outcome.Failed : Outcome.Unknown, reason)
@@ -170,16 +170,16 @@ internal sealed class RespClient : ExternalClient, IBatchClient
             }
 
             Interlocked.Add(ref _repeats, _wasAdmitted ? 1 : 0);
-            await Task.Delay(pause, CancellationToken.None);
+            await Task.Delay(TimeSpan.FromMilliseconds(pause), Time, CancellationToken.None);
             (node, pause, redirects, isAsked) =
                 (_routes.Choose(operation), Math.Min(2 * pause, MaxPauseMillis), 0, false);
         }
     }
 
     /// <summary>Waits for the replication of a write that the primary has executed, and returns its result.</summary>
-    private static async Task<ClientAnswer> OnceAsync(Task<bool> replicated, long deadline)
+    private async Task<ClientAnswer> OnceAsync(Task<bool> replicated, long deadline)
     {
-        await ((Task)replicated).WaitAsync(PendingCall.Until(deadline))
+        await ((Task)replicated).WaitAsync(Time.Until(deadline), Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !replicated.IsCompleted ? new ClientAnswer(Outcome.Unknown, RespFault.Of(Delivery.Late).Reason)
             : await replicated ? new ClientAnswer(Outcome.Ok)

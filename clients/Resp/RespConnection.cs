@@ -23,7 +23,8 @@ internal sealed class RespConnection : PipelinedConnection
 
     private readonly Queue<RespCall> _calls = new();
 
-    public RespConnection(DnsEndPoint server, ClientSecurity security, CancellationToken stop) =>
+    public RespConnection(DnsEndPoint server, ClientSecurity security, CancellationToken stop)
+        : base(security.Time) =>
         _ = RunAsync(server, security.UsesTls ? security.Tls(server.Host) : null, new ByteCounters(), stop);
 
     protected override IEnumerable<PendingCall> Calls => _calls;

@@ -45,10 +45,12 @@ internal sealed class RespNode : IDisposable
         _answerTimeout = TimeSpan.FromSeconds(1) + ConnectionPolicy.LoginTravel(login.RoundTrip);
         _stop = CancellationTokenSource.CreateLinkedTokenSource(stop);
         _line = new NodeLine<RespSession>(
-            cancel => RespSession.OpenAsync(address, login, cancel, _stop.Token), login.RoundTrip, TimeProvider.System);
+            cancel => RespSession.OpenAsync(address, login, cancel, _stop.Token), login.RoundTrip, login.Security.Time);
         _stop.Token.Register(_line.Dispose);
         _ = Task.Run(() => WatchAsync(heard, denied), CancellationToken.None);
     }
+
+    private TimeProvider Time => _login.Security.Time;
 
     public DnsEndPoint Address { get; }
 
@@ -64,7 +66,7 @@ internal sealed class RespNode : IDisposable
     /// True if the node last reported that it is the primary. Becomes false if an operation fails and the node does not
     /// confirm its role in time.
     /// </summary>
-    public bool IsPrimary => Role is { IsReplica: false } && Environment.TickCount64 < Volatile.Read(ref _silentFrom);
+    public bool IsPrimary => Role is { IsReplica: false } && Time.NowMillis() < Volatile.Read(ref _silentFrom);
 
     /// <summary>The error with which the server refused the last connection, or null.</summary>
     public string? Refusal => _refusal;
@@ -101,7 +103,7 @@ internal sealed class RespNode : IDisposable
 
     public void Doubt()
     {
-        var limit = PendingCall.After((long)_answerTimeout.TotalMilliseconds);
+        var limit = Time.After((long)_answerTimeout.TotalMilliseconds);
         Interlocked.CompareExchange(ref _silentFrom, limit, long.MaxValue);
         _doubted.TrySetResult();
     }
@@ -140,7 +142,8 @@ internal sealed class RespNode : IDisposable
     private async Task WatchAsync(Func<RespRole, bool> heard, Func<RespReply, bool> denied)
     {
         // Do not make operations wait for a slow node. Its login goes on.
-        using var overdue = new Timer(_ => _tried.TrySetResult(), null, _answerTimeout, Timeout.InfiniteTimeSpan);
+        using var overdue = Time.CreateTimer(
+            _ => _tried.TrySetResult(), null, _answerTimeout, Timeout.InfiniteTimeSpan);
         var givesUp = false;
         while (!givesUp && !_stop.IsCancellationRequested)
         {
@@ -163,7 +166,7 @@ internal sealed class RespNode : IDisposable
             _tried.TrySetResult();
             if (_line.Current is null)
             {
-                await Task.Delay(Pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Pause, Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -179,10 +182,10 @@ internal sealed class RespNode : IDisposable
             _role = heard(role) ? role with { Writer = writer } : null;
             _tried.TrySetResult();
             Volatile.Write(ref _silentFrom, long.MaxValue);
-            await ((Task)Task.WhenAny(_doubted.Task, connection.Ended).WaitAsync(RolePeriod))
+            await ((Task)Task.WhenAny(_doubted.Task, connection.Ended).WaitAsync(RolePeriod, Time))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _doubted.TrySetResult();
-            await Task.WhenAny(Task.Delay(Pause), connection.Ended);
+            await Task.WhenAny(Task.Delay(Pause, Time), connection.Ended);
             _doubted = NewSignal();
             _line.Asked();
             role = await RespRole.AskAgainAsync(connection, Address, MaxSilenceMillis);

@@ -71,7 +71,7 @@ internal sealed class RespQueries : INodeQueries
     {
         using var connection = new RespConnection(_address, _login.Security, cancel);
         await _login.SendAsync(connection);
-        var shortest = await RoundTrips.MeasureAsync(() => connection.AskAsync(long.MaxValue, "PING"));
+        var shortest = await RoundTrips.MeasureAsync(connection.Time, () => connection.AskAsync(long.MaxValue, "PING"));
         return connection.IsClosed ? throw new IOException("no connection") : shortest;
     }
 

@@ -30,7 +30,7 @@ internal sealed record RespRole(RespConnection Connection, bool IsReplica, HashS
     public static async Task<RespRole?> AskAsync(
         RespConnection connection, DnsEndPoint address, Task<RespReply?> login, int timeoutMillis)
     {
-        var deadline = PendingCall.After(timeoutMillis);
+        var deadline = connection.Time.After(timeoutMillis);
         var asking = connection.AskAsync(deadline, "INFO", "replication");
         var cluster = await connection.AskAsync(deadline, "CLUSTER", "NODES");
         if (await asking is not { } info)

@@ -43,8 +43,9 @@ internal sealed class RespWriter
             return;
         }
 
-        _lateSince = Math.Min(_lateSince, Environment.TickCount64);
-        if (Environment.TickCount64 - _lateSince > MaxLateMillis)
+        var now = _reader.Connection.Time.NowMillis();
+        _lateSince = Math.Min(_lateSince, now);
+        if (now - _lateSince > MaxLateMillis)
         {
             _writes?.Connection.Dispose();
         }
@@ -54,7 +55,7 @@ internal sealed class RespWriter
     {
         var first = _reader.Connection;
         using var line = new NodeLine<RespSession>(
-            cancel => RespSession.OpenAsync(address, login, cancel, stop), login.RoundTrip, TimeProvider.System,
+            cancel => RespSession.OpenAsync(address, login, cancel, stop), login.RoundTrip, first.Time,
             isLoginProven: true);
         while (!first.IsClosed)
         {
@@ -79,7 +80,7 @@ internal sealed class RespWriter
                 line.Discard(second);
             }
 
-            await Task.WhenAny(Task.Delay(ConnectionPolicy.Tick, stop), first.Ended);
+            await Task.WhenAny(Task.Delay(ConnectionPolicy.Tick, first.Time, stop), first.Ended);
         }
     }
 

@@ -56,7 +56,8 @@ internal sealed class Sentinels(
                     Hear(new Opinion(HashSlots.Number(epoch), primary));
                 }
 
-                await Task.Delay(Pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Pause, login.Security.Time, stop)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             while (!connection.IsClosed);
         }
@@ -80,7 +81,7 @@ internal sealed class Sentinels(
     private async Task<string[]> AskAsync(RespConnection connection, params string[] words)
     {
         var millis = AnswerMillis + (long)ConnectionPolicy.LoginTravel(login.RoundTrip).TotalMilliseconds;
-        var reply = await connection.AskAsync(PendingCall.After(millis), words);
+        var reply = await connection.AskAsync(login.Security.Time.After(millis), words);
         if (reply is null)
         {
             connection.Dispose();

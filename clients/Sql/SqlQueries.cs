@@ -11,12 +11,14 @@ internal sealed class SqlQueries : INodeQueries
     private readonly SqlDialect _dialect;
     private readonly SqlLogin _login;
     private readonly ProbePool<SqlSession> _pool;
+    private readonly TimeProvider _time;
 
     public SqlQueries(SqlDialect dialect, ExternalClientOptions options)
     {
         _dialect = dialect;
         _login = new SqlLogin(dialect, options.Nodes[0], options);
-        _pool = new ProbePool<SqlSession>(options.Nodes[0], _login.OpenAsync, dialect.FaultOf);
+        _pool = new ProbePool<SqlSession>(options.Nodes[0], _login.OpenAsync, dialect.FaultOf, options.Time);
+        _time = options.Time;
     }
 
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
@@ -32,7 +34,7 @@ internal sealed class SqlQueries : INodeQueries
     }
 
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) =>
-        RoundTrips.MeasureAsync(() => QueryAsync("SELECT 1", cancel));
+        RoundTrips.MeasureAsync(_time, () => QueryAsync("SELECT 1", cancel));
 
     public async Task<long?> FreeConnectionsAsync(CancellationToken cancel) =>
         await _pool.UseAsync(session => _dialect.FreeConnectionsAsync(session, cancel), cancel);

@@ -60,7 +60,7 @@ internal static class ClusterTarget
             "--system and --data-elements need --nodes; otherwise they are read from the state file");
         var (path, state) = (StatePath(spec), PersistentHost.Read(StatePath(spec)));
         await using var cluster = !state.IsUp ? throw new AttachException(NoNodeRuns(state))
-            : await Cluster.OpenAsync(state.ForCluster(), new PersistentHost(path, state), cancel);
+            : await Cluster.OpenAsync(state.ForCluster(), new PersistentHost(path, state, TimeProvider.System), cancel);
         return await ConnectAsync(cluster.Options.System, new KvClientOptions
         {
             Founders = state.Founders,

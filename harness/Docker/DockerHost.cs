@@ -429,14 +429,14 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         var proxy = _proxy = await RunningContainer.StartAsync(Engine, id);
         var control = _access!.WayTo(LinkControlAddress);
         _links = new LinkController(
-            await LinkControl.ConnectAsync(control, ProxyTimeout, cancel, options.Certificates)
+            await LinkControl.ConnectAsync(control, ProxyTimeout, options.Time, cancel, options.Certificates)
                 ?? throw new ClusterStartException(
                     "the link proxy's container does not respond; its log ends with: "
                     + await proxy.LastLogLineAsync()),
-            options.Nodes)
+            options.Nodes, options.Time)
         {
             MirrorsPorts = true,
-            Bypasses = !HasSandboxes ? null : new BypassWatch(links.Places, SocketsAsync),
+            Bypasses = !HasSandboxes ? null : new BypassWatch(links.Places, SocketsAsync, options.Time),
         };
         _ = proxy.ReportExitAsync("the link proxy", cluster, isProxy: true);
         return [.. links.ClientView.Select(_access.WayTo)];

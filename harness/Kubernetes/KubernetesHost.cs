@@ -83,7 +83,7 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
             if (launch.LinkProxy)
             {
                 _links = new PodLinks(options.Nodes, options.Certificates);
-                _controller = new LinkController(_links, options.Nodes);
+                _controller = new LinkController(_links, options.Nodes, options.Time);
                 _linkPlans = [.. names.Select((_, node) => PodLinks.PlanOf(node, ClientPort, direct))];
                 _linkControls = WaysTo(PodLinks.ControlPort);
             }

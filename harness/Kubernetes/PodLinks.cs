@@ -53,7 +53,7 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
     /// </summary>
     public async Task<bool> AttachAsync(int node, string control, CancellationToken cancel)
     {
-        if (await LinkControl.ConnectAsync(control, AnswerTimeout, cancel, certificates)
+        if (await LinkControl.ConnectAsync(control, AnswerTimeout, TimeProvider.System, cancel, certificates)
             is not { } proxy)
         {
             return false;

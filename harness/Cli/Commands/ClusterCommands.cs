@@ -49,7 +49,7 @@ internal static class ClusterCommands
         .With([ClusterUp.Data, ClusterTarget.State]).Does(context, async (spec, parse, cancel) =>
         {
             var path = ClusterTarget.StatePath(spec);
-            using var alone = await StateLock.AcquireAsync(path, cancel);
+            using var alone = await StateLock.AcquireAsync(path, TimeProvider.System, cancel);
             await using var cluster = await ClusterUp.StartAsync(
                 path, spec, context.ForRuns(parse), context.Out.WriteLine, cancel);
             var (state, all) = (cluster.State, false);
@@ -82,7 +82,8 @@ internal static class ClusterCommands
         {
             var path = ClusterTarget.StatePath(spec);
             var state = PersistentHost.Read(path);
-            await using var cluster = await PersistentCluster.OpenAsync(new PersistentHost(path, state), cancel);
+            await using var cluster =
+                await PersistentCluster.OpenAsync(new PersistentHost(path, state, TimeProvider.System), cancel);
             context.Out.WriteLine(
                 $"{state.Strategy}, durability {state.Durability}, started {state.StartedUtc}, logs in {state.LogDirectory}");
             await WriteTableAsync(context, cluster, cancel);
@@ -97,7 +98,8 @@ internal static class ClusterCommands
             "down", "Stops the cluster and removes its data.", "harness cluster down", "harness cluster down --keep")
             .With([keep, ClusterTarget.State]).Does(context, async (spec, _, cancel) =>
             {
-                await using var host = await PersistentHost.LockAsync(ClusterTarget.StatePath(spec), cancel);
+                await using var host =
+                    await PersistentHost.LockAsync(ClusterTarget.StatePath(spec), TimeProvider.System, cancel);
                 var state = host.State;
                 if (!state.IsUp)
                 {
@@ -145,7 +147,7 @@ internal static class ClusterCommands
 
                 UsageException.ThrowIf(
                     !spec.Get(yes), "cluster reset discards all data in the cluster; add --yes to confirm");
-                return context.Say(await ClusterReset.RunAsync(addresses, certificates, cancel));
+                return context.Say(await ClusterReset.RunAsync(addresses, certificates, TimeProvider.System, cancel));
             });
     }
 

@@ -56,7 +56,8 @@ internal static class NodeCommands
     public static async Task<int> ChangeAsync(
         CliContext context, RunSpec spec, Func<PersistentCluster, Task<string>> act, CancellationToken cancel)
     {
-        await using var host = await PersistentHost.LockAsync(ClusterTarget.StatePath(spec), cancel);
+        await using var host =
+            await PersistentHost.LockAsync(ClusterTarget.StatePath(spec), TimeProvider.System, cancel);
         await using var cluster = await PersistentCluster.OpenAsync(host, cancel);
         using var line = new ProgressLine(context);
         (cluster.Force, cluster.Progress) = (spec.Get(Force), line.Show);

@@ -22,5 +22,6 @@ internal static class SimulateCommand
         ],
     }
         .With(SimulateOptions.All).Does(context, (spec, _, cancel) => SimulationSweep.RunAsync(
-            new SimulateOptions(spec, run => RunChoice.Resolve(run, context)), context.Out, cancel));
+            new SimulateOptions(spec, run => RunChoice.Resolve(run, context)), context.Out, TimeProvider.System,
+            cancel));
 }

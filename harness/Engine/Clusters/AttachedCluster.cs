@@ -1,3 +1,4 @@
+using Testbed.Clients.Connections;
 using Testbed.Faults;
 using Testbed.Harness.Systems;
 using Testbed.Injectors;
@@ -16,6 +17,7 @@ internal sealed class AttachedCluster : ICluster
     private readonly TimeSpan _sampleTimeout = TimeSpan.FromMilliseconds(250);
     private readonly TimeSpan _statusTimeout = TimeSpan.FromSeconds(1);
 
+    private readonly TimeProvider _time;
     private readonly INodeProbe _probe;
     private readonly IDisposable? _ownProbe;
     private readonly NodeStatus?[] _said;
@@ -28,10 +30,11 @@ internal sealed class AttachedCluster : ICluster
     /// <param name="certificates">The directory that contains the cluster's TLS certificate, or null if TLS is
     /// disabled.</param>
     public AttachedCluster(
-        IReadOnlyList<string> addresses, INodeProbe? probe = null, SystemDescription? system = null,
-        string? certificates = null)
+        IReadOnlyList<string> addresses, TimeProvider time, INodeProbe? probe = null,
+        SystemDescription? system = null, string? certificates = null)
     {
         Addresses = addresses;
+        _time = time;
         if (system is not null)
         {
             _sampleTimeout = system.StatusTimeout;
@@ -83,7 +86,7 @@ internal sealed class AttachedCluster : ICluster
         var (status, _) = await AskAsync(Addresses[node], _statusTimeout, cancel);
         return status is null || HasStorageMetrics ? status
             : await status.WithReadinessAsync(
-                _probe, Addresses[node], _statusTimeout, TimeProvider.System, cancel);
+                _probe, Addresses[node], _statusTimeout, _time, cancel);
     }
 
     public async Task<NodeRow> SampleAsync(int node, CancellationToken cancel)
@@ -107,8 +110,7 @@ internal sealed class AttachedCluster : ICluster
     private async Task<(NodeStatus? Status, string State)> AskAsync(
         string address, TimeSpan timeout, CancellationToken cancel)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(timeout);
+        using var limit = new TimeLimit(timeout, _time, cancel);
         try
         {
             var status = NodeStatus.Of(await _probe.StatusAsync(address, limit.Token));

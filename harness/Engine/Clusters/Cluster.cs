@@ -44,7 +44,7 @@ internal sealed class Cluster : IStartedCluster
         [
             .. SignalFaults.Of(this), .. LinkFaults.Of(() => Site.Links),
             .. disks.Providers, new CorruptFault(this).Provider,
-            new PacketFaults(() => Site.Packets).Provider, .. Members.Providers, .. host.Faults(this),
+            new PacketFaults(() => Site.Packets, options.Time).Provider, .. Members.Providers, .. host.Faults(this),
         ];
         _providers = providers.ToDictionary(provider => provider.Kind);
         Launch = providers.Where(provider => options.Faults.Contains(provider.Kind))

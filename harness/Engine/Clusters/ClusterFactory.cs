@@ -24,7 +24,8 @@ internal static class ClusterFactory
             options.System, options.AttachTo, options.Certificates, any: false, cancel)
             is { } mismatch
             ? throw new ClusterStartException(mismatch)
-            : new AttachedCluster(options.AttachTo, system: options.System, certificates: options.Certificates)
+            : new AttachedCluster(
+                options.AttachTo, options.Time, system: options.System, certificates: options.Certificates)
             {
                 Commands = CommandsOf(options),
             };

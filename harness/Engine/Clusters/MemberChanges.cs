@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Testbed.Client;
 using Testbed.Injectors;
 using static System.FormattableString;
@@ -12,7 +11,8 @@ namespace Testbed.Harness.Clusters;
 /// <param name="addresses">Returns the host:port of each node. Called again for every attempt.</param>
 /// <param name="certificates">The directory that contains the cluster's TLS certificate, or null if TLS is
 /// disabled.</param>
-internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, string? certificates = null)
+internal sealed class MemberChanges(
+    Func<IReadOnlyList<string>> addresses, TimeProvider time, string? certificates = null)
     : IDisposable
 {
     /// <summary>The maximum cluster size. Node numbers are less than this value.</summary>
@@ -36,38 +36,38 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         int node, string address, Func<CancellationToken, Task> start, Action<string> progress,
         CancellationToken cancel)
     {
-        var begun = Stopwatch.GetTimestamp();
+        var begun = time.GetTimestamp();
         await AskAsync(MembersChange.AddLearner, node, address, cancel);
         progress(Invariant($"n{node} is allowed to join"));
         await start(cancel);
         await UntilAsync(s => s.IncarnationIn("learners", node) > 0 || s.Voter(node) > 0,
             Invariant($"n{node} did not become a learner"), cancel);
-        progress(Invariant($"n{node} is a learner ({Stopwatch.GetElapsedTime(begun).TotalSeconds:F2} s)"));
+        progress(Invariant($"n{node} is a learner ({time.GetElapsedTime(begun).TotalSeconds:F2} s)"));
         await AskAsync(MembersChange.Promote, node, "", cancel);
         await UntilAsync(s => s.Voter(node) > 0 && s.AreMembersSettled,
             Invariant($"n{node} did not become a voter"), cancel);
-        return new MemberVotes(node, Stopwatch.GetElapsedTime(begun));
+        return new MemberVotes(node, time.GetElapsedTime(begun));
     }
 
     /// <summary>Removes a node from the membership. Its process keeps running.</summary>
     public async Task<FaultEvidence> RemoveAsync(int node, CancellationToken cancel)
     {
-        var begun = Stopwatch.GetTimestamp();
+        var begun = time.GetTimestamp();
         await AskAsync(MembersChange.Remove, node, "", cancel);
         await UntilAsync(s => !s.IsMember(node) && s.AreMembersSettled, Invariant($"n{node} was not removed"), cancel);
-        return new MemberRemoved(node, Stopwatch.GetElapsedTime(begun));
+        return new MemberRemoved(node, time.GetElapsedTime(begun));
     }
 
     public async Task<FaultEvidence> TransferAsync(int node, CancellationToken cancel)
     {
-        var begun = Stopwatch.GetTimestamp();
+        var begun = time.GetTimestamp();
         var before = await LeaderAsync(cancel);
         // The leader abandons a transfer if the target lags for too long. Repeating the request is harmless.
         var status = await UntilAsync(
             s => s.KnownLeader == Invariant($"n{node}"),
             Invariant($"n{node} did not become the leader"), cancel,
             () => AskAsync(MembersChange.Transfer, node, "", cancel));
-        return new LeaderChanged(before?.KnownLeader, before?.Term, node, status.Term, Stopwatch.GetElapsedTime(begun));
+        return new LeaderChanged(before?.KnownLeader, before?.Term, node, status.Term, time.GetElapsedTime(begun));
     }
 
     /// <summary>Waits until a newer incarnation of the node has replaced the former one as a voter.</summary>
@@ -106,9 +106,9 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
 
     private async Task AskAsync(MembersChange change, int node, string address, CancellationToken cancel)
     {
-        var begun = Stopwatch.GetTimestamp();
+        var begun = time.GetTimestamp();
         var last = "no node responded";
-        while (Stopwatch.GetElapsedTime(begun) < WaitTimeout)
+        while (time.GetElapsedTime(begun) < WaitTimeout)
         {
             foreach (var at in addresses())
             {
@@ -126,7 +126,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
                 last = answer.Outcome == MembersOutcome.AskLater ? answer.Text : last;
             }
 
-            await Task.Delay(Poll, cancel);
+            await Task.Delay(Poll, time, cancel);
         }
 
         throw new NodeControlException($"gave up after {WaitTimeout.TotalSeconds:F0} s: {last}");
@@ -140,14 +140,14 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         Func<NodeStatus, bool> condition, string failure, CancellationToken cancel,
         Func<Task>? ask = null)
     {
-        var begun = Stopwatch.GetTimestamp();
+        var begun = time.GetTimestamp();
         var asked = long.MinValue;
-        while (Stopwatch.GetElapsedTime(begun) < WaitTimeout)
+        while (time.GetElapsedTime(begun) < WaitTimeout)
         {
-            if (ask is not null && (asked == long.MinValue || Stopwatch.GetElapsedTime(asked) > AskAgain))
+            if (ask is not null && (asked == long.MinValue || time.GetElapsedTime(asked) > AskAgain))
             {
                 await ask();
-                asked = Stopwatch.GetTimestamp();
+                asked = time.GetTimestamp();
             }
 
             if (await LeaderAsync(cancel) is { } status && condition(status))
@@ -155,7 +155,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
                 return status;
             }
 
-            await Task.Delay(Poll, cancel);
+            await Task.Delay(Poll, time, cancel);
         }
 
         throw new NodeControlException(Invariant($"{failure} within {WaitTimeout.TotalSeconds:F0} s"));

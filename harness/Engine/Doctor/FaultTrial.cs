@@ -45,7 +45,7 @@ internal sealed class FaultTrial(
             await using var cluster = await ClusterFactory.StartAsync(run.Place.Kind, prepared, cancel);
             await using var client = run.System.Client.Connect(
                 run.ForClient(cluster), run.Store.Settings, cluster.FurtherAddresses);
-            var requests = new RequestTrial(client, run.System.Launcher.StartTimeout / 2, cancel);
+            var requests = new RequestTrial(client, run.System.Launcher.StartTimeout / 2, run.Time, cancel);
             if (await requests.WriteAsync('a') is { } why)
             {
                 throw new ClusterStartException("all writes failed: " + why);

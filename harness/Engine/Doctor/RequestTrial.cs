@@ -7,7 +7,7 @@ namespace Testbed.Harness.Doctor;
 /// <summary>
 /// Sends each kind of request to a store and verifies the result. Methods return an error message, or null on success.
 /// </summary>
-internal sealed class RequestTrial(IKvClient client, TimeSpan patience, CancellationToken cancel)
+internal sealed class RequestTrial(IKvClient client, TimeSpan patience, TimeProvider time, CancellationToken cancel)
 {
     public const int Writers = 16;
 
@@ -39,7 +39,7 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
         while (!task.IsCompleted)
         {
             _ = client.PutAsync(Key('w'), First, Timeout);
-            await Task.Delay(Pause, cancel);
+            await Task.Delay(Pause, time, cancel);
         }
     }
 
@@ -57,15 +57,15 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
     /// </summary>
     private async Task<string?> RetryAsync(Func<Task<KvResult>> request, TimeSpan limit)
     {
-        var begun = TimeProvider.System.GetTimestamp();
+        var begun = time.GetTimestamp();
         while (await ExpectAsync(request(), Outcome.Ok) is { } why)
         {
-            if (client.Fault is not null || TimeProvider.System.GetElapsedTime(begun) > limit)
+            if (client.Fault is not null || time.GetElapsedTime(begun) > limit)
             {
                 return why;
             }
 
-            await Task.Delay(Pause, cancel);
+            await Task.Delay(Pause, time, cancel);
         }
 
         return null;
@@ -109,13 +109,13 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
     /// </summary>
     private async Task<string?> HoldsAsync(char name, byte[]? value)
     {
-        for (var begun = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancel))
+        for (var begun = time.GetTimestamp(); ; await Task.Delay(Pause, time, cancel))
         {
             var read = client.GetAsync(Key(name), Timeout);
             var why = await ExpectAsync(read, value is null ? Outcome.NotFound : Outcome.Ok)
                 ?? ((await read).Value.Span.SequenceEqual(value) ? null
                     : "a read returned different bytes than were written; values are binary, not text");
-            if (why is null || TimeProvider.System.GetElapsedTime(begun) > Timeout)
+            if (why is null || time.GetElapsedTime(begun) > Timeout)
             {
                 return why;
             }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
@@ -18,7 +17,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Stopwatch _watch = new();
+    private long _stepBegun;
     private TrialStep _step;
     private int? _node;
     private string? _crash;
@@ -84,7 +83,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         await using (var client = Store.Client.Connect(
             Run.ForClient(cluster), Run.Store.Settings, cluster.FurtherAddresses))
         {
-            var requests = new RequestTrial(client, Store.Launcher.StartTimeout / 2, cancel);
+            var requests = new RequestTrial(client, Store.Launcher.StartTimeout / 2, request.Time, cancel);
             await RequireAsync(TrialStep.Write, () => requests.WriteAsync('a'), "a value is stored");
             if (!IsForHunt)
             {
@@ -207,7 +206,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         int? leader;
         while ((leader = await cluster.LeaderAsync(cancel)) is null)
         {
-            if (_watch.Elapsed >= ElectionTimeout)
+            if (Elapsed >= ElectionTimeout)
             {
                 Limits.WhyNoLeader = Store.Redact($"no node passed the leader probe within {ElectionTimeout.Seconds} s"
                     + (cluster.WhyNoLeader is { } why ? ": " + why : ""));
@@ -216,7 +215,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
                 return;
             }
 
-            await Task.Delay(Poll, cancel);
+            await Task.Delay(Poll, request.Time, cancel);
         }
 
         Say(Severity.Ok, LinkPlan.NodeName(leader.Value) + " is the leader");
@@ -235,8 +234,8 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         while (Store.UsesBundledNode
             && !(await cluster.StatusAsync(node, cancel) is { } status && Store.Admin.Serves(status)))
         {
-            Require(_watch.Elapsed < Store.Launcher.StartTimeout ? null : $"{cluster[node].Name} restarted but did not catch up");
-            await Task.Delay(Poll, cancel);
+            Require(Elapsed < Store.Launcher.StartTimeout ? null : $"{cluster[node].Name} restarted but did not catch up");
+            await Task.Delay(Poll, request.Time, cancel);
         }
 
         Require(await requests.WriteAsync('d') is { } why ? "writes failed after the restart: " + why : null);
@@ -303,12 +302,14 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         return Task.CompletedTask;
     }
 
-    private string Took => FormattableString.Invariant($" after {_watch.Elapsed.TotalSeconds:F1} s");
+    private TimeSpan Elapsed => request.Time.GetElapsedTime(_stepBegun);
+
+    private string Took => FormattableString.Invariant($" after {Elapsed.TotalSeconds:F1} s");
 
     private void Begin(TrialStep step)
     {
         _step = step;
-        _watch.Restart();
+        _stepBegun = request.Time.GetTimestamp();
     }
 
     private void Say(Severity severity, string text) => report(new(severity, text) { Step = _step });

@@ -1,9 +1,7 @@
-using System.Diagnostics;
-
 namespace Testbed.Harness.Generators;
 
 /// <summary>A generator's clock: the machine's monotonic clock, offset so that 0 is the start of the run.</summary>
-internal sealed class GeneratorClock : RunClock
+internal sealed class GeneratorClock(TimeProvider time) : RunClock(time)
 {
     private const long NanosPerSecond = 1_000_000_000;
 
@@ -16,9 +14,8 @@ internal sealed class GeneratorClock : RunClock
         get
         {
             // Use integers: a double cannot represent months of uptime in nanoseconds exactly.
-            var (seconds, ticks) = Math.DivRem(Stopwatch.GetTimestamp(), Stopwatch.Frequency);
-            return (seconds * NanosPerSecond) + (ticks * NanosPerSecond / Stopwatch.Frequency)
-                + AheadNanos;
+            var (seconds, ticks) = Math.DivRem(Time.GetTimestamp(), Time.TimestampFrequency);
+            return (seconds * NanosPerSecond) + (ticks * NanosPerSecond / Time.TimestampFrequency) + AheadNanos;
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Testbed.Checker;
+using Testbed.Clients.Connections;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
 using Testbed.Results;
@@ -14,8 +15,8 @@ namespace Testbed.Harness.Generators;
 /// </summary>
 /// <param name="places">Hosts the generators. It is disposed with this group.</param>
 internal sealed class GeneratorGroup(
-    int count, IGeneratorPlaces places, Func<long> now, WorkerRecorder recorder, HistoryWriter history,
-    uint? dataSetWriter = null) : IAsyncDisposable
+    int count, IGeneratorPlaces places, Func<long> now, TimeProvider time, WorkerRecorder recorder,
+    HistoryWriter history, uint? dataSetWriter = null) : IAsyncDisposable
 {
     private const int Probes = 16;
     private const int ProbesInFlight = 4;
@@ -126,11 +127,11 @@ internal sealed class GeneratorGroup(
 
         // Stop waiting for unresponsive generators after the scheduled end of the load (or Ctrl-C) plus a grace period.
         var timeout = Grace + _operationTimeout;
-        using var late = new CancellationTokenSource(timeout + TimeSpan.FromMicroseconds(
-            Math.Max(0, startNanos + durationNanos - now()) / 1000));
+        using var late = new TimeLimit(
+            timeout + TimeSpan.FromMicroseconds(Math.Max(0, startNanos + durationNanos - now()) / 1000), time);
         await using var sooner = stop.Token.Register(() =>
         {
-            late.CancelAfter(timeout);
+            late.Restart(timeout);
             Array.ForEach(_links, link => _ = link!.StopAsync());
         });
         var reports = await Task.WhenAll(Enumerable.Range(0, count).Select(
@@ -164,7 +165,7 @@ internal sealed class GeneratorGroup(
             var place = await places.StartAsync(generator, _key, cancel);
             _at[generator] = place;
             var link = await GeneratorLink.ConnectAsync(
-                place, job.Client.Certificates, now, batch => Take(generator, batch), cancel);
+                place, job.Client.Certificates, now, time, batch => Take(generator, batch), cancel);
             _links[generator] = link;
             var part = job.PartOf(generator, count);
             await link.PrepareAsync(
@@ -201,7 +202,7 @@ internal sealed class GeneratorGroup(
         {
             // The run cannot be checked without its history, so stop all generators.
             _failure = e;
-            _broken.CancelAfter(TimeSpan.Zero);
+            _ = _broken.CancelAsync();
         }
     }
 
@@ -245,7 +246,7 @@ internal sealed class GeneratorGroup(
         for (var i = 0; _at[generator]!.Ended() is null && i < MaxLooks; i++)
         {
             // The connection closes shortly before the process exit becomes visible.
-            await Task.Delay(s_look, CancellationToken.None);
+            await Task.Delay(s_look, time, CancellationToken.None);
         }
 
         return _at[generator]!.Ended() is { } ended ? $" ({ended})" : "";
@@ -269,7 +270,7 @@ internal sealed class GeneratorGroup(
     {
         while (!over.IsCancellationRequested)
         {
-            await Task.Delay(s_watch, over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(s_watch, time, over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var answers = await AskAsync(ProbesInFlight, CancellationToken.None);
             _during = Math.Max(_during, ErrorOf(answers));
         }

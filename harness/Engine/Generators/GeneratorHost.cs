@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Testbed.Client;
+using Testbed.Clients.Connections;
 
 namespace Testbed.Harness.Generators;
 
@@ -23,15 +24,14 @@ internal static class GeneratorHost
     /// </summary>
     /// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
     /// <param name="listening">Called with the bound address once the generator is listening.</param>
-    /// <param name="time">Measures how long a new connection takes to send a job. Null means real time.</param>
+    /// <param name="time">Measures how long a new connection takes to send a job. Null means the clock.</param>
     public static async Task ServeAsync(
         IPEndPoint listen, string? certificates, GeneratorClock clock, Func<GeneratorJob, IKvClient> connect,
         Action<string> listening, CancellationToken cancel, TimeProvider? time = null)
     {
         var secured = certificates is null ? null : ClusterCertificate.ServerOptions(certificates);
         using var listener = new TcpListener(listen);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(s_timeout);
+        using var limit = new TimeLimit(s_timeout, clock.Time, cancel);
         try
         {
             listener.Start();
@@ -41,7 +41,7 @@ internal static class GeneratorHost
                 // A connection may be just a port probe. Only the harness sends a job.
                 using var socket = await listener.AcceptSocketAsync(limit.Token);
                 socket.NoDelay = true;
-                if (await WorkForAsync(socket, secured, clock, connect, time ?? TimeProvider.System, cancel))
+                if (await WorkForAsync(socket, secured, clock, connect, time ?? clock.Time, cancel))
                 {
                     return;
                 }
@@ -66,8 +66,7 @@ internal static class GeneratorHost
         {
             if (secured is not null)
             {
-                using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-                limit.CancelAfter(s_greetingTimeout);
+                using var limit = new TimeLimit(s_greetingTimeout, clock.Time, cancel);
                 var greeting = new SslStream(stream);
                 stream = greeting;
                 await greeting.AuthenticateAsServerAsync(secured, limit.Token);

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
-using System.Diagnostics;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text.Json;
 using Testbed.Client;
+using Testbed.Clients.Connections;
 using Testbed.Harness.Clusters;
 
 namespace Testbed.Harness.Generators;
@@ -17,6 +17,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
 
     private readonly GeneratorStream _stream;
     private readonly Func<long> _now;
+    private readonly TimeProvider _time;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<GeneratorEnd?> _end =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -26,10 +27,11 @@ internal sealed class GeneratorLink : IAsyncDisposable
     private long _sentBytes;
     private int _inFlight;
 
-    private GeneratorLink(GeneratorStream stream, Func<long> now, Action<byte[]> take)
+    private GeneratorLink(GeneratorStream stream, Func<long> now, TimeProvider time, Action<byte[]> take)
     {
         _stream = stream;
         _now = now;
+        _time = time;
         _reading = Task.Run(() => ReadAsync(take));
     }
 
@@ -51,14 +53,14 @@ internal sealed class GeneratorLink : IAsyncDisposable
     /// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
     /// <param name="take">Receives each batch of events.</param>
     public static async Task<GeneratorLink> ConnectAsync(
-        GeneratorPlace place, string? certificates, Func<long> now, Action<byte[]> take,
+        GeneratorPlace place, string? certificates, Func<long> now, TimeProvider time, Action<byte[]> take,
         CancellationToken cancel)
     {
-        for (var begun = Stopwatch.GetTimestamp(); ;)
+        for (var begun = time.GetTimestamp(); ;)
         {
-            if (await TryConnectAsync(place.Address, certificates, cancel) is { } connection)
+            if (await TryConnectAsync(place.Address, certificates, time, cancel) is { } connection)
             {
-                return new GeneratorLink(connection, now, take);
+                return new GeneratorLink(connection, now, time, take);
             }
 
             if (place.Ended() is { } why)
@@ -66,13 +68,13 @@ internal sealed class GeneratorLink : IAsyncDisposable
                 throw new ClusterStartException(why);
             }
 
-            if (Stopwatch.GetElapsedTime(begun) > s_startTimeout)
+            if (time.GetElapsedTime(begun) > s_startTimeout)
             {
                 throw new ClusterStartException(
                     $"nothing is listening at {place.Address} after {s_startTimeout.TotalSeconds:0} s");
             }
 
-            await Task.Delay(s_poll, cancel);
+            await Task.Delay(s_poll, time, cancel);
         }
     }
 
@@ -85,7 +87,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
         await TellAsync(() => _stream.SendAsync(MessageKind.Job, job, GeneratorJson.Default.GeneratorJob, cancel));
         try
         {
-            await Task.WhenAny(_ready.Task, _end.Task).WaitAsync(timeout ?? s_startTimeout, cancel);
+            await Task.WhenAny(_ready.Task, _end.Task).WaitAsync(timeout ?? s_startTimeout, _time, cancel);
         }
         catch (TimeoutException)
         {
@@ -114,7 +116,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
             await TellAsync(() => _stream.SendAsync(MessageKind.Clock, probe, cancel));
             try
             {
-                await Task.WhenAny(answer.Task, _reading).WaitAsync(s_clockTimeout, cancel);
+                await Task.WhenAny(answer.Task, _reading).WaitAsync(s_clockTimeout, _time, cancel);
             }
             catch (TimeoutException)
             {
@@ -149,10 +151,9 @@ internal sealed class GeneratorLink : IAsyncDisposable
 
     /// <summary>Tries to connect once. Returns null if the generator is not listening yet.</summary>
     private static async Task<GeneratorStream?> TryConnectAsync(
-        string address, string? certificates, CancellationToken cancel)
+        string address, string? certificates, TimeProvider time, CancellationToken cancel)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        timeout.CancelAfter(s_greetingTimeout);
+        using var timeout = new TimeLimit(s_greetingTimeout, time, cancel);
         GeneratorStream? connection = null;
         try
         {

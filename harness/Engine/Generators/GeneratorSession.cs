@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Testbed.Client;
@@ -93,11 +92,12 @@ internal sealed class GeneratorSession(
 
             var workload = KnownWorkloads.Of(job.Workload);
             _client = new Connections(
-                job.Load.Connections, job.Client, one => connect(job with { Client = one }), job.Load.PinnedNodes > 0)
+                job.Load.Connections, job.Client, clock.Time, one => connect(job with { Client = one }),
+                job.Load.PinnedNodes > 0)
             {
                 KeyPrefix = job.Workload.KeyPrefix,
             };
-            _sink = new SendingSink(stream);
+            _sink = new SendingSink(stream, clock.Time);
             _generator = new LoadGenerator(_client, workload, job.Load, _sink, clock);
             await _client.AwaitPinnedAsync();
             await _client.OpenForMeasuringAsync(job.Load, CancellationToken.None);
@@ -119,13 +119,13 @@ internal sealed class GeneratorSession(
     /// Warms up the JIT by reading a key that is never written. Otherwise the first seconds of the load would measure
     /// compilation. The harness gets the same effect from loading the records.
     /// </summary>
-    private static async Task PractiseAsync(Connections client)
+    private async Task PractiseAsync(Connections client)
     {
         var key = Encoding.UTF8.GetBytes(client.ProbeKey);
-        var begun = Stopwatch.GetTimestamp();
+        var begun = clock.Time.GetTimestamp();
         await Task.WhenAll(Enumerable.Range(0, PractisingClients).Select(async _ =>
         {
-            for (var i = 0; i < MaxPractice && Stopwatch.GetElapsedTime(begun) < s_practice; i++)
+            for (var i = 0; i < MaxPractice && clock.Time.GetElapsedTime(begun) < s_practice; i++)
             {
                 await client.GetAsync(key);
             }

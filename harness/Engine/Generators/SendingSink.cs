@@ -7,7 +7,7 @@ namespace Testbed.Harness.Generators;
 /// Buffers a generator's events and sends them to the harness in batches. The load blocks only if the buffer is full,
 /// which shows up as schedule lag.
 /// </summary>
-internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
+internal sealed class SendingSink(GeneratorStream stream, TimeProvider time) : IOperationSink
 {
     private const int MaxBytes = 64 << 20;
 
@@ -64,7 +64,7 @@ internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
             _sending.Clear();
             if (!isLast)
             {
-                await Task.Delay(s_pause, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(s_pause, time, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

@@ -27,6 +27,7 @@ internal sealed class Connections : IKvClient
     // The clients that send the workload. Clients used only for replica comparison are excluded, so their failure does
     // not invalidate the run.
     private readonly IKvClient[] _working;
+    private readonly TimeProvider _time;
     private readonly bool _hasTransactions;
     private uint _submitted;
 
@@ -34,7 +35,9 @@ internal sealed class Connections : IKvClient
     /// client.</param>
     /// <param name="pins">True if operations belong to sessions, which each use the client pinned to their
     /// node.</param>
-    public Connections(int count, KvClientOptions options, Func<KvClientOptions, IKvClient> connect, bool pins = false)
+    public Connections(
+        int count, KvClientOptions options, TimeProvider time, Func<KvClientOptions, IKvClient> connect,
+        bool pins = false)
     {
         IKvClient Connect(int number, int? node) => connect(options with
         {
@@ -42,6 +45,7 @@ internal sealed class Connections : IKvClient
         });
 
         IsDistant = options.RoundTrip >= ConnectionPolicy.Nearby;
+        _time = time;
         _hasTransactions = options.Isolation is not null;
         _clients = [.. Enumerable.Range(0, count).Select(number => Connect(number, null))];
         _pinned = [.. options.Nodes.Select((_, node) => new Lazy<IKvClient>(() => Connect(Max + node, node)))];
@@ -118,10 +122,11 @@ internal sealed class Connections : IKvClient
     public async ValueTask DisposeAsync() => await Task.WhenAll(Created.Select(one => one.DisposeAsync().AsTask()));
 
     // A store that is down or full must not stop the run here. The operations that follow report it.
-    private static async Task OpenAsync(IKvClient[] clients, Opening opening, CancellationToken cancel)
+    private async Task OpenAsync(IKvClient[] clients, Opening opening, CancellationToken cancel)
     {
         await Task.WhenAll(clients.OfType<ExternalClient>().Select(client => client.OpenAsync(opening, cancel)))
-            .WaitAsync(ConnectionPolicy.LoginTimeout, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            .WaitAsync(ConnectionPolicy.LoginTimeout, _time, cancel)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancel.ThrowIfCancellationRequested();
     }
 

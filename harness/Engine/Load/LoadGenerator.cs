@@ -197,7 +197,7 @@ internal sealed class LoadGenerator
         await using var registration = cancel.Register(phase.Stop);
 
         // The pacer works only with the system clock. With any other clock, the pump loop sends the due operations.
-        var pacer = phase is OpenLoopPhase open && _engine.Clock.Time == TimeProvider.System
+        var pacer = phase is OpenLoopPhase open && _engine.Clock.IsReal
             ? OpenLoopPacer.RunAsync(_engine, open, OpenShape.Peak / _options.Parts) : null;
         await PumpAsync(phase, isPaced: pacer is not null);
         await (pacer ?? Task.CompletedTask);

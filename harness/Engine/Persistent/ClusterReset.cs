@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Testbed.Client;
 using Testbed.Harness.Clusters;
@@ -25,14 +24,14 @@ internal static class ClusterReset
     /// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
     /// <param name="cancel">Cancels the operation. Nodes that were already reset stay reset.</param>
     public static async Task<string> RunAsync(
-        IReadOnlyList<string> addresses, string? certificates, CancellationToken cancel)
+        IReadOnlyList<string> addresses, string? certificates, TimeProvider time, CancellationToken cancel)
     {
         NodeProbe[] probes = [.. addresses.Select(a => new NodeProbe(a, certificates))];
         try
         {
-            var statuses = await AnswersAsync(probes, cancel);
+            var statuses = await AnswersAsync(probes, time, cancel);
             var incarnations = Check(addresses, statuses);
-            var begun = Stopwatch.GetTimestamp();
+            var begun = time.GetTimestamp();
             var failures = await Task.WhenAll(probes.Select((p, i) => p.ResetAsync(incarnations[i], cancel)));
             var failed = Enumerable.Range(0, probes.Length).Where(i => failures[i] is not null)
                 .Select(i => $"{NameOf(statuses[i])}: {failures[i]}").ToList();
@@ -43,8 +42,8 @@ internal static class ClusterReset
                     + string.Join("; ", failed));
             }
 
-            await FoundedAsync(probes, begun, cancel);
-            var took = Stopwatch.GetElapsedTime(begun).TotalSeconds;
+            await FoundedAsync(probes, begun, time, cancel);
+            var took = time.GetElapsedTime(begun).TotalSeconds;
             return Invariant($"{probes.Length} nodes discarded their data; ")
                 + Invariant($"the cluster is empty and serving again after {took:F2} s");
         }
@@ -106,22 +105,22 @@ internal static class ClusterReset
 
     /// <summary>Returns the status of every node, with null for nodes that do not respond in time.</summary>
     private static async Task<NodeStatus?[]> AnswersAsync(
-        NodeProbe[] probes, CancellationToken cancel)
+        NodeProbe[] probes, TimeProvider time, CancellationToken cancel)
     {
-        var begun = Stopwatch.GetTimestamp();
+        var begun = time.GetTimestamp();
         while (true)
         {
             var statuses = await StatusesAsync(probes, cancel);
-            if (statuses.All(s => s is not null) || Stopwatch.GetElapsedTime(begun) > AnswerTimeout)
+            if (statuses.All(s => s is not null) || time.GetElapsedTime(begun) > AnswerTimeout)
             {
                 return statuses;
             }
 
-            await Task.Delay(Poll, cancel);
+            await Task.Delay(Poll, time, cancel);
         }
     }
 
-    private static async Task FoundedAsync(NodeProbe[] probes, long begun, CancellationToken cancel)
+    private static async Task FoundedAsync(NodeProbe[] probes, long begun, TimeProvider time, CancellationToken cancel)
     {
         while (true)
         {
@@ -131,14 +130,14 @@ internal static class ClusterReset
                 return;
             }
 
-            if (Stopwatch.GetElapsedTime(begun) > WaitTimeout)
+            if (time.GetElapsedTime(begun) > WaitTimeout)
             {
                 throw new NodeControlException(
                     "all nodes were reset, but did not form a new cluster within "
                     + Invariant($"{WaitTimeout.TotalSeconds:F0} s: ") + Standings(statuses));
             }
 
-            await Task.Delay(Poll, cancel);
+            await Task.Delay(Poll, time, cancel);
         }
     }
 

@@ -64,8 +64,11 @@ internal static class ClusterUp
         try
         {
             return new PersistentCluster(await Cluster.StartAsync(
-                state.ForCluster() with { BasePort = run.Place.BasePort },
-                _ => new PersistentHost(path, state) { Start = kept is null ? StartMode.New : StartMode.Resume },
+                state.ForCluster() with { BasePort = run.Place.BasePort, Time = run.Time },
+                _ => new PersistentHost(path, state, run.Time)
+                {
+                    Start = kept is null ? StartMode.New : StartMode.Resume,
+                },
                 cancel));
         }
         catch when (left is not null)
@@ -117,7 +120,7 @@ internal static class ClusterUp
     private static ClusterState New(RunRequest run, string directory, ClusterState? former) => new()
     {
         Cluster = NewName(),
-        StartedUtc = DateTimeOffset.UtcNow.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
+        StartedUtc = run.Time.GetUtcNow().ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
         Strategy = run.System.Name,
         Description = run.System.File?.Path,
         Marks = ProcessMark.NewPrefix(),

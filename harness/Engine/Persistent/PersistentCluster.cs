@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Clusters.Providers;
@@ -23,6 +22,8 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     private static readonly TimeSpan StandstillTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ReapTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
+
+    private TimeProvider Time => cluster.Options.Time;
 
     public PersistentHost Host => (PersistentHost)cluster.Host;
 
@@ -156,11 +157,11 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     /// <summary>Waits until all members have caught up. Returns false on timeout.</summary>
     public async Task<bool> AllCaughtUpAsync(CancellationToken cancel)
     {
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, cancel))
+        for (var begun = Time.GetTimestamp(); ; await Task.Delay(Poll, Time, cancel))
         {
             var (picture, _) = await LookAsync(cancel);
             var all = picture.Nodes.All(n => n is NodeShare.Whole or NodeShare.Removed);
-            if (all || Stopwatch.GetElapsedTime(begun) > WaitTimeout)
+            if (all || Time.GetElapsedTime(begun) > WaitTimeout)
             {
                 return all;
             }
@@ -194,11 +195,11 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
         Host.Remember(node, member => member.Down);
 
         // Wait for init to reap the zombie. A store that checks a pid file would mistake it for a live process.
-        var begun = Stopwatch.GetTimestamp();
+        var begun = Time.GetTimestamp();
         while (!System.UsesBundledNode && ProcessStat.Read(pid) is { IsAlive: false }
-            && Stopwatch.GetElapsedTime(begun) < ReapTimeout)
+            && Time.GetElapsedTime(begun) < ReapTimeout)
         {
-            await Task.Delay(Poll, cancel);
+            await Task.Delay(Poll, Time, cancel);
         }
     }
 
@@ -208,7 +209,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     /// </summary>
     private async Task<string> AskRuleAsync(Step step, int node, string done, CancellationToken cancel)
     {
-        for (var begun = Stopwatch.GetTimestamp(); !Force; await Task.Delay(Poll, cancel))
+        for (var begun = Time.GetTimestamp(); !Force; await Task.Delay(Poll, Time, cancel))
         {
             var (picture, _) = await LookAsync(cancel);
             var (ruling, why) = StepRule.Judge(picture, step, node);
@@ -217,7 +218,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
                 return why;
             }
 
-            if (ruling == Ruling.Refused || Stopwatch.GetElapsedTime(begun) > WaitTimeout)
+            if (ruling == Ruling.Refused || Time.GetElapsedTime(begun) > WaitTimeout)
             {
                 var consequence = step is Step.End or Step.Restart ? "would lose data" : "would leave too few nodes";
                 throw new NodeControlException(
@@ -237,13 +238,13 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     {
         var name = cluster[node].Name;
         var started = $"{name} is {await starting}";
-        var begun = Stopwatch.GetTimestamp();
-        for (var (moved, before) = (begun, ""); ; await Task.Delay(Poll, cancel))
+        var begun = Time.GetTimestamp();
+        for (var (moved, before) = (begun, ""); ; await Task.Delay(Poll, Time, cancel))
         {
             var (picture, statuses) = await LookAsync(cancel);
             if (picture.Nodes[node] == NodeShare.Whole)
             {
-                var took = Stopwatch.GetElapsedTime(begun);
+                var took = Time.GetElapsedTime(begun);
                 return Invariant($"{started}; it has caught up after {took.TotalSeconds:F2} s");
             }
 
@@ -261,9 +262,9 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
             Progress(now);
             if (CatchUpProgress.Mark(node, statuses) is var mark && mark != before)
             {
-                (moved, before) = (Stopwatch.GetTimestamp(), mark);
+                (moved, before) = (Time.GetTimestamp(), mark);
             }
-            else if (Stopwatch.GetElapsedTime(moved) > StandstillTimeout)
+            else if (Time.GetElapsedTime(moved) > StandstillTimeout)
             {
                 throw new NodeControlException(Invariant(
                     $"{now}, with no progress for {StandstillTimeout.TotalSeconds:F0} s; it is still running, see: harness cluster status"));

@@ -14,7 +14,7 @@ internal enum StartMode
 /// Hosts nodes as processes that outlive the harness, and maintains the state file that later commands use to find
 /// them.
 /// </summary>
-internal sealed class PersistentHost(string path, ClusterState state) : INodeHost
+internal sealed class PersistentHost(string path, ClusterState state, TimeProvider time) : INodeHost
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
@@ -37,12 +37,12 @@ internal sealed class PersistentHost(string path, ClusterState state) : INodeHos
         ClusterState.Load(path) ?? throw new UsageException("no cluster is up; start one with: harness cluster up");
 
     /// <summary>Opens the cluster for modification, waiting for any other command that holds the lock.</summary>
-    public static async Task<PersistentHost> LockAsync(string path, CancellationToken cancel)
+    public static async Task<PersistentHost> LockAsync(string path, TimeProvider time, CancellationToken cancel)
     {
-        var held = File.Exists(path) ? await StateLock.AcquireAsync(path, cancel) : null;
+        var held = File.Exists(path) ? await StateLock.AcquireAsync(path, time, cancel) : null;
         try
         {
-            return new PersistentHost(path, Read(path)) { _lock = held };
+            return new PersistentHost(path, Read(path), time) { _lock = held };
         }
         catch
         {
@@ -134,7 +134,7 @@ internal sealed class PersistentHost(string path, ClusterState state) : INodeHos
             if (!OperatingSystem.IsWindows() && process.TrySend(UnixSignal.Terminate)
                 && process.TrySend(UnixSignal.Continue))
             {
-                _ = await TimeProvider.System.WithinAsync(StopTimeout, process.Exit.WaitAsync, cancel);
+                _ = await time.WithinAsync(StopTimeout, process.Exit.WaitAsync, cancel);
             }
         }));
         State.EndRest();

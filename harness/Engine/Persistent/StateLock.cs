@@ -12,7 +12,7 @@ internal static class StateLock
     /// Acquires the lock, which is released at the latest when the process exits. Returns null if the lock file cannot
     /// be created; writing the state then fails too, and reports the error.
     /// </summary>
-    public static async Task<IDisposable?> AcquireAsync(string statePath, CancellationToken cancel)
+    public static async Task<IDisposable?> AcquireAsync(string statePath, TimeProvider time, CancellationToken cancel)
     {
         while (true)
         {
@@ -25,7 +25,7 @@ internal static class StateLock
             }
             catch (IOException e) when (e.HResult == HeldByAnother)
             {
-                await Task.Delay(Poll, cancel);
+                await Task.Delay(Poll, time, cancel);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {

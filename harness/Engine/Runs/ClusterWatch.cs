@@ -1,3 +1,4 @@
+using Testbed.Clients.Connections;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Budgets;
@@ -27,7 +28,7 @@ internal sealed class ClusterWatch : IDisposable
     private readonly IRunView _view;
     private readonly BudgetWatch _budget;
     private readonly OutageWatch _outages;
-    private readonly CancellationTokenSource _catchUpEnd;
+    private readonly TimeLimit _catchUpEnd;
     private readonly CancellationTokenSource _samplingEnd = new();
     private Task _sampling = Task.CompletedTask;
 
@@ -42,7 +43,7 @@ internal sealed class ClusterWatch : IDisposable
         _outages = outages;
         _watchesPeaks = run.Thresholds.All.Any(SamplePace.IsOnPeak);
         var (clock, recorder) = (recording.Clock, recording.Recorder);
-        _catchUpEnd = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock.Time);
+        _catchUpEnd = new TimeLimit(Timeout.InfiniteTimeSpan, clock.Time);
         CatchUp = new CatchUpWatch(cluster, clock)
         {
             TookAway = id => plan.Faults.FirstOrDefault(fault => fault.Id == id)?.Kind.TakesAway != false,
@@ -80,7 +81,7 @@ internal sealed class ClusterWatch : IDisposable
 
         Slices = clock is SliceClock sliced ? new SlicedRun(run, sliced, this) : null;
         Upgrade = run.Faults.UpgradeTo is null ? null
-            : new RollingUpgrade(run, (IStartedCluster)cluster, Tracker, CatchUp, () => clock.NowNanos, clock.Time);
+            : new RollingUpgrade(run, (IStartedCluster)cluster, Tracker, CatchUp, () => clock.NowNanos);
     }
 
     public CatchUpWatch CatchUp { get; }
@@ -117,7 +118,7 @@ internal sealed class ClusterWatch : IDisposable
     /// <summary>Waits until the recovering nodes have caught up. Catch-up tracking stops at the timeout.</summary>
     public Task WaitForCatchUpAsync(TimeSpan timeout, CancellationToken cancel)
     {
-        _catchUpEnd.CancelAfter(timeout);
+        _catchUpEnd.Restart(timeout);
         return CatchUp.WaitAsync().WaitAsync(cancel);
     }
 

@@ -58,7 +58,7 @@ internal class LoadSource : IAsyncDisposable
         };
         var load = LoadOptionsOf(run, workload, cluster, plan);
         var (clock, recorder) = (recording.Clock, recording.Recorder);
-        var client = new Connections(run.Load.Connections, clientOptions,
+        var client = new Connections(run.Load.Connections, clientOptions, clock.Time,
             one => run.System.Client.Connect(one, run.Store.Settings, cluster.FurtherAddresses), run.Load.PinsClients)
         {
             KeyPrefix = workload.Spec.KeyPrefix,
@@ -75,7 +75,7 @@ internal class LoadSource : IAsyncDisposable
         var places = cluster.Generators
             ?? new GeneratorProcesses(run.Load.Generators, recording.DirectoryPath.LogDirectory, certificates);
         var group = new GeneratorGroup(
-            run.Load.Generators, places, () => clock.NowNanos, recorder.CreateWorker(), recording.History,
+            run.Load.Generators, places, () => clock.NowNanos, clock.Time, recorder.CreateWorker(), recording.History,
             workload.Spec.DataSetWriter);
         var own = new LoadGenerator(client, workload, load, group.Over(sink), clock);
         group.Written = own.MarkWritten;

@@ -30,14 +30,13 @@ internal static class RunExecutor
 
     internal static Task<FinishedRun> MakeAsync(
         RunRequest options, IRunView view, CancellationToken cancel) =>
-        MakeAsync(options, view, TimeProvider.System, host: null, cancel);
+        MakeAsync(options, view, host: null, cancel);
 
     /// <summary>
-    /// Executes a run with the given clock and node host. If the host is null, the request selects it.
+    /// Executes a run with the given node host. If the host is null, the request selects it.
     /// </summary>
     internal static async Task<FinishedRun> MakeAsync(
-        RunRequest request, IRunView view, TimeProvider time, Func<ClusterOptions, INodeHost>? host,
-        CancellationToken cancel)
+        RunRequest request, IRunView view, Func<ClusterOptions, INodeHost>? host, CancellationToken cancel)
     {
         var run = await RunPlanner.PlanAsync(request, cancel);
         var workload = run.Workload;
@@ -47,7 +46,7 @@ internal static class RunExecutor
         }
 
         var dataSet = run.DataSet is { } set ? await DataSetRun.BeginAsync(run, set, workload, cancel) : null;
-        var started = DateTimeOffset.UtcNow;
+        var started = run.Time.GetUtcNow();
         var directory = RunDirectory.Create(
             run.Output.ResultsRoot, started, run.System.Name, workload.Name, run.FaultWord);
         if (dataSet is not null)
@@ -71,7 +70,7 @@ internal static class RunExecutor
             view.Note($"the keys of this run begin with '{workload.KeyPrefix}'");
         }
 
-        var clock = run.Context.Slices ?? new RunClock(time);
+        var clock = run.Context.Slices ?? new RunClock(run.Time);
         var session = new RunSession(run, KnownWorkloads.Of(workload), directory, manifest, view, clock, host, dataSet);
         Summary summary;
         List<string> warnings = [];

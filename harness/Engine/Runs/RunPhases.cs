@@ -1,3 +1,4 @@
+using Testbed.Clients.Connections;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
@@ -290,7 +291,7 @@ internal sealed class RunPhases(
         view.Phase(PhaseNames.WarmUp);
         watch.MeasuredFromNanos = _measuredFrom = warmupFrom + run.Load.WarmupNanos;
         var executor = watch.Faults.Measured(_measuredFrom, PlannedUntil, watch.Hold);
-        using var restarts = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _clock.Time);
+        using var restarts = new TimeLimit(Timeout.InfiniteTimeSpan, _clock.Time);
         using var faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(end.Token, restarts.Token);
         var faults = Task.WhenAll(
             watch.Faults.WarmUpAsync(warmupFrom, _measuredFrom, faultsEnd.Token),
@@ -325,7 +326,7 @@ internal sealed class RunPhases(
 
     /// <summary>Returns the report of the load, or null if a fault hangs.</summary>
     private async Task<LoadReport?> AwaitLoadAndFaultsAsync(
-        Task<LoadReport> running, Task faults, CancellationTokenSource restarts, CancellationToken healing)
+        Task<LoadReport> running, Task faults, TimeLimit restarts, CancellationToken healing)
     {
         LoadReport? report = null;
         try
@@ -336,7 +337,7 @@ internal sealed class RunPhases(
         {
             // All faults were due before the end of the measurement phase, so this only waits for nodes that are still
             // restarting.
-            restarts.CancelAfter(report is { CountReached: false } ? RestartTimeout : TimeSpan.Zero);
+            restarts.Restart(report is { CountReached: false } ? RestartTimeout : TimeSpan.Zero);
             await _clock.Time.EndsWithinAsync(FaultDeadline, faults, healing);
         }
 

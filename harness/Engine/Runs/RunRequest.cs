@@ -17,7 +17,9 @@ internal sealed class RunRequest(RunSpec spec, RunContext context)
 
     public RunContext Context => context;
 
-    public StoreSetup Store { get; } = StoreSetup.Of(spec);
+    public TimeProvider Time => context.Time;
+
+    public StoreSetup Store { get; } = StoreSetup.Of(spec).WithTime(context.Time);
 
     public SystemDescription System => Store.System;
 

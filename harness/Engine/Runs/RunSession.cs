@@ -167,7 +167,6 @@ internal sealed class RunSession(
             Tell = view.Detail,
             Progress = view.Note,
             Warn = view.Note,
-            Time = clock.Time,
             Host = host,
         }, cancel);
         cluster.UnexpectedExit += failure => _crashes.Add(failure with { AtNanos = clock.NowNanos });

@@ -23,6 +23,8 @@ internal record SurveyedRun(RunRequest Request, StoreFacts Store)
 
     public RunContext Context => Request.Context;
 
+    public TimeProvider Time => Request.Time;
+
     public Placement Place => Request.Place;
 
     public LoadSettings Load => Request.Load;
@@ -65,6 +67,7 @@ internal record SurveyedRun(RunRequest Request, StoreFacts Store)
         TestArguments = Context.TestArguments,
         NodeProgram = Place.NodeProgram,
         Seed = Seed,
+        Time = Time,
         Faults = [.. (plan?.Faults ?? []).Select(fault => fault.Kind).Distinct()],
         Events = [.. (plan?.Faults ?? []).Select(fault => fault.Trigger?.Kind).OfType<EventKind>().Distinct()],
         NodeCpus = Place.NodeCpus,

@@ -49,6 +49,8 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
 
     public TimeSpan Elapsed => host.Time.GetElapsedTime(_begun);
 
+    public TimeProvider Time => host.Time;
+
     /// <summary>True if the budget is spent or the user has interrupted the command.</summary>
     public bool IsOver => !HasTimeFor(TimeSpan.Zero);
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Testbed.Harness.Systems;
 using Testbed.Simulator;
 using static System.FormattableString;
@@ -9,7 +8,8 @@ namespace Testbed.Harness.Simulate;
 /// Runs the simulations of one strategy over a range of seeds in parallel, each on a single thread. Stops at the first
 /// violation.
 /// </summary>
-internal sealed class SimulationSweep(SimulateOptions options, SystemDescription system, TextWriter output)
+internal sealed class SimulationSweep(
+    SimulateOptions options, SystemDescription system, TextWriter output, TimeProvider time)
 {
     private const int ShrinkRuns = 400;
 
@@ -24,9 +24,10 @@ internal sealed class SimulationSweep(SimulateOptions options, SystemDescription
     private SimulationResult? _failing;
 
     /// <summary>Simulates each strategy. The exit code indicates whether a violation was found.</summary>
-    public static async Task<int> RunAsync(SimulateOptions options, TextWriter output, CancellationToken cancel)
+    public static async Task<int> RunAsync(
+        SimulateOptions options, TextWriter output, TimeProvider time, CancellationToken cancel)
     {
-        foreach (var sweep in options.Systems.Select(system => new SimulationSweep(options, system, output)))
+        foreach (var sweep in options.Systems.Select(system => new SimulationSweep(options, system, output, time)))
         {
             await sweep.SweepAsync(cancel);
             if (sweep._failing is { } failing)
@@ -45,12 +46,12 @@ internal sealed class SimulationSweep(SimulateOptions options, SystemDescription
         var (first, last) = options.Seeds;
         output.WriteLine(first == last ? $"{system.Name}: seed {first}"
             : $"{system.Name}: seeds {first} to {last}, {options.Jobs} at a time");
-        var (started, used) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
+        var (started, used) = (time.GetTimestamp(), Environment.CpuUsage.TotalTime);
         await Task.WhenAll(Enumerable.Range(0, options.Jobs).Select(_ => Task.Factory.StartNew(
             () => Work(cancel), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
 
         // Also report rates per CPU second, since wall-clock rates are misleading on a busy machine.
-        var seconds = Math.Max(1e-6, Stopwatch.GetElapsedTime(started).TotalSeconds);
+        var seconds = Math.Max(1e-6, time.GetElapsedTime(started).TotalSeconds);
         var cpu = Math.Max(1e-6, (Environment.CpuUsage.TotalTime - used).TotalSeconds);
         var simulated = _micros / 1e6;
         output.WriteLine(Invariant($"{_seeds:N0} seeds: {_events:N0} events, {simulated:N0} simulated s, ")

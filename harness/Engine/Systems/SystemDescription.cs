@@ -46,6 +46,8 @@ internal abstract class SystemDescription
 
     public virtual SystemDescription WithRoundTrip(TimeSpan roundTrip) => this;
 
+    public virtual SystemDescription WithTime(TimeProvider time) => this;
+
     /// <summary>A short description of the store for help text.</summary>
     public abstract string Kind { get; }
 

@@ -6,16 +6,18 @@ internal class RunClock
     private readonly long _origin;
     private readonly double _nanosPerTick;
 
-    /// <param name="time">The time provider, or null for the system clock.</param>
-    public RunClock(TimeProvider? time = null)
+    public RunClock(TimeProvider time)
     {
-        Time = time ?? TimeProvider.System;
+        Time = time;
         StartedUtc = Time.GetUtcNow();
         _origin = Time.GetTimestamp();
         _nanosPerTick = 1e9 / Time.TimestampFrequency;
     }
 
     public TimeProvider Time { get; }
+
+    /// <summary>True if threads that sleep in the kernel can follow this clock.</summary>
+    public bool IsReal => Time == TimeProvider.System;
 
     public DateTimeOffset StartedUtc { get; }
 

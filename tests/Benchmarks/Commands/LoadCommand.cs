@@ -74,7 +74,7 @@ internal static class LoadCommand
         var generator = new LoadGenerator(
             client, new YcsbWorkload(spec),
             new LoadOptions { Seed = 1, Shape = LoadShape.Of(rate ?? double.PositiveInfinity) },
-            record?.Sink ?? counts, record?.Clock ?? new RunClock());
+            record?.Sink ?? counts, record?.Clock ?? new RunClock(TimeProvider.System));
         await generator.LoadRecordsAsync(cancel);
 
         counts.Lag = rate is null ? null : new LongHistogram(1, 3_600_000_000_000, 3);

@@ -36,7 +36,7 @@ internal sealed class EchoPair : IAsyncDisposable
     {
         var pair = new EchoPair(messageBytes);
         using var control =
-            await LinkControl.ConnectAsync(pair._addresses[1], TimeSpan.FromSeconds(30), cancel)
+            await LinkControl.ConnectAsync(pair._addresses[1], TimeSpan.FromSeconds(30), TimeProvider.System, cancel)
              ?? throw new InvalidOperationException("the link proxy did not start");
         await pair.Direct.ConnectAsync(pair._listener.LocalEndpoint, cancel);
         pair.Serve(await pair._listener.AcceptSocketAsync(cancel));
@@ -48,7 +48,8 @@ internal sealed class EchoPair : IAsyncDisposable
     /// <summary>Has the proxy delay what is sent to the server; 0: not at all.</summary>
     public async Task DelayAsync(int micros, CancellationToken cancel)
     {
-        using var control = await LinkControl.ConnectAsync(_addresses[1], TimeSpan.FromSeconds(30), cancel)
+        using var control =
+            await LinkControl.ConnectAsync(_addresses[1], TimeSpan.FromSeconds(30), TimeProvider.System, cancel)
              ?? throw new InvalidOperationException("the link proxy has ended");
         await control.AskAsync(FormattableString.Invariant($"rules client>n0:delay={micros / 1e3}"), cancel);
     }

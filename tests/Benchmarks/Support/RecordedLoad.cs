@@ -25,7 +25,7 @@ internal sealed class RecordedLoad : IDisposable
         Sink = new RecorderSink(_recorder.CreateWorker(), _history);
     }
 
-    public RunClock Clock { get; } = new();
+    public RunClock Clock { get; } = new(TimeProvider.System);
 
     /// <summary>Where the load generator reports.</summary>
     public IOperationSink Sink { get; }

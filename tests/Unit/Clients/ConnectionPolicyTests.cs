@@ -3,6 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using Testbed.Clients;
 using Testbed.Clients.Connections;
 using Testbed.Clients.Http;
+using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Clients;
 
@@ -50,7 +51,7 @@ public sealed class ConnectionPolicyTests
     public async Task A_wait_is_the_clients_own_only_while_the_store_answers(bool isRead, int millis, bool isOwn)
     {
         using var pool = Pool(1, open: 1);
-        using var deadline = new Deadline(60_000_000, Cancel);
+        using var deadline = new Deadline(60_000_000, _time, Cancel);
         var holder = await pool.RentAsync(isRead: true, null, Cancel);
         var waiting = pool.RentAsync(isRead, deadline, Cancel);
 
@@ -67,7 +68,7 @@ public sealed class ConnectionPolicyTests
     public async Task A_request_that_timed_out_counts_as_served_only_if_the_store_was_quick(int timeout, int ownMillis)
     {
         using var pool = Pool(1, open: 1);
-        using var deadline = new Deadline(60_000_000, Cancel);
+        using var deadline = new Deadline(60_000_000, _time, Cancel);
         var holder = await pool.RentAsync(isRead: true, null, Cancel);
         var waiting = pool.RentAsync(isRead: true, deadline, Cancel);
 
@@ -93,7 +94,7 @@ public sealed class ConnectionPolicyTests
         {
             while (queue.Count < queueLength)
             {
-                var next = new Deadline(60_000_000, Cancel);
+                var next = new Deadline(60_000_000, _time, Cancel);
                 queue.Enqueue((next, pool.RentAsync(isRead: true, next, Cancel).AsTask()));
             }
 
@@ -164,10 +165,24 @@ public sealed class ConnectionPolicyTests
     }
 
     [Fact]
+    public void A_deadline_follows_its_clock_and_is_postponed_by_the_clients_own_queue()
+    {
+        using var deadline = new Deadline(100_000, _time, Cancel);
+
+        Pass(60);
+        deadline.AddQueued(TimeSpan.FromMilliseconds(60));
+        Pass(99);
+        Assert.False(deadline.Token.IsCancellationRequested);
+
+        Pass(1);
+        Assert.True(deadline.Token.IsCancellationRequested);
+    }
+
+    [Fact]
     public async Task A_probe_goes_before_the_operations_that_wait()
     {
         using var pool = Pool(1, open: 1);
-        using var deadline = new Deadline(60_000_000, Cancel);
+        using var deadline = new Deadline(60_000_000, _time, Cancel);
         var holder = await pool.RentAsync(isRead: true, deadline, Cancel);
         var operation = pool.RentAsync(isRead: true, deadline, Cancel).AsTask();
         var probe = pool.RentAsync(isRead: true, null, Cancel).AsTask();
@@ -181,7 +196,7 @@ public sealed class ConnectionPolicyTests
     public async Task Writes_that_queue_behind_hanging_writes_wait_for_the_store_although_reads_are_answered()
     {
         using var pool = Pool(2, open: 2);
-        using var deadline = new Deadline(60_000_000, Cancel);
+        using var deadline = new Deadline(60_000_000, _time, Cancel);
         var hanging = await pool.RentAsync(isRead: false, null, Cancel);
         var waiting = pool.RentAsync(isRead: false, deadline, Cancel);
 
@@ -200,31 +215,34 @@ public sealed class ConnectionPolicyTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_silent_connection_is_given_up_only_if_a_new_one_overtakes_its_ping(bool answersPing)
+    public void A_silent_connection_is_given_up_only_if_a_new_one_overtakes_its_ping(bool answersPing)
     {
-        var surplus = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var line = new NodeLine<Scripted>(LogInAsync, TimeSpan.Zero, _time)
+        var time = new VirtualClock();
+        time.Run(async () =>
         {
-            Surplus = _ => surplus.TrySetResult(),
-        };
-        var old = new Scripted();
-        var connecting = line.ConnectAsync();
-        (await NextLoginAsync()).SetResult(old);
-        await connecting;
+            var surplus = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            using var line = new NodeLine<Scripted>(LogInAsync, TimeSpan.Zero, time)
+            {
+                Surplus = _ => surplus.TrySetResult(),
+            };
+            var old = new Scripted();
+            var connecting = line.ConnectAsync();
+            (await NextLoginAsync()).SetResult(old);
+            await connecting;
 
-        line.Asked();
-        await PassUntilAsync(old.Pinged.Task);
-        var dialled = NextLoginAsync();
-        await PassUntilAsync(dialled);
-        if (answersPing)
-        {
-            line.Heard();
-        }
+            line.Asked();
+            await old.Pinged.Task;
+            var dialled = await NextLoginAsync();
+            if (answersPing)
+            {
+                line.Heard();
+            }
 
-        (await dialled).SetResult(new Scripted());
-        await PassUntilAsync(Task.WhenAny(surplus.Task, old.Closed.Task));
+            dialled.SetResult(new Scripted());
+            await Task.WhenAny(surplus.Task, old.Closed.Task);
 
-        Assert.Equal(answersPing, line.Current == old);
+            Assert.Equal(answersPing, line.Current == old);
+        });
     }
 
     [Fact]
@@ -249,7 +267,8 @@ public sealed class ConnectionPolicyTests
         return await login.Task;
     }
 
-    private Task<TaskCompletionSource<Scripted>> NextLoginAsync() => _logins.Reader.ReadAsync(Cancel).AsTask();
+    // With AsTask, the channel would continue on the thread pool, for which a virtual clock does not wait.
+    private async Task<TaskCompletionSource<Scripted>> NextLoginAsync() => await _logins.Reader.ReadAsync(Cancel);
 
     private ConnectionPool<Scripted> Pool(int size, int open = 0)
     {
@@ -264,19 +283,6 @@ public sealed class ConnectionPolicyTests
     }
 
     private void Pass(int millis) => _time.Advance(TimeSpan.FromMilliseconds(millis));
-
-    /// <summary>
-    /// Advances the clock slowly enough that no login reaches its deadline while a task is being scheduled.
-    /// </summary>
-    private async Task PassUntilAsync(Task done)
-    {
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        for (var step = 0; !done.IsCompleted && await pace.WaitForNextTickAsync(Cancel); step++)
-        {
-            Assert.True(step < 10_000, "the line does nothing");
-            Pass(step < 20 ? 25 : 1);
-        }
-    }
 
     /// <summary>A connection whose requests end at once, but which never answers a ping.</summary>
     private sealed class Scripted : PooledConnection

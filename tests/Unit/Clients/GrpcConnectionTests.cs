@@ -17,7 +17,7 @@ public sealed class GrpcConnectionTests : IDisposable
     private static readonly byte[] NewOk = [64, 11, .. "grpc-status"u8, 1, (byte)'0'], KnownOk = [128 + 62];
 
     private readonly ScriptedPeer _server = new();
-    private readonly GrpcConnection _connection = new("here", usesTls: false);
+    private readonly GrpcConnection _connection = new("here", usesTls: false, TimeProvider.System);
 
     public void Dispose()
     {
@@ -157,7 +157,7 @@ public sealed class GrpcConnectionTests : IDisposable
 
     private GrpcCall Send(long millis = 60_000, string name = "")
     {
-        var call = new GrpcCall("/a/b", new AuthenticateRequest { Name = name }, null, PendingCall.After(millis));
+        var call = new GrpcCall("/a/b", new AuthenticateRequest { Name = name }, null, TimeProvider.System.After(millis));
         _connection.Send(call);
         return call;
     }

@@ -109,7 +109,7 @@ public sealed class RespConnectionTests : IDisposable
     public async Task Commands_do_not_pile_up_before_a_server_that_reads_nothing()
     {
         var (value, sent) = (new byte[4 << 20], 0);
-        while (await EndOf(_connection.Send(PendingCall.After(5), false, value)) == Delivery.Late)
+        while (await EndOf(_connection.Send(TimeProvider.System.After(5), false, value)) == Delivery.Late)
         {
             Assert.InRange(++sent, 1, 20);
         }
@@ -202,7 +202,7 @@ public sealed class RespConnectionTests : IDisposable
         server, new ClientSecurity(new ExternalClientOptions { Nodes = [], Seed = 1 }), CancellationToken.None);
 
     private RespCall Send(string word, long millis = 60_000) =>
-        _connection.Send(PendingCall.After(millis), false, Encoding.ASCII.GetBytes(word));
+        _connection.Send(TimeProvider.System.After(millis), false, Encoding.ASCII.GetBytes(word));
 
     private Task<Delivery> EndOf(RespCall call) => call.Task.WaitAsync(_server.Timeout);
 }

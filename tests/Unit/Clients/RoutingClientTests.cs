@@ -1,52 +1,64 @@
 using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Operations;
+using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Clients;
 
 public sealed class RoutingClientTests
 {
+    private readonly VirtualClock _time = new();
+
     [Fact]
-    public async Task A_probe_that_the_store_drops_does_not_hold_up_the_search_for_a_new_leader()
+    public void A_probe_that_the_store_drops_does_not_hold_up_the_search_for_a_new_leader()
     {
-        await using var client = new FailoverClient();
+        _time.Run(async () =>
+        {
+            await using var client = new FailoverClient(_time);
 
-        var answer = await client.GetAsync("k"u8.ToArray(), TimeSpan.FromSeconds(30));
+            var answer = await client.GetAsync("k"u8.ToArray(), TimeSpan.FromSeconds(30));
 
-        Assert.Equal(Outcome.NotFound, answer.Outcome);
+            Assert.Equal(Outcome.NotFound, answer.Outcome);
+        });
     }
 
     [Fact]
-    public async Task A_silent_primary_is_left_before_any_request_times_out()
+    public void A_silent_primary_is_left_before_any_request_times_out()
     {
-        await using var client = new PausedClient();
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        List<Task<KvResult>> reads = [];
-
-        while (!reads.Exists(read => read.IsCompleted))
+        _time.Run(async () =>
         {
-            reads.Add(client.GetAsync("k"u8.ToArray(), TimeSpan.FromSeconds(60)));
-            await pace.WaitForNextTickAsync(TestContext.Current.CancellationToken);
-        }
+            await using var client = new PausedClient(_time);
+            using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50), _time);
+            List<Task<KvResult>> reads = [];
 
-        Assert.Equal(Outcome.NotFound, (await await Task.WhenAny(reads)).Outcome);
+            while (!reads.Exists(read => read.IsCompleted))
+            {
+                reads.Add(client.GetAsync("k"u8.ToArray(), TimeSpan.FromSeconds(60)));
+                await pace.WaitForNextTickAsync(TestContext.Current.CancellationToken);
+            }
+
+            Assert.Equal(Outcome.NotFound, (await await Task.WhenAny(reads)).Outcome);
+        });
     }
 
     [Theory]
     [InlineData("standby standby", "no primary")]
     [InlineData("full full", "error full: its words")]
     [InlineData("standby full standby", "n0, n2: the node is a standby; n1: error full: its words")]
-    public async Task A_failed_search_gives_the_last_error_of_each_node(string nodes, string expected)
+    public void A_failed_search_gives_the_last_error_of_each_node(string nodes, string expected)
     {
-        await using var client = new UnservedClient(nodes.Split(' '));
-
-        string? reason = null;
-        for (var reads = 0; reads < 1000 && reason != expected; reads++)
+        _time.Run(async () =>
         {
-            reason = (await client.GetAsync("k"u8.ToArray(), TimeSpan.FromMilliseconds(20))).Reason;
-        }
+            await using var client = new UnservedClient(nodes.Split(' '), _time);
 
-        Assert.Equal(expected, reason);
+            string? reason = null;
+            for (var reads = 0; reads < 1000 && reason != expected; reads++)
+            {
+                reason = (await client.GetAsync("k"u8.ToArray(), TimeSpan.FromMilliseconds(20))).Reason;
+            }
+
+            Assert.Equal(expected, reason);
+        });
     }
 
     /// <summary>Each node is a standby, or fails with the error that is its name.</summary>
@@ -54,8 +66,8 @@ public sealed class RoutingClientTests
     {
         private readonly string[] _nodes;
 
-        public UnservedClient(string[] nodes)
-            : base(new ExternalClientOptions { Nodes = nodes, Seed = 1 })
+        public UnservedClient(string[] nodes, TimeProvider time)
+            : base(new ExternalClientOptions { Nodes = nodes, Seed = 1, Time = time })
         {
             _nodes = nodes;
             Search();
@@ -79,8 +91,8 @@ public sealed class RoutingClientTests
     {
         private volatile int _primary;
 
-        public PausedClient()
-            : base(new ExternalClientOptions { Nodes = ["n0", "n1"], Seed = 1 }) => Search();
+        public PausedClient(TimeProvider time)
+            : base(new ExternalClientOptions { Nodes = ["n0", "n1"], Seed = 1, Time = time }) => Search();
 
         protected override string NoServer => "no primary";
 
@@ -109,8 +121,8 @@ public sealed class RoutingClientTests
     {
         private int _probes;
 
-        public FailoverClient()
-            : base(new ExternalClientOptions { Nodes = ["n0"], Seed = 1 }) => Search();
+        public FailoverClient(TimeProvider time)
+            : base(new ExternalClientOptions { Nodes = ["n0"], Seed = 1, Time = time }) => Search();
 
         protected override string NoServer => "no leader";
 

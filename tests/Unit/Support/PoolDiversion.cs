@@ -10,7 +10,8 @@ namespace Testbed.Tests.Unit.Support;
 /// pool's threads. It uses private names of the runtime; if one changes, every test of the clock fails at once.
 /// </summary>
 /// <remarks>
-/// If the thread blocks on a task, the runtime hands the work that is still in the local queue to the pool.
+/// If the thread blocks on a task, the runtime hands the work that is still in the local queue to the pool. Work for
+/// the pool's global queue is not kept either, so await a channel or a pipe directly, which captures the context.
 /// </remarks>
 internal sealed class PoolDiversion
 {

@@ -24,7 +24,7 @@ internal static class GeneratorCommand
         {
             await GeneratorHost.ServeAsync(
                 AddressOf(parse.GetValue(listen)), spec.Get(Flags.Certificates),
-                new GeneratorClock(), job => Connect(job, context),
+                new GeneratorClock(TimeProvider.System), job => Connect(job, context),
                 address => context.Out.WriteLine($"generator listens on {address}"), cancel);
             return ExitCodes.Ok;
         });

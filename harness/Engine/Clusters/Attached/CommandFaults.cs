@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Links;
@@ -182,21 +181,21 @@ internal sealed class CommandFaults : IAsyncDisposable
     private async Task<TimeSpan?> SeenAsync(
         FaultSection section, int node, bool isInForce, Task command, TimeSpan timeout, CancellationToken cancel)
     {
-        var begun = Stopwatch.GetTimestamp();
+        var begun = _options.Time.GetTimestamp();
         var (ended, wasSilent) = (begun, false);
         var limit = (section.Evidence ?? _file.Start.Ready).Command.Count > 0 ? ProgramTimeout : ProbeTimeout;
-        while (!command.IsFaulted && Stopwatch.GetElapsedTime(ended) < timeout)
+        while (!command.IsFaulted && _options.Time.GetElapsedTime(ended) < timeout)
         {
             // A busy node may miss one probe, so it takes two timeouts in a row to confirm a fault. Timeouts do not
             // count if the fault has its own probe.
             var shows = await ShowsAsync(section, node, limit, cancel);
             if (shows == isInForce || (isInForce && shows is null && wasSilent && section.Evidence is null))
             {
-                return Stopwatch.GetElapsedTime(begun);
+                return _options.Time.GetElapsedTime(begun);
             }
 
-            (ended, wasSilent) = (command.IsCompleted ? ended : Stopwatch.GetTimestamp(), shows is null);
-            await Task.Delay(Poll, cancel);
+            (ended, wasSilent) = (command.IsCompleted ? ended : _options.Time.GetTimestamp(), shows is null);
+            await Task.Delay(Poll, _options.Time, cancel);
         }
 
         return null;
@@ -204,7 +203,7 @@ internal sealed class CommandFaults : IAsyncDisposable
 
     /// <summary>Probes once and returns whether the fault is active, or null on timeout.</summary>
     private Task<bool?> ShowsAsync(FaultSection section, int node, TimeSpan timeout, CancellationToken cancel) =>
-        TimeProvider.System.WithinAsync<bool?>(
+        _options.Time.WithinAsync<bool?>(
             timeout,
             async token => section.Evidence is { } own ? await SucceedsAsync(own, node, token)
                 : !await IsReadyAsync(node, token),

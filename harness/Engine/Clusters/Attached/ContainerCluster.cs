@@ -14,8 +14,9 @@ internal sealed class ContainerCluster(ClusterOptions options, IUserNodes nodes)
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
     private readonly LeaderClaims _claims = new();
-    private readonly AttachedCluster _probes =
-        new(nodes.ProbeAddresses, system: options.System.WithRoundTrip(options.System.RoundTrip + nodes.ProbeDelay));
+    private readonly AttachedCluster _probes = new(
+        nodes.ProbeAddresses, options.Time,
+        system: options.System.WithRoundTrip(options.System.RoundTrip + nodes.ProbeDelay));
 
     /// <summary>Never raised: the user may stop a container too, so an exit is only noted.</summary>
     public event Action<NodeFailure>? UnexpectedExit

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using Testbed.Faults;
 using Testbed.Harness.Systems;
@@ -39,7 +38,7 @@ internal sealed record Bypass(int? From, int To, int Port, string? Name)
 /// <param name="look">Returns one list of open sockets per node, including the node's sidecars, followed by one list
 /// for the client programs. Must not throw.</param>
 internal sealed class BypassWatch(
-    IReadOnlyList<NodePlace> places, Func<Task<IReadOnlyList<OpenSocket>[]>> look) : IDisposable
+    IReadOnlyList<NodePlace> places, Func<Task<IReadOnlyList<OpenSocket>[]>> look, TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
@@ -121,7 +120,7 @@ internal sealed class BypassWatch(
             .SelectMany(pair => new[] { pair.Source, pair.Sink }).Distinct().ToList();
         do
         {
-            var begun = Stopwatch.GetTimestamp();
+            var begun = time.GetTimestamp();
             if (nodes.Find(node => WasRedirectDenied(node)) is { } denied)
             {
                 Report(nameof(WasRedirectDenied), $"Linux forbids the harness to trace {denied}, so its connections were not "
@@ -135,7 +134,7 @@ internal sealed class BypassWatch(
                 Report(bypass.Name ?? "", bypass.ToString());
             }
 
-            await Task.Delay(Interval + (Stopwatch.GetElapsedTime(begun) * RestPerLook), end)
+            await Task.Delay(Interval + (time.GetElapsedTime(begun) * RestPerLook), time, end)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         while (!end.IsCancellationRequested);

@@ -1,8 +1,8 @@
-using System.Diagnostics;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Testbed.Client;
+using Testbed.Clients.Connections;
 using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Links;
@@ -11,7 +11,7 @@ namespace Testbed.Harness.Clusters.Links;
 /// The control connection to a link proxy. Commands are single lines, sent one at a time. A response may have several
 /// lines.
 /// </summary>
-internal sealed class LinkControl(Stream stream) : ILinkControl
+internal sealed class LinkControl(Stream stream, TimeProvider time) : ILinkControl
 {
     private static readonly TimeSpan ConnectPoll = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
@@ -24,12 +24,12 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
     /// <paramref name="certificates"/> is the certificate directory, or null if TLS is disabled.
     /// </summary>
     public static async Task<LinkControl?> ConnectAsync(
-        string address, TimeSpan timeout, CancellationToken cancel, string? certificates = null)
+        string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel, string? certificates = null)
     {
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(ConnectPoll, cancel))
+        for (var begun = time.GetTimestamp(); ; await Task.Delay(ConnectPoll, time, cancel))
         {
-            var control = await TryConnectAsync(address, certificates, cancel);
-            if (control is not null || Stopwatch.GetElapsedTime(begun) > timeout)
+            var control = await TryConnectAsync(address, certificates, time, cancel);
+            if (control is not null || time.GetElapsedTime(begun) > timeout)
             {
                 return control;
             }
@@ -42,7 +42,7 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
         try
         {
             // Do not use the caller's token: an unread response would be mistaken for the next command's response.
-            using var timeout = new CancellationTokenSource(AnswerTimeout);
+            using var timeout = new CancellationTokenSource(AnswerTimeout, time);
             await stream.WriteAsync(Encoding.UTF8.GetBytes(command + "\n"), timeout.Token);
             return await AnswerAsync(timeout.Token);
         }
@@ -64,14 +64,14 @@ internal sealed class LinkControl(Stream stream) : ILinkControl
     public void Dispose() => stream.Dispose();
 
     private static async Task<LinkControl?> TryConnectAsync(
-        string address, string? certificates, CancellationToken cancel)
+        string address, string? certificates, TimeProvider time, CancellationToken cancel)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        timeout.CancelAfter(AnswerTimeout);
+        using var timeout = new TimeLimit(AnswerTimeout, time, cancel);
         LinkControl? control = null;
         try
         {
-            control = new LinkControl(await ClusterCertificate.ConnectAsync(address, certificates, timeout.Token));
+            control =
+                new LinkControl(await ClusterCertificate.ConnectAsync(address, certificates, timeout.Token), time);
 
             // Send a command to verify the connection, because a container engine accepts connections on a published
             // port before the proxy is listening.

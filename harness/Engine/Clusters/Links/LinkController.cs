@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Testbed.Faults;
 using Testbed.Injectors;
 using Testbed.Results;
@@ -12,7 +11,7 @@ namespace Testbed.Harness.Clusters.Links;
 /// <see cref="NodeControlException"/> if they do not. Faults may overlap, in which case their rules are combined.
 /// Thread-safe.
 /// </summary>
-internal sealed class LinkController(ILinkControl control, int nodes) : IDisposable
+internal sealed class LinkController(ILinkControl control, int nodes, TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
@@ -111,7 +110,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         var before = await AskAsync("counters", cancel);
         PairDelays? delays = LinkEffect.Of(fault).Stalls ? null : (await AskAsync("delays", cancel)).Delays(links.All);
         PairCounters? waited = delays is null && fault.Kind != FaultKinds.Reset ? before.Sum(links.All) : null;
-        var sinceLifted = await LiftAsync(fault);
+        var liftedAt = await LiftAsync(fault);
         links = links.Without([.. _inForce.Values.Where(rules => rules.Effect.Stalls).SelectMany(r => r.Links.All)]);
         return await UntilAsync(
             HealTimeout,
@@ -122,7 +121,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                     .SelectMany(pairs => pairs).ToList();
                 var isOneWay = took > OneWayAfter && silent.Count < links.All.Count && now.Sum(silent).Held == 0;
                 return silent.Count == 0 || isOneWay
-                    ? new LinksHealed(links.Without(silent), sinceLifted.Elapsed, waited, delays) : null;
+                    ? new LinksHealed(links.Without(silent), time.GetElapsedTime(liftedAt), waited, delays) : null;
             },
             within => $"traffic on the links of {links.Name} did not resume within {within} after the fault was healed",
             cancel);
@@ -175,7 +174,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
 
         // Start timing before the first counter reading, so that a slow proxy response cannot inflate the measured
         // rate.
-        var counted = Stopwatch.StartNew();
+        var counted = time.GetTimestamp();
         var before = await AskAsync("counters", cancel);
 
         // Wait at least three times the delay: a new connection is delayed twice during the handshake and once more for
@@ -203,7 +202,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                 };
 
                 double RateOf(IReadOnlyList<LinkPair> pairs) =>
-                    (now.Sum(pairs).Bytes - before.Sum(pairs).Bytes) / counted.Elapsed.TotalSeconds;
+                    (now.Sum(pairs).Bytes - before.Sum(pairs).Bytes) / time.GetElapsedTime(counted).TotalSeconds;
             },
             within => $"no traffic on the links of {links.Name} was delayed or throttled within {within}; requested: {asked}",
             cancel);
@@ -227,13 +226,13 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
 
     /// <param name="look">Returns evidence that the change took effect, or null if there is none yet. Its arguments are
     /// the elapsed time and whether this is the last attempt.</param>
-    private static async Task<FaultEvidence> UntilAsync(
+    private async Task<FaultEvidence> UntilAsync(
         TimeSpan timeout, Func<TimeSpan, bool, Task<FaultEvidence?>> look, Func<string, string> failure,
         CancellationToken cancel)
     {
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, cancel))
+        for (var begun = time.GetTimestamp(); ; await Task.Delay(Poll, time, cancel))
         {
-            var took = Stopwatch.GetElapsedTime(begun);
+            var took = time.GetElapsedTime(begun);
             var seen = await look(took, took > timeout);
             if (seen is not null || took > timeout)
             {
@@ -248,13 +247,13 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     /// <summary>
     /// Removes the fault's rules from the proxy. Returns a stopwatch that measures the time since their removal.
     /// </summary>
-    private async Task<Stopwatch> LiftAsync(PlannedFault fault)
+    private async Task<long> LiftAsync(PlannedFault fault)
     {
         var lastScan = Bypasses?.EndAsync(fault) ?? Task.CompletedTask;
         await SetAsync(fault, null);
-        var sinceLifted = Stopwatch.StartNew();
+        var liftedAt = time.GetTimestamp();
         await lastScan;
-        return sinceLifted;
+        return liftedAt;
     }
 
     private async Task SetAsync(PlannedFault fault, LinkRules? rules)

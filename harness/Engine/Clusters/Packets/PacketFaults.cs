@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Testbed.Faults;
 using Testbed.Injectors;
@@ -10,7 +9,7 @@ namespace Testbed.Harness.Clusters.Packets;
 /// a store copes with irregular latency.
 /// </summary>
 /// <param name="queue">Returns the packet queue, or null if the cluster was started without one.</param>
-internal sealed class PacketFaults(Func<IPacketQueue?> queue)
+internal sealed class PacketFaults(Func<IPacketQueue?> queue, TimeProvider time)
 {
     // Netem can only reorder packets if it also delays them.
     private const string Waiting = "delay 10ms";
@@ -50,7 +49,7 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
         try
         {
             await Queue.BeginAsync(node, netem, cancel);
-            for (var begun = Stopwatch.GetTimestamp(); ;)
+            for (var begun = time.GetTimestamp(); ;)
             {
                 var counts = await Queue.CountAsync(node, cancel);
                 if (Shows(fault, counts))
@@ -58,13 +57,13 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
                     return new PacketsHit(counts, netem, IsOver: false);
                 }
 
-                if (Stopwatch.GetElapsedTime(begun) > timeout)
+                if (time.GetElapsedTime(begun) > timeout)
                 {
                     throw new NodeControlException(string.Create(CultureInfo.InvariantCulture,
                         $"netem {netem} did not take effect within {timeout.TotalSeconds} s: {counts}"));
                 }
 
-                await Task.Delay(Poll, cancel);
+                await Task.Delay(Poll, time, cancel);
             }
         }
         catch

@@ -218,7 +218,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     /// the relay.
     /// </summary>
     public async Task<bool> StillAnswersAsync(int node, CancellationToken cancel) =>
-        _relay is null && await TimeProvider.System.WithinAsync(
+        _relay is null && await options.Time.WithinAsync(
             SilenceTimeout, token => Ports.AnswersAsync(_cluster!.Site.Nodes[node].Address, token), cancel);
 
     public async ValueTask DisposeAsync()
@@ -346,12 +346,14 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
                 .. plan.Arguments(control, exitWithParent: true, options.Certificates)]);
         for (var waited = TimeSpan.Zero; waited <= ProxyTimeout && proxy.Ended is null; waited += ConnectStep)
         {
-            if (await LinkControl.ConnectAsync(control, ConnectStep, cancel, options.Certificates) is { } connection)
+            if (await LinkControl.ConnectAsync(control, ConnectStep, options.Time, cancel, options.Certificates)
+                is { } connection)
             {
-                _links = new LinkController(connection, plan.Nodes)
+                _links = new LinkController(connection, plan.Nodes, options.Time)
                 {
                     MirrorsPorts = mirrorsPorts,
-                    Bypasses = IsBuiltIn ? null : new BypassWatch(plan.Places, () => Task.FromResult(Sockets()))
+                    Bypasses = IsBuiltIn ? null
+                        : new BypassWatch(plan.Places, () => Task.FromResult(Sockets()), options.Time)
                     {
                         WasRedirectDenied = node =>
                             !Launcher.PeersUseProxy && _redirects.GetValueOrDefault(node) is { WasDenied: true },
@@ -420,7 +422,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         if (isEmbedded)
         {
             var address = IPEndPoint.Parse(_cluster!.Site.Nodes[0].Address);
-            _relay = new EmbeddedRelay(address, process.Input, process.Output, process.Log, _strayOutput);
+            _relay = new EmbeddedRelay(address, process.Input, process.Output, process.Log, _strayOutput, options.Time);
             process.CloseInput = _relay.CloseInput;
         }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Disks;
 using Testbed.Injectors;
@@ -19,6 +18,8 @@ internal sealed class DiskFaults(Cluster cluster)
 
     private readonly InProcessFaults _within = new(cluster);
     private readonly PowerFailure _power = new(cluster);
+
+    private TimeProvider Time => cluster.Options.Time;
 
     public IEnumerable<FaultProvider> Providers =>
     [
@@ -77,17 +78,18 @@ internal sealed class DiskFaults(Cluster cluster)
         var (watch, delay, rate) = (WatchOf(node), TimeOf(fault[FaultKinds.SyncDelay]), fault[FaultKinds.SyncRate]);
         var before = watch.Counts;
         watch.Rule = new SyncRule(delay, Gap: rate > 0 ? TimeSpan.FromSeconds(1 / rate) : default);
-        var elapsed = Stopwatch.StartNew();
+        var asked = Time.GetTimestamp();
         var timeout = fault.EvidenceTimeout(SyncTimeout + delay, minimum: 2 * delay);
         await FirstAsync(node, "slow", () => watch.Counts.Delayed > before.Delayed, timeout, cancel);
 
         // Measure from the first delayed sync, so that a sync already in progress is not counted as slow.
-        var (first, begun) = (watch.Counts, Stopwatch.GetTimestamp());
-        var sampling = fault.EvidenceTimeout(elapsed.Elapsed + Reaction + delay) - elapsed.Elapsed;
+        var (first, begun) = (watch.Counts, Time.GetTimestamp());
+        var elapsed = Time.GetElapsedTime(asked);
+        var sampling = fault.EvidenceTimeout(elapsed + Reaction + delay) - elapsed;
         _ = await WithinAsync(sampling, () => watch.Counts.Since(first).Delayed >= Measured, cancel);
         var since = watch.Counts.Since(first);
         return new SyncsSlowed(
-            since.Mean, since.Delayed / Stopwatch.GetElapsedTime(begun).TotalSeconds, before.Mean, fault.Asked);
+            since.Mean, since.Delayed / Time.GetElapsedTime(begun).TotalSeconds, before.Mean, fault.Asked);
     }
 
     private Task<FaultEvidence> SpeedUpAsync(PlannedFault fault, int node, CancellationToken cancel)
@@ -132,11 +134,12 @@ internal sealed class DiskFaults(Cluster cluster)
         var watch = WatchOf(node.Index);
         var before = watch.Counts;
         (node.ExitExpected, watch.Rule) = (true, new SyncRule(Failing: (long)fault[FaultKinds.FailingSyncs]));
-        var elapsed = Stopwatch.StartNew();
+        var asked = Time.GetTimestamp();
         var timeout = fault.EvidenceTimeout(SyncTimeout);
         await FirstAsync(node.Index, "failing", () => watch.Counts.Failed > before.Failed, timeout, cancel);
         var mustEnd = cluster.Options.System.UsesBundledNode;
-        var reaction = fault.EvidenceTimeout(elapsed.Elapsed + Reaction) - elapsed.Elapsed;
+        var elapsed = Time.GetElapsedTime(asked);
+        var reaction = fault.EvidenceTimeout(elapsed + Reaction) - elapsed;
         var hasEnded = await WithinAsync(mustEnd ? SyncTimeout : reaction, () => node.LastExit is not null, cancel);
         if (hasEnded && mustEnd && node.LastExit?.Code != NodeEnd.DiskFailed)
         {
@@ -167,11 +170,11 @@ internal sealed class DiskFaults(Cluster cluster)
             + (unseen is null ? "" : $"; the fault does not affect writes that use {unseen}"));
     }
 
-    private static async Task<bool> WithinAsync(TimeSpan timeout, Func<bool> isReached, CancellationToken cancel)
+    private async Task<bool> WithinAsync(TimeSpan timeout, Func<bool> isReached, CancellationToken cancel)
     {
-        for (var begun = Stopwatch.GetTimestamp(); !isReached() && Stopwatch.GetElapsedTime(begun) < timeout;)
+        for (var begun = Time.GetTimestamp(); !isReached() && Time.GetElapsedTime(begun) < timeout;)
         {
-            await Task.Delay(Poll, cancel);
+            await Task.Delay(Poll, Time, cancel);
         }
 
         return isReached();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Injectors;
@@ -17,6 +16,8 @@ internal sealed class InProcessFaults(Cluster cluster)
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(4);
 
+    private TimeProvider Time => cluster.Options.Time;
+
     public IEnumerable<FaultProvider> Providers =>
     [
         new(FaultKinds.SlowDisk, SlowDownAsync, SpeedUpAsync) { Prepare = Allow },
@@ -29,7 +30,7 @@ internal sealed class InProcessFaults(Cluster cluster)
         launch with { Arguments = [.. launch.Arguments.Union(["--allow-faults"])] };
 
     private NodeAdminClient AdminOf(int node) =>
-        new(node, cluster.Site.Nodes[node].Address, cluster.Options.Certificates);
+        new(node, cluster.Site.Nodes[node].Address, cluster.Options.Certificates, Time);
 
     private Task<FaultEvidence> StartAsync(PlannedFault fault, int node, CancellationToken cancel) =>
         cluster[node].EnsureRunningAsync(cancel);
@@ -39,17 +40,17 @@ internal sealed class InProcessFaults(Cluster cluster)
     {
         using var admin = AdminOf(node);
         var before = await admin.WritesAsync(cancel);
-        var (delay, rate) = (Time(fault[FaultKinds.SyncDelay]), (int)fault[FaultKinds.SyncRate]);
+        var (delay, rate) = (SpanOf(fault[FaultKinds.SyncDelay]), (int)fault[FaultKinds.SyncRate]);
         var command = new FaultCommand { SyncTime = delay, SyncsPerSecond = rate };
         var held = (await admin.InjectAsync(command, cancel)).HeldSyncs;
         var limit = s_timeout + (delay * (Writes + 2));
         var sampling = fault.EvidenceTimeout(limit);
         LogWrites? first = null;
-        for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < limit;)
+        for (var begun = Time.GetTimestamp(); Time.GetElapsedTime(begun) < limit;)
         {
-            await Task.Delay(s_poll, cancel);
+            await Task.Delay(s_poll, Time, cancel);
             var now = await admin.WritesAsync(cancel);
-            var needed = Stopwatch.GetElapsedTime(begun) < sampling ? Writes : 1;
+            var needed = Time.GetElapsedTime(begun) < sampling ? Writes : 1;
             if (first is null)
             {
                 var state = await admin.InjectAsync(new FaultCommand(), cancel);
@@ -92,7 +93,7 @@ internal sealed class InProcessFaults(Cluster cluster)
             }
 
             return new NodeKilled(ended, where).Then(
-                Text($"{Stopwatch.GetElapsedTime(begun).TotalMilliseconds:F0} ms after its disk began to fail"));
+                Text($"{Time.GetElapsedTime(begun).TotalMilliseconds:F0} ms after its disk began to fail"));
         }
         catch (NodeControlException) when (isAsked)
         {
@@ -108,7 +109,7 @@ internal sealed class InProcessFaults(Cluster cluster)
 
         async Task BeginAsync()
         {
-            (begun, isAsked) = (Stopwatch.GetTimestamp(), true);
+            (begun, isAsked) = (Time.GetTimestamp(), true);
             var injection = new FaultCommand
             {
                 FailingWrites = (int)fault[FaultKinds.FailingWrites],
@@ -130,7 +131,7 @@ internal sealed class InProcessFaults(Cluster cluster)
     private async Task<FaultEvidence> TakePowerAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         using var admin = AdminOf(node);
-        var loss = await admin.InjectAsync(new FaultCommand { PowerOff = Time(fault[FaultKinds.Losing]) }, cancel);
+        var loss = await admin.InjectAsync(new FaultCommand { PowerOff = SpanOf(fault[FaultKinds.Losing]) }, cancel);
         var killed = await cluster[node].KillAsync(cancel);
         return Text($"{loss.LostBytes} B were never synced and are lost")
             + (loss.TornBytes > 0 ? Text($", {loss.TornBytes} B of a torn write remain") : "") + $"; {killed}";
@@ -139,7 +140,7 @@ internal sealed class InProcessFaults(Cluster cluster)
     private async Task<FaultEvidence> SetWrongAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         using var admin = AdminOf(node);
-        var (ahead, percent) = (Time(fault[FaultKinds.Ahead]), fault[FaultKinds.Drift]);
+        var (ahead, percent) = (SpanOf(fault[FaultKinds.Ahead]), fault[FaultKinds.Drift]);
         var right = await admin.ClockAsync(cancel);
         var injection = new FaultCommand { Ahead = ahead, FasterPpm = (int)(percent * PpmPerPercent) };
         _ = await admin.InjectAsync(injection, cancel);
@@ -148,9 +149,9 @@ internal sealed class InProcessFaults(Cluster cluster)
 
         // Keep measuring until the drift matches the request. A longer interval reduces the error from imprecise clock
         // readings on a busy machine.
-        for (var begun = Stopwatch.GetTimestamp(); !found.DriftsAsAsked && Stopwatch.GetElapsedTime(begun) < s_timeout;)
+        for (var begun = Time.GetTimestamp(); !found.DriftsAsAsked && Time.GetElapsedTime(begun) < s_timeout;)
         {
-            await Task.Delay(fault.EvidenceTimeout(TimeSpan.FromSeconds(1), s_poll), cancel);
+            await Task.Delay(fault.EvidenceTimeout(TimeSpan.FromSeconds(1), s_poll), Time, cancel);
             var later = await admin.ClockAsync(cancel);
             found = found with { PercentFaster = later.PercentFaster(wrong) };
         }
@@ -171,7 +172,7 @@ internal sealed class InProcessFaults(Cluster cluster)
         return new ClockRight((await admin.ClockAsync(cancel)).Ahead.Duration());
     }
 
-    private static TimeSpan Time(double nanos) => TimeSpan.FromTicks((long)(nanos / NanosPerTick));
+    private static TimeSpan SpanOf(double nanos) => TimeSpan.FromTicks((long)(nanos / NanosPerTick));
 
     private static string Text(FormattableString text) => FormattableString.Invariant(text);
 }

@@ -12,8 +12,8 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
     // The incarnation number that each node had as a voter when its most recent replacement began.
     private readonly long[] _replaced = new long[cluster.Count];
 
-    public MemberChanges Changes { get; } =
-        new(() => [.. cluster.Site.Nodes.Select(node => node.Address)], cluster.Options.Certificates);
+    public MemberChanges Changes { get; } = new(
+        () => [.. cluster.Site.Nodes.Select(node => node.Address)], cluster.Options.Time, cluster.Options.Certificates);
 
     /// <summary>Changes the membership of an external store. Null for the built-in stores.</summary>
     public DescribedMembers? Described { get; } =

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Testbed.Client;
 using Testbed.Injectors;
 
@@ -8,7 +7,7 @@ namespace Testbed.Harness.Clusters.Providers;
 /// Asks a built-in node to inject faults into itself, and reads the metrics that confirm them. Throws
 /// <see cref="NodeControlException"/> if the node refuses or does not respond.
 /// </summary>
-internal sealed class NodeAdminClient(int node, string address, string? certificates) : IDisposable
+internal sealed class NodeAdminClient(int node, string address, string? certificates, TimeProvider time) : IDisposable
 {
     private const int Readings = 3;
 
@@ -33,7 +32,7 @@ internal sealed class NodeAdminClient(int node, string address, string? certific
         var status = NodeStatus.Of(await _probe.StatusAsync(cancel));
         return status?.Number("log_write_micros_count") is { } count
             && status?.Number("log_write_micros_sum") is { } micros
-            ? new LogWrites(count, micros, Stopwatch.GetTimestamp()) : null;
+            ? new LogWrites(count, micros, time.GetElapsedTime(0)) : null;
     }
 
     /// <summary>
@@ -45,13 +44,13 @@ internal sealed class NodeAdminClient(int node, string address, string? certific
         var (best, quickest) = (new ClockReading(), TimeSpan.MaxValue);
         for (var i = 0; i < Readings; i++)
         {
-            var begun = Stopwatch.GetTimestamp();
+            var begun = time.GetTimestamp();
             var told = await InjectAsync(new FaultCommand(), cancel);
-            var (ours, took) = (TimeProvider.System.GetUtcNow(), Stopwatch.GetElapsedTime(begun));
+            var (ours, took) = (time.GetUtcNow(), time.GetElapsedTime(begun));
             if (took < quickest)
             {
                 var half = took / 2;
-                var at = Stopwatch.GetElapsedTime(0, begun) + half;
+                var at = time.GetElapsedTime(0, begun) + half;
                 (best, quickest) = (new ClockReading(told.WallTime - (ours - half), told.Uptime, at), took);
             }
         }
@@ -63,17 +62,17 @@ internal sealed class NodeAdminClient(int node, string address, string? certific
 }
 
 /// <summary>The number and total duration of log writes, including their syncs.</summary>
-internal sealed record LogWrites(long Count, long SumMicros, long Timestamp)
+internal sealed record LogWrites(long Count, long SumMicros, TimeSpan At)
 {
     public double MeanMillis => SumMicros / 1e3 / Math.Max(1, Count);
 
     /// <summary>Returns the difference from an earlier reading.</summary>
     public LogWrites Since(LogWrites earlier) =>
-        new(Count - earlier.Count, SumMicros - earlier.SumMicros, Timestamp);
+        new(Count - earlier.Count, SumMicros - earlier.SumMicros, At);
 
     /// <summary>Returns the writes per second since an earlier reading.</summary>
     public double PerSecond(LogWrites earlier) =>
-        (Count - earlier.Count) / Stopwatch.GetElapsedTime(earlier.Timestamp, Timestamp).TotalSeconds;
+        (Count - earlier.Count) / (At - earlier.At).TotalSeconds;
 }
 
 /// <summary>A reading of a node's clocks.</summary>

@@ -23,7 +23,7 @@ internal sealed class PowerFailure(Cluster cluster)
         watch.Rule = new SyncRule(Holds: true);
         try
         {
-            var losing = Task.Delay(DiskFaults.TimeOf(fault[FaultKinds.Losing]), cancel);
+            var losing = Task.Delay(DiskFaults.TimeOf(fault[FaultKinds.Losing]), cluster.Options.Time, cancel);
             var others = await OnOwnThread(() => Inspect(tree, watch));
             await losing;
             if (DoubtOf(watch, tree, others) is { } doubt)

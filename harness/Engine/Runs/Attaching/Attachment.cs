@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Client;
+using Testbed.Clients.Connections;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
@@ -35,8 +36,8 @@ internal static class Attachment
     internal static async Task<StoreFacts> FindAsync(
         RunRequest options, INodeProbe probe, TimeSpan timeout, CancellationToken cancel)
     {
-        var statuses = await Task.WhenAll(
-            options.Store.AttachTo.Select(a => AskAsync(a, probe, options.Place.Certificates, timeout, cancel)));
+        var statuses = await Task.WhenAll(options.Store.AttachTo.Select(
+            a => AskAsync(a, probe, options.Place.Certificates, timeout, options.Time, cancel)));
         var strategy = Agreed(options.Store.AttachTo, statuses, "strategy");
         var durability = Agreed(options.Store.AttachTo, statuses, "durability");
         var build = Agreed(options.Store.AttachTo, statuses, "build");
@@ -67,20 +68,20 @@ internal static class Attachment
     }
 
     private static async Task<NodeStatus> AskAsync(
-        string address, INodeProbe probe, string? certificates, TimeSpan timeout, CancellationToken cancel)
+        string address, INodeProbe probe, string? certificates, TimeSpan timeout, TimeProvider time,
+        CancellationToken cancel)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(timeout);
+        using var limit = new TimeLimit(timeout, time, cancel);
         try
         {
             while (true)
             {
-                if (await AskOnceAsync(address, probe, limit.Token) is { } status)
+                if (await AskOnceAsync(address, probe, time, limit.Token) is { } status)
                 {
                     return status;
                 }
 
-                await Task.Delay(Poll, limit.Token);
+                await Task.Delay(Poll, time, limit.Token);
             }
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -93,10 +94,9 @@ internal static class Attachment
     }
 
     private static async Task<NodeStatus?> AskOnceAsync(
-        string address, INodeProbe probe, CancellationToken cancel)
+        string address, INodeProbe probe, TimeProvider time, CancellationToken cancel)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(AskTimeout);
+        using var limit = new TimeLimit(AskTimeout, time, cancel);
         try
         {
             return NodeStatus.Of(await probe.StatusAsync(address, limit.Token));

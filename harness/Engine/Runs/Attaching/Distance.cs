@@ -46,15 +46,17 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
     {
         var client = store.System.Client;
         var kind = client.Kind!;
+        var time = probe.Time;
         var asked = await Task.WhenAll(store.AttachTo.Select(address =>
         {
             if (kind.OpenQueries is not null)
             {
-                return OrNullAsync(limit => AskAsync(probe.DriverAt(address), limit), cancel);
+                return OrNullAsync(limit => AskAsync(probe.DriverAt(address), time, limit), time, cancel);
             }
 
             var readsCheaply = kind.HasDescribedRequests;
-            return readsCheaply ? OrNullAsync(_ => ReadAsync(store, address), cancel) : Task.FromResult<Node?>(null);
+            return readsCheaply ? OrNullAsync(_ => ReadAsync(store, address, time), time, cancel)
+                : Task.FromResult<Node?>(null);
         }));
         var nodes = asked.OfType<Node>().ToList();
         if (nodes.Count == 0)
@@ -71,21 +73,21 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
         };
     }
 
-    private static async Task<Node?> AskAsync(INodeQueries driver, CancellationToken cancel)
+    private static async Task<Node?> AskAsync(INodeQueries driver, TimeProvider time, CancellationToken cancel)
     {
         var roundTrip = await driver.RoundTripAsync(cancel);
-        var survey = await OrNullAsync(driver.SurveyAsync, cancel);
-        var free = await OrNullAsync(driver.FreeConnectionsAsync, cancel);
+        var survey = await OrNullAsync(driver.SurveyAsync, time, cancel);
+        var free = await OrNullAsync(driver.FreeConnectionsAsync, time, cancel);
         return new Node(roundTrip, survey is { WriteGroup: null }, free, survey?.IsPooler == true);
     }
 
     /// <summary>Times reads of a key that is never written, for clients that have no cheaper request.</summary>
-    private static async Task<Node?> ReadAsync(StoreSetup store, string address)
+    private static async Task<Node?> ReadAsync(StoreSetup store, string address, TimeProvider time)
     {
         var options = new KvClientOptions { Strategy = store.System.Name, Nodes = [address], Seed = 0 };
         await using var client = store.System.Client.Connect(options, store.Settings);
         var key = Encoding.UTF8.GetBytes("testbed-round-trip");
-        var roundTrip = await RoundTrips.MeasureAsync(async () =>
+        var roundTrip = await RoundTrips.MeasureAsync(time, async () =>
         {
             var read = await client.GetAsync(key, ConnectionPolicy.FirstLoginPatience);
             if (read.Outcome is not (Outcome.Ok or Outcome.NotFound))
@@ -97,10 +99,10 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
     }
 
     // A user may lack the right to ask. The run itself reports every error that matters.
-    private static async Task<T?> OrNullAsync<T>(Func<CancellationToken, Task<T?>> ask, CancellationToken cancel)
+    private static async Task<T?> OrNullAsync<T>(
+        Func<CancellationToken, Task<T?>> ask, TimeProvider time, CancellationToken cancel)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Patience);
+        using var limit = new TimeLimit(Patience, time, cancel);
         try
         {
             return await ask(limit.Token).WaitAsync(limit.Token);

@@ -1,4 +1,5 @@
 using Testbed.Clients;
+using Testbed.Clients.Connections;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
@@ -21,7 +22,7 @@ internal static class ExternalAttachment
         var probe = store.System.CreateProbe(NodePlace.Of(store.AttachTo));
         using var connections = probe as IDisposable;
         var hasContainers = request.Place.Containers is not null;
-        store = await MemberDiscovery.KeepReadyAsync(store, title, hasContainers, probe, cancel);
+        store = await MemberDiscovery.KeepReadyAsync(store, title, hasContainers, probe, request.Time, cancel);
         if (store.System.File is not { } file || probe is not ExternalProbe external)
         {
             return store;
@@ -60,8 +61,7 @@ internal static class ExternalAttachment
         Dictionary<string, NodeSurvey> standbys = [];
         foreach (var address in store.AttachTo)
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            limit.CancelAfter(SilenceTimeout);
+            using var limit = new TimeLimit(SilenceTimeout, probe.Time, cancel);
             try
             {
                 var survey = await probe.SurveyAsync(address, limit.Token);

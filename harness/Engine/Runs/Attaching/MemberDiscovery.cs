@@ -1,4 +1,5 @@
 using Testbed.Clients;
+using Testbed.Clients.Connections;
 using Testbed.Clients.Resp;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
@@ -20,7 +21,8 @@ internal static class MemberDiscovery
     /// if all are down, or if the run needs every one.
     /// </summary>
     public static async Task<StoreFacts> KeepReadyAsync(
-        StoreFacts store, string title, bool hasContainers, INodeProbe probe, CancellationToken cancel)
+        StoreFacts store, string title, bool hasContainers, INodeProbe probe, TimeProvider time,
+        CancellationToken cancel)
     {
         // Faults refer to nodes by their position, and a user's own client may do so too.
         var hasFaults = hasContainers || store.System.FaultCommands.Count > 0;
@@ -30,7 +32,7 @@ internal static class MemberDiscovery
         // The nodes are asked in turn, so that a wrong password is tried only once.
         foreach (var address in store.AttachTo)
         {
-            if (await NodeReadiness.AwaitAsync(title, probe, address, cancel) is not { } why)
+            if (await NodeReadiness.AwaitAsync(title, probe, address, time, cancel) is not { } why)
             {
                 continue;
             }
@@ -78,7 +80,7 @@ internal static class MemberDiscovery
 
         // Fault commands refer to nodes by their position, and must touch only those that the user named.
         var reached = store.System.FaultCommands.Count > 0 ? []
-            : await ReachableAsync(store.System, title, missing, cancel);
+            : await ReachableAsync(store.System, title, missing, probe.Time, cancel);
         List<string> notes = reached.Count == 0 ? [] : [$"the store named further members: {Shown(reached)}"];
         if (missing.Except(reached).ToList() is [_, ..] others)
         {
@@ -92,8 +94,7 @@ internal static class MemberDiscovery
     private static async Task<Discovery?> AskAsync(
         SystemDescription system, string title, ExternalProbe probe, string address, CancellationToken cancel)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Patience);
+        using var limit = new TimeLimit(Patience, probe.Time, cancel);
         try
         {
             return await probe.DriverAt(address).DiscoverAsync(limit.Token);
@@ -129,11 +130,11 @@ internal static class MemberDiscovery
     /// Returns the members that respond. A store may know them by names that only its own network has.
     /// </summary>
     private static async Task<List<string>> ReachableAsync(
-        SystemDescription system, string title, List<string> members, CancellationToken cancel)
+        SystemDescription system, string title, List<string> members, TimeProvider time, CancellationToken cancel)
     {
         var probe = system.CreateProbe(NodePlace.Of(members));
         using var connections = probe as IDisposable;
-        var tries = members.ConvertAll(member => NodeReadiness.AwaitAsync(title, probe, member, cancel));
+        var tries = members.ConvertAll(member => NodeReadiness.AwaitAsync(title, probe, member, time, cancel));
         await ((Task)Task.WhenAll(tries)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancel.ThrowIfCancellationRequested();
         return [.. members.Where((_, index) => tries[index] is { IsCompletedSuccessfully: true, Result: null })];

@@ -1,3 +1,4 @@
+using Testbed.Clients.Connections;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
@@ -18,11 +19,10 @@ internal static class NodeReadiness
     /// <see cref="AttachException"/> if waiting cannot help, as after a refused login.
     /// </summary>
     public static async Task<string?> AwaitAsync(
-        string store, INodeProbe probe, string address, CancellationToken cancel)
+        string store, INodeProbe probe, string address, TimeProvider time, CancellationToken cancel)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(SilenceTimeout);
-        var begun = TimeProvider.System.GetTimestamp();
+        using var limit = new TimeLimit(SilenceTimeout, time, cancel);
+        var begun = time.GetTimestamp();
         try
         {
             // The first attempt alone may use up the time, while the driver is being compiled on a busy machine.
@@ -34,7 +34,7 @@ internal static class NodeReadiness
                     throw new AttachException($"cannot attach to {store} at {address}: {failure.Why}");
                 }
 
-                if (attempt > 1 && TimeProvider.System.GetElapsedTime(begun) >= FailureTimeout)
+                if (attempt > 1 && time.GetElapsedTime(begun) >= FailureTimeout)
                 {
                     // A full etcd reports only that it is unhealthy.
                     if (probe is ExternalProbe external
@@ -46,7 +46,7 @@ internal static class NodeReadiness
                     return NotReady(FailureTimeout);
                 }
 
-                await Task.Delay(Poll, limit.Token);
+                await Task.Delay(Poll, time, limit.Token);
             }
 
             return null;

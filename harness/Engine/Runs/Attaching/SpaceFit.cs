@@ -24,12 +24,12 @@ internal static class SpaceFit
     {
         if (run is not { Place.Kind: ClusterKind.Attach, System.File: { } file })
         {
-            return SpaceGuard.OpenAsync([], open: null, run.Data.AllowsEvictions, cancel);
+            return SpaceGuard.OpenAsync([], open: null, run.Data.AllowsEvictions, run.Time, cancel);
         }
 
         Func<string, INodeQueries>? open = file.Client.Kind.OpenQueries is null
             ? null : address => file.Values(NodePlace.Of([address])).OpenQueries();
-        return SpaceGuard.OpenAsync(run.Store.AttachTo, open, run.Data.AllowsEvictions, cancel);
+        return SpaceGuard.OpenAsync(run.Store.AttachTo, open, run.Data.AllowsEvictions, run.Time, cancel);
     }
 
     /// <summary>Makes the default load small if the free space is unknown.</summary>

@@ -1,4 +1,5 @@
 using Testbed.Clients;
+using Testbed.Clients.Connections;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Runs;
@@ -19,10 +20,9 @@ internal sealed class SpaceGuard : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     private readonly List<(ServerSpace Before, INodeQueries Queries)> _watched = [];
+    private readonly TimeProvider _time;
 
-    private SpaceGuard()
-    {
-    }
+    private SpaceGuard(TimeProvider time) => _time = time;
 
     public SpaceSurvey Survey { get; private set; } = new([]);
 
@@ -30,10 +30,10 @@ internal sealed class SpaceGuard : IDisposable
     /// <param name="open">Connects to a server. Null if the store's client has no queries.</param>
     /// <param name="allowsEvictions">True to leave out the servers that evict, and not to doubt the others.</param>
     public static async Task<SpaceGuard> OpenAsync(
-        IReadOnlyList<string> addresses, Func<string, INodeQueries>? open, bool allowsEvictions,
+        IReadOnlyList<string> addresses, Func<string, INodeQueries>? open, bool allowsEvictions, TimeProvider time,
         CancellationToken cancel)
     {
-        var guard = new SpaceGuard();
+        var guard = new SpaceGuard(time);
         try
         {
             var pending = new Queue<string>(addresses);
@@ -80,7 +80,7 @@ internal sealed class SpaceGuard : IDisposable
 
     public void Dispose() => _watched.ForEach(server => server.Queries.Dispose());
 
-    private static async Task<string?> WatchAsync(
+    private async Task<string?> WatchAsync(
         ServerSpace before, INodeQueries queries, WritePlan plan, Task work, CancellationTokenSource stop)
     {
         var cost = before.Space.CostOf(plan.Record);
@@ -91,7 +91,7 @@ internal sealed class SpaceGuard : IDisposable
         while (true)
         {
             var interval = IntervalFor(last.FreeBytes ?? long.MaxValue, evicts, responds && plan.IsOpenEnded(cost));
-            var isLast = await Task.WhenAny(work, Task.Delay(interval, CancellationToken.None)) == work;
+            var isLast = await Task.WhenAny(work, Task.Delay(interval, _time, CancellationToken.None)) == work;
             var now = await TryAsync(queries.SpaceAsync, Patience, CancellationToken.None);
             responds = now?.UsedBytes is not null;
             if (responds && HarmOf(before, now!) is { } harm)
@@ -148,12 +148,11 @@ internal sealed class SpaceGuard : IDisposable
     }
 
     /// <summary>Returns null if the server is down or refuses. The run itself reports such errors.</summary>
-    private static async Task<T?> TryAsync<T>(
+    private async Task<T?> TryAsync<T>(
         Func<CancellationToken, Task<T>> ask, TimeSpan patience, CancellationToken cancel)
         where T : class
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(patience);
+        using var limit = new TimeLimit(patience, _time, cancel);
         try
         {
             return await ask(limit.Token);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Operations;
@@ -98,11 +97,11 @@ internal sealed class BatchPipeline
 
     private async Task<BatchResult> SendAsync(KvEntry[] records)
     {
-        var start = Stopwatch.GetTimestamp();
+        var start = _store.Run.Time.GetTimestamp();
         var answer = await new BatchWrite(_kind, records, Timeout).SendAsync(_store.Client);
         var isDone = answer.Outcome == Outcome.Ok || (_kind, answer.Outcome) is (RequestKind.Delete, Outcome.NotFound);
         return new BatchResult(
-            records.Length, Stopwatch.GetElapsedTime(start), isDone ? null : answer.Reason ?? "no response");
+            records.Length, _store.Run.Time.GetElapsedTime(start), isDone ? null : answer.Reason ?? "no response");
     }
 }
 

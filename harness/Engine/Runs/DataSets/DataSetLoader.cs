@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using HdrHistogram;
 using Testbed.Client;
 using Testbed.Harness.Clusters;
@@ -27,12 +26,12 @@ internal sealed class DataSetLoader
     private readonly BatchPipeline _pipeline;
     private readonly RecordProgress _progress;
     private readonly LongHistogram _latencyMicros = new(long.MaxValue / 2, 3);
-    private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private readonly Stopwatch _sinceProgress = Stopwatch.StartNew();
+    private readonly long _begun;
     private readonly double _earlierSeconds;
     private readonly bool _isResumed;
     private DataSet _set;
     private long _loaded;
+    private long _progressAt;
 
     /// <summary>The number after that of the last record that may have been sent.</summary>
     private long _sent;
@@ -41,6 +40,7 @@ internal sealed class DataSetLoader
     {
         _store = store;
         _view = view;
+        _begun = _progressAt = Time.GetTimestamp();
         _set = set;
         _workload = workload;
         _keys = set.KeysOf();
@@ -48,8 +48,12 @@ internal sealed class DataSetLoader
         _earlierSeconds = set.Load.Seconds;
         _isResumed = set.Load.Records > 0;
         _pipeline = new BatchPipeline(store, RequestKind.Put, RecordBytes, maxInFlight);
-        _progress = new RecordProgress(view, "loaded", set.Records, _loaded);
+        _progress = new RecordProgress(view, Time, "loaded", set.Records, _loaded);
     }
+
+    private TimeProvider Time => _store.Run.Time;
+
+    private TimeSpan Elapsed => Time.GetElapsedTime(_begun);
 
     private int RecordBytes => _keys.MaxKeyBytes + _workload.MaxValueBytes;
 
@@ -136,7 +140,7 @@ internal sealed class DataSetLoader
 
     private async Task<bool> IsDescriptionGoneAsync()
     {
-        using var limit = new CancellationTokenSource(_store.Timeout);
+        using var limit = new CancellationTokenSource(_store.Timeout, Time);
         try
         {
             return (await _store.ReadAsync(limit.Token))?.Prefix != _set.Prefix;
@@ -155,7 +159,7 @@ internal sealed class DataSetLoader
             if (await LoadAsNewWriterAsync(cancel) is { } why)
             {
                 var problem = $"writes fail after {Units.Count(_loaded, "record")} ({why}); repeat the command to resume";
-                await _store.PauseAsync(_sinceProgress, problem, cancel);
+                await _store.PauseAsync(_progressAt, problem, cancel);
             }
         }
 
@@ -167,14 +171,14 @@ internal sealed class DataSetLoader
     {
         var writer = _set.NewWriter();
         var first = _loaded;
-        var saved = _clock.Elapsed;
+        var saved = Elapsed;
         string? problem = null;
         await foreach (var result in _pipeline.SendAsync(Batches(writer, first), cancel))
         {
             problem = result.Problem;
             if (result.HasShrunk)
             {
-                _sinceProgress.Restart();
+                _progressAt = Time.GetTimestamp();
                 _view.Note($"a batch failed ({problem}); trying {Units.Count(_pipeline.BatchRecords, "record")} per request");
             }
 
@@ -185,12 +189,12 @@ internal sealed class DataSetLoader
 
             _loaded += result.Records;
             _latencyMicros.RecordValue((long)result.Latency.TotalMicroseconds);
-            _sinceProgress.Restart();
+            _progressAt = Time.GetTimestamp();
             _progress.Show(_loaded);
-            if (_clock.Elapsed - saved >= SaveInterval)
+            if (Elapsed - saved >= SaveInterval)
             {
                 await SaveAsync(writer);
-                saved = _clock.Elapsed;
+                saved = Elapsed;
             }
         }
 
@@ -205,7 +209,7 @@ internal sealed class DataSetLoader
     private async Task SaveAsync(DataSetWriter writer)
     {
         var load = new DataSetLoad(
-            _loaded, Math.Round(_earlierSeconds + _clock.Elapsed.TotalSeconds, 3),
+            _loaded, Math.Round(_earlierSeconds + Elapsed.TotalSeconds, 3),
             (int)Math.Min(_pipeline.BatchRecords, _set.Records), Math.Round(_latencyMicros.GetMean()),
             _latencyMicros.GetValueAtPercentile(50), _latencyMicros.GetValueAtPercentile(99));
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using Testbed.Client;
 using Testbed.Harness.Clusters;
@@ -98,8 +97,8 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
     public async Task DeleteAsync(long first, long end, CancellationToken cancel)
     {
         var pipeline = new BatchPipeline(store, RequestKind.Delete, keys.MaxKeyBytes);
-        var progress = new RecordProgress(view, "deleted", end - first);
-        var sinceProgress = Stopwatch.StartNew();
+        var progress = new RecordProgress(view, store.Run.Time, "deleted", end - first);
+        var progressAt = store.Run.Time.GetTimestamp();
         long deleted = 0;
         while (deleted < end - first)
         {
@@ -110,12 +109,12 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
             {
                 if (result.Problem is { } why)
                 {
-                    await store.PauseAsync(sinceProgress, $"deletes fail ({why})", cancel);
+                    await store.PauseAsync(progressAt, $"deletes fail ({why})", cancel);
                     break;
                 }
 
                 deleted += result.Records;
-                sinceProgress.Restart();
+                progressAt = store.Run.Time.GetTimestamp();
                 progress.Show(deleted);
             }
         }

@@ -35,7 +35,7 @@ internal sealed class DataSetRun(SurveyedRun run, DataSet set, DataSetWriter wri
         var seconds = (2 * (run.Load.WarmupNanos / 1e9)) + (3 * (run.Load.DurationNanos / 1e9)) + 120;
         var writer = set.NewWriter() with
         {
-            ActiveUntil = DateTime.UtcNow.AddSeconds(seconds),
+            ActiveUntil = run.Time.GetUtcNow().UtcDateTime.AddSeconds(seconds),
             After = WriterOrder.Latest(set.Writers),
             InsertsFrom = workload.Weights[(int)OperationType.Insert] > 0 ? workload.RecordCount : null,
         };

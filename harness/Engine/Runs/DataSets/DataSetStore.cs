@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using Testbed.Client;
 using Testbed.Clients.Connections;
@@ -90,7 +89,7 @@ internal sealed class DataSetStore(SurveyedRun run, IKvClient client) : IAsyncDi
     public async Task DeleteAsync(DataSet set, CancellationToken cancel)
     {
         // Confirm by reading, because a server that lacks the delete route also responds with "not found".
-        var since = Stopwatch.StartNew();
+        var since = run.Time.GetTimestamp();
         while (await ReadAsync(cancel) is { } stored && stored.Prefix == set.Prefix)
         {
             var deleted = await client.DeleteAsync(Key, Timeout);
@@ -101,7 +100,7 @@ internal sealed class DataSetStore(SurveyedRun run, IKvClient client) : IAsyncDi
     /// <summary>Reads a key until the store returns its value or reports that it is absent.</summary>
     public async Task<KvResult> GetAsync(byte[] key, CancellationToken cancel)
     {
-        var since = Stopwatch.StartNew();
+        var since = run.Time.GetTimestamp();
         while (true)
         {
             var result = await client.GetAsync(key, Timeout).WaitAsync(cancel);
@@ -115,16 +114,16 @@ internal sealed class DataSetStore(SurveyedRun run, IKvClient client) : IAsyncDi
     }
 
     /// <summary>Waits before a retry. Throws if the client is unusable, or if there was no progress for long.</summary>
-    public Task PauseAsync(Stopwatch sinceProgress, string problem, CancellationToken cancel) =>
-        client.Fault is null && sinceProgress.Elapsed < Patience
-            ? Task.Delay(Pause, cancel) : throw Failure(client.Fault ?? problem);
+    public Task PauseAsync(long progressAt, string problem, CancellationToken cancel) =>
+        client.Fault is null && run.Time.GetElapsedTime(progressAt) < Patience
+            ? Task.Delay(Pause, run.Time, cancel) : throw Failure(client.Fault ?? problem);
 
     public ValueTask DisposeAsync() => client.DisposeAsync();
 
     // Repeating until a read shows the change covers conflicts and unknown outcomes alike.
     private async Task<DataSet> ChangeAsync(Func<DataSet?, DataSet> change, CancellationToken cancel)
     {
-        var since = Stopwatch.StartNew();
+        var since = run.Time.GetTimestamp();
         string? problem = null;
         while (true)
         {

@@ -1,20 +1,19 @@
-using System.Diagnostics;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Runs.DataSets;
 
 /// <summary>Prints a line every few seconds while records are loaded or deleted.</summary>
 /// <param name="before">The number of records that an earlier command finished.</param>
-internal sealed class RecordProgress(IRunView view, string verb, long total, long before = 0)
+internal sealed class RecordProgress(IRunView view, TimeProvider time, string verb, long total, long before = 0)
 {
     private const double IntervalSeconds = 5;
 
-    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly long _begun = time.GetTimestamp();
     private double _dueSeconds = 1;
 
     public void Show(long done)
     {
-        var seconds = _clock.Elapsed.TotalSeconds;
+        var seconds = time.GetElapsedTime(_begun).TotalSeconds;
         if (seconds < _dueSeconds || done == total)
         {
             return;

@@ -34,8 +34,8 @@ internal sealed class FailFast(Func<HistoryEvent, StreamingViolation?> watch) : 
         {
             if (Found is null && (Found = watch(e)) is not null)
             {
-                // Cancel from a timer so that the cancellation callbacks do not run on the history writer's thread.
-                _stop.CancelAfter(TimeSpan.Zero);
+                // The cancellation callbacks must not run on the history writer's thread.
+                _ = _stop.CancelAsync();
             }
         }
     }

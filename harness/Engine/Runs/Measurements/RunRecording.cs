@@ -36,7 +36,7 @@ internal sealed class RunRecording : IDisposable
         _nodes = new CsvAppender<NodeRow>(directory.NodesPath);
         Recorder.SetPhase(PhaseNames.Load, 0);
         Recorder.Start();
-        if (clock.Time == TimeProvider.System)
+        if (clock.IsReal)
         {
             Recorder.StartHeartbeat();
         }

@@ -48,6 +48,8 @@ internal record StoreSetup(
     /// <summary>The cluster's name in messages, such as <c>raft (5 nodes)</c> or <c>ecc (5,3)</c>.</summary>
     public string Name => System.NameOf(Layout);
 
+    public StoreSetup WithTime(TimeProvider time) => this with { System = System.WithTime(time) };
+
     /// <summary>
     /// True if the description is of this very cluster. A bundled description, also under <c>like</c>, is of the
     /// cluster that the harness would start, and says nothing about the one that the user runs.

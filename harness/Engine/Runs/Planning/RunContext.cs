@@ -22,6 +22,8 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
 
     public IReadOnlyCollection<string> OptionVariables { get; init; } = [];
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public HostOs Os { get; init; } = HostOs.Current;
 
     public Func<ClusterKind, IPlatform?> Platforms { get; init; } = _ => null;

@@ -38,8 +38,8 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
             return;
         }
 
-        var before = await AskAsync(options.Place.NodeProgram, options.System.Name, cancel);
-        var after = await AskAsync(next, options.System.Name, cancel);
+        var before = await AskAsync(options.Place.NodeProgram, options.System.Name, options.Time, cancel);
+        var after = await AskAsync(next, options.System.Name, options.Time, cancel);
         if (after.WhyNotAfter(before, isStored: options.Store.Level != Durability.Memory) is { } why)
         {
             throw new UsageException($"--upgrade-to {next}: {why}");
@@ -94,10 +94,11 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
         }
     }
 
-    private static async Task<BuildFormats> AskAsync(string? program, string core, CancellationToken cancel)
+    private static async Task<BuildFormats> AskAsync(
+        string? program, string core, TimeProvider time, CancellationToken cancel)
     {
         var name = program ?? "the node program next to the harness";
-        var result = await TimeProvider.System.WithinAsync(
+        var result = await time.WithinAsync(
             WaitTimeout,
             token => ProgramRun.RunAsync([.. NodeProgram.Command(program), "--formats"], Path.GetTempPath(), null, token),
             cancel)

@@ -13,10 +13,8 @@ namespace Testbed.Harness.Runs.Upgrades;
 /// </summary>
 /// <param name="run">The plan, in which <c>UpgradeTo</c> must be set.</param>
 /// <param name="watch">Tracks which nodes have caught up.</param>
-/// <param name="time">The time provider for delays, or null for the system clock.</param>
 internal sealed class RollingUpgrade(
-    RunPlan run, IStartedCluster cluster, PhaseTracker tracker, CatchUpWatch watch, Func<long> nowNanos,
-    TimeProvider? time = null)
+    RunPlan run, IStartedCluster cluster, PhaseTracker tracker, CatchUpWatch watch, Func<long> nowNanos)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
@@ -138,7 +136,7 @@ internal sealed class RollingUpgrade(
     {
         while (nowNanos() < nanos && !isEnough())
         {
-            await Task.Delay(Poll, time ?? TimeProvider.System, cancel);
+            await Task.Delay(Poll, run.Time, cancel);
         }
     }
 }

@@ -24,9 +24,9 @@ internal static class CostProbe
     };
 
     public static async Task<CostAnswer> CountAsync(
-        GateBuild build, IReadOnlyList<string> more, CancellationToken cancel)
+        GateBuild build, IReadOnlyList<string> more, TimeProvider time, CancellationToken cancel)
     {
-        var result = await TimeProvider.System.WithinAsync(
+        var result = await time.WithinAsync(
             WaitTimeout,
             token => ProgramRun.RunAsync(
                 [.. NodeProgram.Command(build.Program), "--costs", .. more], Path.GetTempPath(), Steady, token),

@@ -119,8 +119,9 @@ internal static class GateExecutor
     private static async Task<GateFindings> CountAsync(GateFindings findings, GateOptions options, RunSeries series)
     {
         series.View.Note("measuring per-operation costs");
-        var baseline = await CostProbe.CountAsync(findings.Baseline, [], series.Cancel);
-        var candidate = await CostProbe.CountAsync(findings.Candidate, options.TestCandidate, series.Cancel);
+        var baseline = await CostProbe.CountAsync(findings.Baseline, [], series.Time, series.Cancel);
+        var candidate =
+            await CostProbe.CountAsync(findings.Candidate, options.TestCandidate, series.Time, series.Cancel);
 
         // A baseline that fails does not stop the gate, since the candidate may be the fix for it.
         if (candidate.HasFailed)

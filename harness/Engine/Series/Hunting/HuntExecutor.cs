@@ -260,7 +260,7 @@ internal sealed class HuntExecutor : IDisposable
     /// </summary>
     private async Task<FinishedRun> MakeWatchedAsync(RunRequest run, IRunView? view, CancellationToken cancel)
     {
-        await using var watch = new HuntView(view);
+        await using var watch = new HuntView(view, _series.Time);
         var directory = Path.Combine(_series.DirectoryPath, "runs");
         var placed = run.With(run.Spec.WithNotes([])).KeptIn(directory).WithoutReport();
         var result = await UnlessHungAsync(_host.MakeRun(placed, watch, cancel));

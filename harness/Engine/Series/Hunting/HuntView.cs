@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Testbed.Harness.Runs;
 using Testbed.Results;
 
@@ -9,14 +8,14 @@ namespace Testbed.Harness.Series.Hunting;
 /// the store's own timestamps.
 /// </summary>
 /// <param name="screen">The view that displays progress, or null for a parallel run, which displays nothing.</param>
-internal sealed class HuntView(IRunView? screen) : IRunView
+internal sealed class HuntView(IRunView? screen, TimeProvider time) : IRunView
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
-    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly long _begun = time.GetTimestamp();
     private readonly ManualResetEventSlim _stop = new();
 
-    // Times are in seconds on _clock. Only the polling thread accesses _logs until it has stopped.
+    // Times are in seconds since _begun. Only the polling thread accesses _logs until it has stopped.
     private readonly Dictionary<string, (long Bytes, List<double> Times)> _logs = [];
     private double _measuredFrom = double.PositiveInfinity;
     private double _lastStatus;
@@ -34,7 +33,7 @@ internal sealed class HuntView(IRunView? screen) : IRunView
 
     public void Status(LiveStatus status)
     {
-        _lastStatus = _clock.Elapsed.TotalSeconds;
+        _lastStatus = time.GetElapsedTime(_begun).TotalSeconds;
         _measuredFrom = Math.Min(_measuredFrom, _lastStatus - status.Seconds ?? double.PositiveInfinity);
         screen?.Status(status);
     }
@@ -109,7 +108,7 @@ internal sealed class HuntView(IRunView? screen) : IRunView
             return;
         }
 
-        var now = _clock.Elapsed.TotalSeconds;
+        var now = time.GetElapsedTime(_begun).TotalSeconds;
         using var log = file.Open(FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
         log.Position = bytes;
         for (int next; log.Position < file.Length && (next = log.ReadByte()) >= 0;)

@@ -78,7 +78,7 @@ internal sealed class ClassClient : ExternalClient
         {
             // Call on the thread pool, so that a blocking client cannot delay the load schedule.
             answer = await Task.Run(() => CallAsync(kind, key, value, expected, isLocal, cancel), cancel)
-                .WaitAsync(timeout, _stop.Token);
+                .WaitAsync(timeout, Time, _stop.Token);
         }
         catch (OperationFailedException failed)
         {

@@ -12,6 +12,7 @@ internal sealed class ClientsLeaderProbe : ILeaderProbe
 
     private readonly NodePlace[] _places;
     private readonly INodeProbe _probe;
+    private readonly TimeProvider _time;
 
     /// <param name="further">The nodes' additional addresses, keyed by port name. They are passed in because a load
     /// generator has no other way to discover them.</param>
@@ -27,13 +28,14 @@ internal sealed class ClientsLeaderProbe : ILeaderProbe
                 port => int.Parse(NodePlace.PortOf(AddressOf(port, node)!), CultureInfo.InvariantCulture)),
         })];
         _probe = system.CreateProbe(_places);
+        _time = system.File.Time;
 
         string? AddressOf(string name, int node) => further?.GetValueOrDefault(name)?.ElementAtOrDefault(node);
     }
 
     public async Task<bool> LeadsAsync(int node)
     {
-        var status = await TimeProvider.System
+        var status = await _time
             .WithinAsync(Timeout, token => _probe.StatusAsync(_places[node].Address, token), CancellationToken.None);
         return status?.GetValueOrDefault("role") == "leader";
     }

@@ -37,6 +37,7 @@ internal static class DescribedClient
         : AsUsage(file, () => new ClientSecurity(new ExternalClientOptions
         {
             Nodes = [], Seed = 0, Directory = file.Here, Settings = file.Client.Expand(file.Values([]), "tls"),
+            Time = file.Time,
         }, canNegotiate: true));
 
     private static IKvClient Connect(
@@ -63,7 +64,7 @@ internal static class DescribedClient
             Program = file.Client.Program is { } name ? file.Find(values.Expand(name)) ?? values.Expand(name) : null,
             Arguments = file.Client.ExpandArguments(values), Settings = file.Client.Expand(values),
             Directory = file.Here, Redact = system.Redact, Isolation = options.Isolation,
-            RoundTrip = options.RoundTrip, MaxConnections = options.MaxConnections,
+            RoundTrip = options.RoundTrip, MaxConnections = options.MaxConnections, Time = file.Time,
             IsAttached = further is not { Count: > 0 },
             Http = file.Client.ToApi(file.Variables), Aliases = [.. further?.Values ?? []],
             Leader = file.Client.WritesToLeader ? new ClientsLeaderProbe(system, options.Nodes, further) : null,

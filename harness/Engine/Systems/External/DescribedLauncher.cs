@@ -79,7 +79,7 @@ internal sealed class DescribedLauncher(SystemFile file) : NodeLauncher
 
     public override async Task<string?> VersionAsync(CancellationToken cancel)
     {
-        var text = Start.Version.Count == 0 ? null : await TimeProvider.System.WithinAsync(
+        var text = Start.Version.Count == 0 ? null : await file.Time.WithinAsync(
             ProbeTimeout, token => Probe.RunAsync([Program, .. file.Values([]).Expand(Start.Version)], token), cancel);
         return text?.Trim().Split('\n')[0].TrimEnd();
     }
@@ -133,7 +133,7 @@ internal sealed class DescribedLauncher(SystemFile file) : NodeLauncher
         // Report a broken leader probe now. Otherwise it would fail in every sample, with no explanation of why there
         // is no leader.
         var asked = beforeReady || file.Leader is not { } leader || !file.Values(places).Covers(leader.Texts) ? null
-            : await TimeProvider.System.WithinAsync(
+            : await file.Time.WithinAsync(
                 ProbeTimeout, token => leader.AskAsync(transport, file.Values(places), token), cancel);
         return asked?.Failure is { IsFinal: true } wrong ? "invalid leader probe: " + wrong.Why : null;
     }
@@ -147,7 +147,7 @@ internal sealed class DescribedLauncher(SystemFile file) : NodeLauncher
         }
 
         using var transport = new ProbeTransport(null);
-        var answer = await TimeProvider.System.WithinAsync(
+        var answer = await file.Time.WithinAsync(
             StartTimeout, token => probe.AskAsync(transport, file.Values(places, node), token), cancel);
         if (answer?.Match?.Groups[Placeholders.Found].Value is not { } found)
         {
@@ -199,7 +199,7 @@ internal sealed class DescribedLauncher(SystemFile file) : NodeLauncher
     private async Task<ProbeFailure?> AskUntilAsync(
         Probe probe, ProbeTransport transport, NodeValues node, CancellationToken cancel)
     {
-        var (time, last) = (TimeProvider.System, ProbeFailure.Late);
+        var (time, last) = (file.Time, ProbeFailure.Late);
         for (var begun = time.GetTimestamp(); !last.IsFinal && time.GetElapsedTime(begun) < StartTimeout;)
         {
             // Interrupting a command or a query may leave the cluster half configured.
@@ -211,7 +211,7 @@ internal sealed class DescribedLauncher(SystemFile file) : NodeLauncher
             }
 
             last = answer?.Failure ?? last;
-            await Task.Delay(Pause, cancel);
+            await Task.Delay(Pause, file.Time, cancel);
         }
 
         return last;

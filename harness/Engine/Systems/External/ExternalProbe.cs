@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using Testbed.Clients;
+using Testbed.Clients.Connections;
 
 namespace Testbed.Harness.Systems.External;
 
@@ -13,7 +14,7 @@ namespace Testbed.Harness.Systems.External;
 /// <param name="security">The client's TLS configuration, or null if the harness does not know it.</param>
 internal sealed class ExternalProbe(
     Probe ready, LeaderProbe? leader, IReadOnlyDictionary<string, NodeValues> nodes,
-    ClientSecurity? security) : INodeProbe, IDisposable
+    ClientSecurity? security, TimeProvider time) : INodeProbe, IDisposable
 {
     private static readonly Probe Connects = new();
     private static readonly ProbeFailure LeaderLate = new("the leader probe timed out; raise probe_timeout_ms in the store description");
@@ -25,6 +26,8 @@ internal sealed class ExternalProbe(
     // Whether each node has been reached through its port forwarder since it started.
     private readonly ConcurrentDictionary<string, bool> _reached = new();
     private volatile bool _hasAnswered;
+
+    public TimeProvider Time => time;
 
     /// <summary>
     /// Overrides the reason why a node is not ready, for cases in which the probe's own error would mislead.
@@ -145,7 +148,7 @@ internal sealed class ExternalProbe(
     {
         var server = new Uri("tcp://" + address);
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        using var limit = new TimeLimit(Timeout.InfiniteTimeSpan, time, cancel);
         try
         {
             await socket.ConnectAsync(server.IdnHost, server.Port, cancel);
@@ -154,7 +157,7 @@ internal sealed class ExternalProbe(
                 return true;
             }
 
-            limit.CancelAfter(dialTime);
+            limit.Restart(dialTime);
             return _reached[address] = await socket.ReceiveAsync(new byte[1], limit.Token) > 0;
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)

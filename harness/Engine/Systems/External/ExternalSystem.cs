@@ -64,7 +64,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
         using var transport = new ProbeTransport(File.Security());
         var timeout = DescribedLauncher.ProbeTimeout + ConnectionPolicy.LoginTravel(RoundTrip);
-        var answer = await TimeProvider.System
+        var answer = await File.Time
             .WithinAsync(timeout, token => probe.AskAsync(transport, node, token), cancel);
         if ((answer?.Match ?? node.Expand(probe.Matches).Match(printed ?? "")) is not { Success: true } match)
         {
@@ -80,6 +80,9 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override SystemDescription WithRoundTrip(TimeSpan roundTrip) =>
         new ExternalSystem(File, program) { RoundTrip = roundTrip };
+
+    public override SystemDescription WithTime(TimeProvider time) =>
+        time == File.Time ? this : new ExternalSystem(File with { Time = time }, program) { RoundTrip = RoundTrip };
 
     public override SystemDescription WithClient(IReadOnlyDictionary<string, string> settings) =>
         settings.Count == 0 ? this : new ExternalSystem(File.WithClient(settings), program);
@@ -98,7 +101,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         return new ExternalProbe(
             ready, File.Values(places).Covers(File.Leader?.Texts ?? []) ? File.Leader : null,
             places.Index().ToDictionary(place => place.Item.Address, place => File.Values(places, place.Index)),
-            File.Security())
+            File.Security(), File.Time)
         {
             NotReady = Client.IsEmbedded ? new("no response to 'init' on standard output; flush the output after each response") : null,
         };

@@ -90,7 +90,7 @@ internal sealed class NodeValues
             ?? throw new UsageException("'query' requires a client of kind postgres, mysql, mongodb or resp; use 'command'");
         return open(new ExternalClientOptions
         {
-            IsAttached = Place!.IsAddressOnly,
+            IsAttached = Place!.IsAddressOnly, Time = _file.Time,
             Nodes = [Place.Address], Seed = 0, Directory = _file.Here, Settings = ClientSettings,
         });
     }

@@ -30,7 +30,7 @@ internal sealed record ServerIdentity(string? Self, string? Group)
         async Task<string?> ReadAsync(ServerRequest request)
         {
             var probe = Probe.Of<Probe>(request);
-            var answer = await TimeProvider.System
+            var answer = await file.Time
                 .WithinAsync(Timeout, token => probe.AskAsync(transport, node, token), cancel);
             return answer?.Match?.Groups[1].Value;
         }

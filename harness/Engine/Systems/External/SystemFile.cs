@@ -35,6 +35,9 @@ internal sealed record SystemFile : JsonSection
 
     public Promises Promised => PromiseText.Parse(Promises ?? "", Suggestions.Hint);
 
+    /// <summary>The clock of the probes and clients that this file describes. A run sets its own.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     [Key("A note that is printed below comparisons.")]
     public string? Notes { get; init; }
 

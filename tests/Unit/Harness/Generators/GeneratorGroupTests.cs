@@ -32,7 +32,7 @@ public sealed class GeneratorGroupTests
         string name, bool isSetLater)
     {
         var spec = WorkloadSpec.Parse(WorkloadFile.Shipped(name)!, ["recordcount=200", "valuesize=64"]).Spec!;
-        var clock = new RunClock();
+        var clock = new RunClock(TimeProvider.System);
         var load = new LoadOptions
         {
             Shape = LoadShape.Of(2_000), Seed = 7, LoadConcurrency = 8,
@@ -46,7 +46,7 @@ public sealed class GeneratorGroupTests
         var store = new MemoryClient();
         var places = new InThisProcess(store);
         await using var group = new GeneratorGroup(
-            Generators, places, () => clock.NowNanos, recorder.CreateWorker(), history);
+            Generators, places, () => clock.NowNanos, TimeProvider.System, recorder.CreateWorker(), history);
         var own = new LoadGenerator(
             store, new YcsbWorkload(spec), load,
             group.Over(new RecorderSink(recorder.CreateWorker(), history)), clock);
@@ -91,13 +91,13 @@ public sealed class GeneratorGroupTests
     public async Task Whoever_ends_a_run_does_not_wait_for_a_generator_that_has_fallen_silent()
     {
         var spec = WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, []).Spec!;
-        var clock = new RunClock();
+        var clock = new RunClock(TimeProvider.System);
         using var root = new Unit.Results.ScratchDirectory();
         var directory = RunDirectory.Create(root.FullPath, DateTimeOffset.UtcNow, "raft", spec.Name, "healthy");
         using var recorder = new RunRecorder(directory, DateTimeOffset.UtcNow, () => clock.NowNanos);
         using var history = new HistoryWriter(directory.HistoryPath);
         await using var group = new GeneratorGroup(
-            1, new Silent(), () => clock.NowNanos, recorder.CreateWorker(), history)
+            1, new Silent(), () => clock.NowNanos, TimeProvider.System, recorder.CreateWorker(), history)
         {
             Grace = TimeSpan.Zero,
         };
@@ -116,7 +116,8 @@ public sealed class GeneratorGroupTests
     public async Task A_generator_that_is_lost_before_the_load_begins_ends_the_run_there()
     {
         var spec = WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, []).Spec!;
-        await using var group = new GeneratorGroup(1, new Silent { Leaves = true }, () => 0, null!, null!);
+        await using var group =
+            new GeneratorGroup(1, new Silent { Leaves = true }, () => 0, TimeProvider.System, null!, null!);
         await group.StartAsync(Job(spec, new LoadOptions { Seed = 7 }), Cancel);
 
         Assert.Null(await group.AgreeAsync(Cancel));
@@ -129,7 +130,8 @@ public sealed class GeneratorGroupTests
         var job = Job(WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, []).Spec!, new LoadOptions { Seed = 7 });
         await using var silent = new Silent { TakesNoJob = true };
         var place = await silent.StartAsync(0, "", Cancel);
-        await using var link = await GeneratorLink.ConnectAsync(place, null, () => 0, _ => { }, Cancel);
+        await using var link =
+            await GeneratorLink.ConnectAsync(place, null, () => 0, TimeProvider.System, _ => { }, Cancel);
 
         var refusal = await Assert.ThrowsAsync<ClusterStartException>(
             () => link.PrepareAsync(job, Cancel, timeout: TimeSpan.Zero));
@@ -144,7 +146,7 @@ public sealed class GeneratorGroupTests
         var listening = new TaskCompletionSource<string>();
         var time = new FakeTimeProvider();
         var serving = GeneratorHost.ServeAsync(
-            new IPEndPoint(IPAddress.Loopback, 0), null, new GeneratorClock(),
+            new IPEndPoint(IPAddress.Loopback, 0), null, new GeneratorClock(TimeProvider.System),
             told =>
             {
                 told.RequireKey("ours");
@@ -161,14 +163,16 @@ public sealed class GeneratorGroupTests
         Assert.NotNull(await idle.ReadAsync(Cancel));
         time.Advance(TimeSpan.FromSeconds(5));
 
-        await using (var stranger = await GeneratorLink.ConnectAsync(place, null, () => 0, _ => { }, Cancel))
+        await using (var stranger =
+            await GeneratorLink.ConnectAsync(place, null, () => 0, TimeProvider.System, _ => { }, Cancel))
         {
             var refusal = await Assert.ThrowsAsync<ClusterStartException>(
                 () => stranger.PrepareAsync(job, Cancel));
             Wording.Hold(refusal.Message);
         }
 
-        await using (var harness = await GeneratorLink.ConnectAsync(place, null, () => 0, _ => { }, Cancel))
+        await using (var harness =
+            await GeneratorLink.ConnectAsync(place, null, () => 0, TimeProvider.System, _ => { }, Cancel))
         {
             await harness.PrepareAsync(job with { Key = "ours" }, Cancel);
         }
@@ -192,12 +196,12 @@ public sealed class GeneratorGroupTests
         private readonly CancellationTokenSource _end = new();
         private readonly List<Task> _running = [];
 
-        public GeneratorClock SecondClock { get; } = new();
+        public GeneratorClock SecondClock { get; } = new(TimeProvider.System);
 
         public async Task<GeneratorPlace> StartAsync(int generator, string key, CancellationToken cancel)
         {
             var listening = new TaskCompletionSource<string>();
-            var clock = generator == 1 ? SecondClock : new GeneratorClock();
+            var clock = generator == 1 ? SecondClock : new GeneratorClock(TimeProvider.System);
             _running.Add(GeneratorHost.ServeAsync(
                 new IPEndPoint(IPAddress.Loopback, 0), null, clock, _ => store, listening.SetResult,
                 _end.Token));

@@ -401,10 +401,10 @@ public sealed class HuntTests : IDisposable
 
         var tiny = new TestRun
         {
-            Described = store, Nodes = 1, Workload = "a", Records = 5, RatePerSecond = 400,
+            Described = store, Time = time, Nodes = 1, Workload = "a", Records = 5, RatePerSecond = 400,
             WarmupNanos = 0, DurationNanos = 100_000_000, QuietNanos = 0, ResultsRoot = results, Report = false,
         };
-        return time.Run(() => RunExecutor.MakeAsync(tiny, view, time, _ => host, CancellationToken.None));
+        return time.Run(() => RunExecutor.MakeAsync(tiny, view, _ => host, CancellationToken.None));
     }
 
     private CauseKind CtrlC()

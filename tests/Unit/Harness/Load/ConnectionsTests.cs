@@ -16,7 +16,7 @@ public sealed class ConnectionsTests
     public async Task Operations_go_to_the_clients_in_turn_and_their_counters_add_up()
     {
         List<MemoryClient> clients = [];
-        await using var connections = new Connections(3, s_options, _ =>
+        await using var connections = new Connections(3, s_options, TimeProvider.System, _ =>
         {
             clients.Add(new MemoryClient());
             return clients[^1];
@@ -35,7 +35,7 @@ public sealed class ConnectionsTests
     public async Task A_probe_reads_a_key_with_the_runs_prefix()
     {
         var client = new MemoryClient();
-        await using var connections = new Connections(1, s_options, _ => client) { KeyPrefix = "ours:" };
+        await using var connections = new Connections(1, s_options, TimeProvider.System, _ => client) { KeyPrefix = "ours:" };
 
         await connections.ProbeAsync();
 
@@ -49,7 +49,7 @@ public sealed class ConnectionsTests
     {
         const long Milli = 1_000_000;
         List<(int Process, ulong Client)> requests = [];
-        await using var connections = new Connections(3, s_options, client => new MemoryClient
+        await using var connections = new Connections(3, s_options, TimeProvider.System, client => new MemoryClient
         {
             Script = operation =>
             {
@@ -88,7 +88,7 @@ public sealed class ConnectionsTests
         foreach (var first in Enumerable.Range(0, 100).Select(part => job.PartOf(part, 100).Client)
             .Prepend(s_options))
         {
-            await using var connections = new Connections(Connections.Max, first, one =>
+            await using var connections = new Connections(Connections.Max, first, TimeProvider.System, one =>
             {
                 seeds.Add(one.Seed);
                 return new MemoryClient();

@@ -11,7 +11,7 @@ using Testbed.Workloads;
 namespace Testbed.Tests.Unit.Load;
 
 /// <summary>A clock moved by hand.</summary>
-internal sealed class ManualClock : RunClock
+internal sealed class ManualClock() : RunClock(TimeProvider.System)
 {
     public long Nanos { get; set; }
 

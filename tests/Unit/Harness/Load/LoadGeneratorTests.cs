@@ -40,7 +40,7 @@ public sealed class LoadGeneratorTests
                 "fieldlength=200"]).Spec!;
         var generator = new LoadGenerator(
             client, new YcsbWorkload(spec), new LoadOptions { Shape = LoadShape.Of(100), Seed = 1 },
-            new CountingSink(), new RunClock());
+            new CountingSink(), new RunClock(TimeProvider.System));
         await generator.LoadRecordsAsync(TestContext.Current.CancellationToken);
         var read = await generator.ReadAllAsync(null, TestContext.Current.CancellationToken);
         var lengths = client.Records.Values.Select(v => (long)v.Length).ToList();
@@ -138,19 +138,19 @@ public sealed class LoadGeneratorTests
         var options = new LoadOptions { Shape = LoadShape.Of(10), MaxInFlight = 1000, MaxBufferBytes = 10
             << 20, Seed = 1 };
         var generator = new LoadGenerator(
-            new NoOpClient(), Ycsb("a", "valuesize=1048576"), options, new CountingSink(), new RunClock());
+            new NoOpClient(), Ycsb("a", "valuesize=1048576"), options, new CountingSink(), new RunClock(TimeProvider.System));
         Assert.Equal(10, generator.PeakInFlight);
     }
 
     private static LoadGenerator Generator(
         string workload, LoadOptions options, IOperationSink sink, IKvClient client) =>
-        new(client, Ycsb(workload), options, sink, new RunClock());
+        new(client, Ycsb(workload), options, sink, new RunClock(TimeProvider.System));
 
     private static YcsbWorkload Ycsb(string workload, params string[] properties) =>
         new(WorkloadSpec.Parse(WorkloadFile.Shipped(workload)!, properties).Spec!);
 
     /// <summary>Moves by one with every look, so that a phase of n ns does about n operations.</summary>
-    private sealed class CountedClock : RunClock
+    private sealed class CountedClock() : RunClock(TimeProvider.System)
     {
         private long _now;
 

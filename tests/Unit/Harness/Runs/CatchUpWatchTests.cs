@@ -20,7 +20,7 @@ public sealed class CatchUpWatchTests
         var time = new VirtualClock();
         var clock = new RunClock(time);
         var node = new Node(() => clock.NowNanos >= millis * Milli);
-        var watch = new CatchUpWatch(new AttachedCluster(["0"], node), clock);
+        var watch = new CatchUpWatch(new AttachedCluster(["0"], time, node), clock);
 
         var caughtUp = time.Run(async () =>
         {

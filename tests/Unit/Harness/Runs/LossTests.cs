@@ -22,8 +22,8 @@ public sealed class LossTests : IDisposable
 
     public LossTests()
     {
-        _cluster = new AttachedCluster(["0", "1", "2", "3", "4"], _nodes);
-        _watch = new CatchUpWatch(_cluster, new RunClock());
+        _cluster = new AttachedCluster(["0", "1", "2", "3", "4"], TimeProvider.System, _nodes);
+        _watch = new CatchUpWatch(_cluster, new RunClock(TimeProvider.System));
     }
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -58,7 +58,8 @@ public sealed class LossTests : IDisposable
     [InlineData(2)]
     public async Task A_node_catches_up_after_both_of_two_faults_if_it_answered_under_one(int answered)
     {
-        var watch = new CatchUpWatch(_cluster, new RunClock()) { TookAway = fault => fault != answered };
+        var watch =
+            new CatchUpWatch(_cluster, new RunClock(TimeProvider.System)) { TookAway = fault => fault != answered };
         _nodes.Say(2, "recovering", slotsReady: 9);
         watch.Begin(1, 2, Cancel);
         watch.Begin(2, 2, Cancel);
@@ -75,7 +76,7 @@ public sealed class LossTests : IDisposable
     [InlineData(long.MaxValue, false)]
     public async Task Only_a_fault_that_came_after_a_node_was_back_ends_its_catching_up(long second, bool caughtUp)
     {
-        var watch = new CatchUpWatch(_cluster, new RunClock())
+        var watch = new CatchUpWatch(_cluster, new RunClock(TimeProvider.System))
         {
             AppliedNanos = fault => fault == 2 ? second : 0,
         };

@@ -13,8 +13,8 @@ public sealed class NodeUsageTests
     public async Task A_store_without_nodes_is_sampled_until_its_run_is_over()
     {
         using var end = new CancellationTokenSource();
-        await using var cluster = new AttachedCluster([]);
-        var sampler = new NodeSampler(cluster, new RunClock(), rows =>
+        await using var cluster = new AttachedCluster([], TimeProvider.System);
+        var sampler = new NodeSampler(cluster, new RunClock(TimeProvider.System), rows =>
         {
             Assert.Empty(rows);
             end.Cancel();

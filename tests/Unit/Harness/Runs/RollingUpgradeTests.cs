@@ -18,7 +18,7 @@ public sealed class RollingUpgradeTests : IDisposable
     private readonly ScratchDirectory _temporary = new();
     private readonly CancellationTokenSource _end = new();
     private readonly List<string> _phases = [];
-    private readonly RunClock _clock = new();
+    private readonly RunClock _clock = new(TimeProvider.System);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

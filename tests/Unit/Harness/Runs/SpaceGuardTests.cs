@@ -109,7 +109,7 @@ public sealed class SpaceGuardTests
     [Fact]
     public async Task A_client_without_queries_leaves_the_space_unknown()
     {
-        using var guard = await SpaceGuard.OpenAsync(["server"], open: null, allowsEvictions: false, Cancel);
+        using var guard = await SpaceGuard.OpenAsync(["server"], open: null, allowsEvictions: false, TimeProvider.System, Cancel);
 
         Assert.NotNull(guard.Survey.Warning);
     }
@@ -127,7 +127,7 @@ public sealed class SpaceGuardTests
     /// <summary>Watches work that lasts until it is stopped, on a server that reports the readings in order.</summary>
     private static async Task<string?> WatchAsync(params StoreSpace[] readings)
     {
-        using var guard = await SpaceGuard.OpenAsync(["server"], _ => new Readings(readings), allowsEvictions: false, Cancel);
+        using var guard = await SpaceGuard.OpenAsync(["server"], _ => new Readings(readings), allowsEvictions: false, TimeProvider.System, Cancel);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
         var work = Task.Delay(TimeSpan.FromMinutes(1), stop.Token);
         return await guard.WatchAsync(Plan(records: 0, rate: 10, seconds: 60), work, stop);

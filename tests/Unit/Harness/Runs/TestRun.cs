@@ -90,6 +90,8 @@ internal sealed record TestRun
             .With(Flags.Threshold, value.Limits);
     }
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public static implicit operator RunRequest(TestRun run) => run.Resolve();
 
     public static implicit operator RunPlan(TestRun run) => run.Resolve().Plan();
@@ -122,7 +124,7 @@ internal sealed record TestRun
 
         var context = new RunContext(Environment.CurrentDirectory, ResultsRoot, Seed)
         {
-            Os = HostOs.Linux, QuietNanos = QuietNanos, RoomOf = RoomOf,
+            Os = HostOs.Linux, Time = Time, QuietNanos = QuietNanos, RoomOf = RoomOf,
         };
         return new RunRequest(spec, context);
     }

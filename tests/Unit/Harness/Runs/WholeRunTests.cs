@@ -36,6 +36,7 @@ public sealed partial class WholeRunTests : IDisposable
 
     private TestRun Options => new()
     {
+        Time = _time,
         Spec = RunSpec.Empty.With(Flags.ValueSize, 64).With(Flags.Arrival, "constant"),
         Described = _store, Nodes = 3, Workload = "a", Records = Records,
         RatePerSecond = 100, WarmupNanos = Second, DurationNanos = 8 * Second, Seed = 7,
@@ -384,7 +385,7 @@ public sealed partial class WholeRunTests : IDisposable
 
     private (Summary Summary, RunDirectory DirectoryPath) Run(RunRequest options)
     {
-        var result = _time.Run(() => RunExecutor.MakeAsync(options, _view, _time, _ => _host, _ctrlC.Token));
+        var result = _time.Run(() => RunExecutor.MakeAsync(options, _view, _ => _host, _ctrlC.Token));
         TestContext.Current.TestOutputHelper?.WriteLine(result.Text);
         return (result.Summary, RunDirectory.Open(result.DirectoryPath));
     }

@@ -133,7 +133,7 @@ public sealed class SlicedRoundTests : IDisposable
         {
             Time = _time,
             MakeRun = (run, view, cancel) => RunExecutor.MakeAsync(
-                run, view, _time, _ => _hosts[sides.FindIndex(side => side.System == run.System)], cancel),
+                run, view, _ => _hosts[sides.FindIndex(side => side.System == run.System)], cancel),
         };
         return [.. _time.Run(() => SlicedRound.MakeAsync(sides, host.View, host)).Select(run => run.Summary)];
     }
@@ -151,6 +151,7 @@ public sealed class SlicedRoundTests : IDisposable
         };
         return new TestRun
         {
+            Time = _time,
             Spec = RunSpec.Empty.With(Flags.ValueSize, 64).With(Flags.Arrival, "constant"),
             Described = store, Nodes = 3, Workload = "a", Records = 10, RatePerSecond = 100,
             WarmupNanos = 0, DurationNanos = 1_000 * Milli, QuietNanos = 0, Seed = 7, ResultsRoot = _results.FullPath,

@@ -74,7 +74,7 @@ public sealed class BypassTests
         int[] me = [Environment.ProcessId];
         using var watch = new BypassWatch(
             NodePlace.Of(["127.0.0.1:1", $"{server.LocalEndpoint}", "127.0.0.1:2"]),
-            () => Task.FromResult(ProcessSockets.Of([me, me, []])));
+            () => Task.FromResult(ProcessSockets.Of([me, me, []])), TimeProvider.System);
 
         watch.Begin(Partition, OfN1);
         await watch.EndAsync(Partition);
@@ -87,7 +87,8 @@ public sealed class BypassTests
     [Fact]
     public async Task A_node_that_could_not_be_redirected_spoils_the_fault_even_if_no_socket_is_visible()
     {
-        using var watch = new BypassWatch(Places, () => Task.FromResult<IReadOnlyList<OpenSocket>[]>([[], [], []]))
+        using var watch = new BypassWatch(
+            Places, () => Task.FromResult<IReadOnlyList<OpenSocket>[]>([[], [], []]), TimeProvider.System)
         {
             WasRedirectDenied = node => node == "n2",
         };

@@ -191,7 +191,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         await _control.DisposeAsync();
         _ = await Assert.ThrowsAsync<NodeControlException>(
             () => _controller.HealAsync(Fault(1, FaultKinds.Partition, 1), 1, Cancel));
-        Assert.Null(await LinkControl.ConnectAsync("127.0.0.1:1", TimeSpan.Zero, Cancel));
+        Assert.Null(await LinkControl.ConnectAsync("127.0.0.1:1", TimeSpan.Zero, TimeProvider.System, Cancel));
     }
 
     [Fact]
@@ -205,14 +205,14 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
             .Listen(new IPEndPoint(IPAddress.Loopback, 0));
 
         using (var known = await LinkControl.ConnectAsync(
-            control.Address, TimeSpan.FromSeconds(5), Cancel, own))
+            control.Address, TimeSpan.FromSeconds(5), TimeProvider.System, Cancel, own))
         {
             Assert.NotNull(known);
             Assert.NotEmpty(await known.AskAsync("links", Cancel));
         }
 
-        Assert.Null(await LinkControl.ConnectAsync(control.Address, TimeSpan.Zero, Cancel, other));
-        Assert.Null(await LinkControl.ConnectAsync(control.Address, TimeSpan.Zero, Cancel));
+        Assert.Null(await LinkControl.ConnectAsync(control.Address, TimeSpan.Zero, TimeProvider.System, Cancel, other));
+        Assert.Null(await LinkControl.ConnectAsync(control.Address, TimeSpan.Zero, TimeProvider.System, Cancel));
         Directory.Delete(directory, recursive: true);
     }
 
@@ -283,8 +283,12 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
 
     private async Task<LinkController> ControllerAsync(TimeSpan timeout)
     {
-        var control = await LinkControl.ConnectAsync(_control.Address, TimeSpan.FromSeconds(5), Cancel);
-        return new LinkController(control!, 3) { Timeout = timeout, OneWayAfter = TimeSpan.FromSeconds(5) };
+        var control =
+            await LinkControl.ConnectAsync(_control.Address, TimeSpan.FromSeconds(5), TimeProvider.System, Cancel);
+        return new LinkController(control!, 3, TimeProvider.System)
+        {
+            Timeout = timeout, OneWayAfter = TimeSpan.FromSeconds(5),
+        };
     }
 
     private bool Stalls(string source, string sink) =>

@@ -40,7 +40,7 @@ public sealed class PacketFaultTests
     public async Task A_fault_is_applied_once_a_packet_was_lost_and_undone_with_what_became_of_them()
     {
         var queue = new FakeQueue([default, new(12, 0, 0), new(31, 2, 0), new(100, 6, 0)]);
-        var (fault, provider) = (PlanOf("lossy-link:1@1s").Faults[0], new PacketFaults(() => queue).Provider);
+        var (fault, provider) = (PlanOf("lossy-link:1@1s").Faults[0], new PacketFaults(() => queue, TimeProvider.System).Provider);
         Wording.Hold(Assert.IsType<PacketsHit>(await provider.Inject(fault, 1, Cancel)).ToString());
         Assert.Equal("loss 5%", queue.Netem);
         Wording.Hold(Assert.IsType<PacketsHit>(await provider.Heal(fault, 1, Cancel)).ToString());
@@ -51,7 +51,7 @@ public sealed class PacketFaultTests
     public async Task What_the_kernel_refuses_is_said_and_nothing_is_left()
     {
         var queue = new FakeQueue([]);
-        var provider = new PacketFaults(() => queue).Provider;
+        var provider = new PacketFaults(() => queue, TimeProvider.System).Provider;
         await Assert.ThrowsAsync<NodeControlException>(
             () => provider.Inject(PlanOf("lossy-link:1@1s").Faults[0], 1, Cancel));
         Assert.Null(queue.Netem);
@@ -63,7 +63,7 @@ public sealed class PacketFaultTests
     {
         var queue = new FakeQueue([]) { RefusesEnd = true };
         var refusal = await Assert.ThrowsAsync<NodeControlException>(
-            () => new PacketFaults(() => queue).Provider.Inject(PlanOf("lossy-link:1@1s").Faults[0], 1, Cancel));
+            () => new PacketFaults(() => queue, TimeProvider.System).Provider.Inject(PlanOf("lossy-link:1@1s").Faults[0], 1, Cancel));
         Assert.EndsWith("tc failed with: no", refusal.Message, StringComparison.Ordinal);
     }
 
