@@ -31,7 +31,8 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
         Differ(cautions, all, "number of connections", r => RunWords.Connections(r.Manifest));
         Differ(cautions, all, "number of nodes", r =>
             r.Manifest.Nodes.ToString(CultureInfo.InvariantCulture));
-        Differ(cautions, all, "tolerance", r => r.Manifest.Tolerance.ToString(CultureInfo.InvariantCulture));
+        Differ(cautions, [.. all.Where(r => r.Manifest.Attached is not { Tolerance: null })], "tolerance", r =>
+            r.Manifest.Tolerance.ToString(CultureInfo.InvariantCulture));
         Differ(cautions, all, "cluster", r => r.Manifest.Cluster);
         Differ(cautions, [.. all.Where(r => r.Manifest.CodecKernel is not null)], "codec kernel", r =>
             r.Manifest.CodecKernel!);

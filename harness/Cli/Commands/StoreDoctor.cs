@@ -25,9 +25,9 @@ internal static class StoreDoctor
         var faults = Abilities.Faults(run)
             .Select(each => (each.Kind.Name, each.WhyNot ?? trial.Limits.Faults.GetValueOrDefault(each.Kind)));
         List("faults", faults, context.Out);
-        if (run.Store.Nodes > 0)
+        if (trial.Run.Store is { Nodes: > 0, Tolerance: { } tolerance } store)
         {
-            context.Out.WriteLine($"  {run.Store.Name} tolerates {run.Store.Tolerance} of its nodes being down at once; to take down more, add --allow-outage");
+            context.Out.WriteLine($"  {store.Name} tolerates {tolerance} of its nodes being down at once; to take down more, add --allow-outage");
         }
 
         List("workloads", Abilities.Workloads(run, [.. trial.Limits.Operations.Keys]), context.Out);

@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
@@ -54,6 +55,12 @@ internal static class PlanText
                 + (fault.HealAtNanos is { } heal ? "at " + Seconds(heal)
                     : fault.Phase == FaultPhase.Measured ? "at " + Seconds(run.Load.DurationNanos) : "at the end of that phase")
                 + (fault.IfPossible ? ", if possible" : ""));
+        }
+
+        if (run.Request.Spec.IsExplicit(Flags.FailoverWait) && run.Faults.FailoverWaitNanos > 0)
+        {
+            var awaited = run.Store.MayFailOver ? "a successor or a recovery" : "a recovery";
+            yield return ("faults", $"the schedule waits up to {DurationText.Format(run.Faults.FailoverWaitNanos)} for {awaited}");
         }
 
         if (run.Schedule.Faults.Count == 0)

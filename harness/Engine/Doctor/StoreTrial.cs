@@ -34,7 +34,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
     public bool IsForHunt { get; init; }
 
     /// <summary>The run with the facts known so far. The first step surveys an attached store.</summary>
-    private SurveyedRun Run { get; set; } = new(request, new StoreFacts(request.Store));
+    public SurveyedRun Run { get; private set; } = new(request, new StoreFacts(request.Store));
 
     private bool IsStarted => Run.Place.Kind != ClusterKind.Attach && Run.Store.Nodes > 0;
 

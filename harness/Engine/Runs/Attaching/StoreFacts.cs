@@ -56,7 +56,7 @@ internal sealed record StoreFacts : StoreSetup
         {
             if (Containers is null)
             {
-                return Tolerance ?? 0;
+                return System.Tolerates(Layout);
             }
 
             // Any two nodes of a sharded store may be the only ones of a shard.

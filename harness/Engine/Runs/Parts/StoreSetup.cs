@@ -51,11 +51,10 @@ internal record StoreSetup(
     public StoreSetup WithTime(TimeProvider time) => this with { System = System.WithTime(time) };
 
     /// <summary>
-    /// True if the description is of this very cluster. A bundled description, also under <c>like</c>, is of the
+    /// True if the described tolerance is that of this very cluster. A bundled one, also if inherited, is that of the
     /// cluster that the harness would start, and says nothing about the one that the user runs.
     /// </summary>
-    private bool IsDescribed =>
-        !IsAttached || System.FaultCommands.Count > 0 || System.File is { Path: not null, Like: null };
+    private bool IsDescribed => !IsAttached || System.File is { Path: not null, OwnsTolerance: true };
 
     public static StoreSetup Of(RunSpec spec)
     {

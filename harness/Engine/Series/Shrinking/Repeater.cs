@@ -115,7 +115,7 @@ internal sealed class Repeater(
     private bool SplitsOutage(IReadOnlyList<PlannedFault> faults) => run.System.Launcher.NeedsBootstrap && Whole
         .Where(fault => fault.Kind.EndsNode)
         .GroupBy(fault => (fault.Phase, fault.AtNanos))
-        .Where(together => together.Count() == run.Store.Nodes)
+        .Where(together => together.Count() == (found ?? run.Store).Nodes)
         .Any(outage => outage.Any(faults.Contains) && !outage.All(faults.Contains));
 
     /// <summary>

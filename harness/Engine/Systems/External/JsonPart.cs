@@ -30,6 +30,9 @@ internal sealed class JsonPart
     /// <summary>The dotted path of this value, such as <c>start.ready</c>. Empty for the root.</summary>
     public string Path { get; }
 
+    /// <summary>The file, or the name of the bundled description, in which this part was written.</summary>
+    public string Source => _file;
+
     public JsonValueKind Kind { get; }
 
     /// <summary>The text of a string, number or Boolean. Empty for other values.</summary>

@@ -123,6 +123,9 @@ internal sealed record SystemFile : JsonSection
     /// <summary>True if <see cref="Text"/> includes the files that this one inherits from.</summary>
     public bool IncludesFiles { get; private init; }
 
+    /// <summary>True if <see cref="Tolerates"/> was not inherited from a bundled description.</summary>
+    public bool OwnsTolerance { get; private init; }
+
     /// <summary>The environment variables that the store description uses, keyed by placeholder name.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; private init; } = null!;
 
@@ -213,6 +216,8 @@ internal sealed record SystemFile : JsonSection
                 : read.Client ?? throw Lacks(whole, "client", typeof(ClientKind)),
             Text = secrets.RedactJson(text),
             IncludesFiles = includesFiles,
+            OwnsTolerance = whole["tolerates"] is { } said
+                ? ExternalSystems.TextOf(said.Source) is null : read.Like is null && !includesFiles,
             Variables = variables,
             Secrets = secrets,
             UsesReach = whole.All.Any(part => Placeholders.SaysReach(part.Text)

@@ -35,6 +35,9 @@ public sealed class StoreFactsTests : IDisposable
 
     [Theory]
     [InlineData("""{"like": "postgres"}""", null)]
+    [InlineData("""{"like": "redis"}""", null)]
+    [InlineData("""{"like": "postgres", "faults": {"pause": {"inject": ["true"], "undo": ["true"]}}}""", null)]
+    [InlineData("""{"like": "postgres", "tolerates": "all-but-one"}""", 2)]
     [InlineData("""{"promises": "linearizable", "tolerates": 2, "client": {"kind": "resp"}}""", 2)]
     public async Task Only_a_description_of_the_running_store_gives_its_tolerance(string json, int? tolerance)
     {
