@@ -29,6 +29,9 @@ internal readonly record struct MeanRecord(long KeyBytes, long ValueBytes, bool 
 /// <param name="Update">The space of an old version or a log entry, which stays until the store discards it.</param>
 internal sealed record SpaceCost(long Insert, long Update = 0)
 {
+    /// <summary>The space of the tombstone that deleting a record leaves.</summary>
+    public long Delete { get; init; }
+
     /// <summary>The buffers of an operation in flight, if they count against the limit.</summary>
     public long InFlight { get; init; }
 

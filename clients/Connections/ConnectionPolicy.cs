@@ -5,6 +5,9 @@ namespace Testbed.Clients.Connections;
 /// </summary>
 internal static class ConnectionPolicy
 {
+    /// <summary>The number of logins with which a probe finds out whether a pooler has connections to spare.</summary>
+    public const int PoolerTrialLogins = 8;
+
     /// <summary>The deadline of a login. It is independent of the operation that needs the connection.</summary>
     public static readonly TimeSpan LoginTimeout = TimeSpan.FromSeconds(15);
 

@@ -53,14 +53,22 @@ internal sealed class EtcdSpace(string address, ClientSecurity security)
             : space with { Doubt = "it reports no quota, in its status or at /metrics" };
     }
 
-    // etcd fills nine tenths of a page, and bbolt keeps at least two entries together on whole pages.
     private static SpaceCost CostOf(MeanRecord record)
     {
-        var entry = record.Bytes + EntryOverheadBytes;
+        var revision = RevisionBytes(record.Bytes);
+        return new SpaceCost(revision, revision)
+        {
+            Delete = RevisionBytes(record.KeyBytes), UnreportedWrites = UnreportedWrites,
+        };
+    }
+
+    // etcd fills nine tenths of a page, and bbolt keeps at least two entries together on whole pages.
+    private static long RevisionBytes(long bytes)
+    {
+        var entry = bytes + EntryOverheadBytes;
         var together = Math.Max(2, PageBytes * 9 / 10 / entry);
         var pages = ((together * entry) + PageBytes - 1) / PageBytes;
-        var revision = pages * PageBytes / together;
-        return new SpaceCost(revision, revision) { UnreportedWrites = UnreportedWrites };
+        return pages * PageBytes / together;
     }
 
     private static long? ValueOf(string metric, string[] lines)

@@ -55,13 +55,14 @@ internal static class RespSpace
     /// <summary>Garnet keeps its records in a log, and drops the oldest page unless it can move it to a disk.</summary>
     private static StoreSpace OfGarnet(RespInfo info)
     {
-        var space = new StoreSpace(GarnetCostOf);
+        var pageBytes = info.Number("Log.PageSizeBytes");
+        var space = new StoreSpace(record => GarnetCostOf(record, pageBytes));
         if (info.Text("LogDir") is [_, ..])
         {
             return space with { Doubt = "it moves records to a disk whose size it does not report" };
         }
 
-        var limit = info.Number("Log.MaxMemorySizeBytes") - info.Number("Log.PageSizeBytes");
+        var limit = info.Number("Log.MaxMemorySizeBytes") - pageBytes;
         var used = info.Number("Log.TailAddress") - info.Number("Log.HeadAddress") + info.Number("Log.CurrentHeapSizeBytes");
         if (limit is null || used is null)
         {
@@ -85,10 +86,19 @@ internal static class RespSpace
         };
     }
 
-    private static SpaceCost GarnetCostOf(MeanRecord record)
+    private static SpaceCost GarnetCostOf(MeanRecord record, long? pageBytes)
     {
         var stored = record.Bytes + GarnetBytesPerRecord;
-        return new SpaceCost(stored, record.IsStable ? 0 : stored) { UnreportedWrites = UnreportedWrites };
+        if (pageBytes is { } page && page >= stored)
+        {
+            // A record does not span pages, so the rest of a page stays empty.
+            stored = page / (page / stored);
+        }
+
+        return new SpaceCost(stored, record.IsStable ? 0 : stored)
+        {
+            Delete = record.KeyBytes + GarnetBytesPerRecord, UnreportedWrites = UnreportedWrites,
+        };
     }
 
     /// <summary>Returns the size of a string in Redis, whose allocator has four sizes for each doubling.</summary>

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Globalization;
 using Testbed.Clients.Connections;
 
@@ -8,17 +9,20 @@ internal sealed class SqlQueries : INodeQueries
 {
     private const int RowOverheadBytes = 64;
 
+    /// <summary>A login that takes this much longer than the network needs is waiting in a pooler's queue.</summary>
+    private static readonly TimeSpan QueuedAfter = TimeSpan.FromSeconds(2);
+
     private readonly SqlDialect _dialect;
     private readonly SqlLogin _login;
-    private readonly ProbePool<SqlSession> _pool;
     private readonly TimeProvider _time;
+    private readonly ProbePool<SqlSession> _pool;
 
     public SqlQueries(SqlDialect dialect, ExternalClientOptions options)
     {
         _dialect = dialect;
+        _time = options.Time;
         _login = new SqlLogin(dialect, options.Nodes[0], options);
         _pool = new ProbePool<SqlSession>(options.Nodes[0], _login.OpenAsync, dialect.FaultOf, options.Time);
-        _time = options.Time;
     }
 
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
@@ -36,8 +40,18 @@ internal sealed class SqlQueries : INodeQueries
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) =>
         RoundTrips.MeasureAsync(_time, () => QueryAsync("SELECT 1", cancel));
 
-    public async Task<long?> FreeConnectionsAsync(CancellationToken cancel) =>
-        await _pool.UseAsync(session => _dialect.FreeConnectionsAsync(session, cancel), cancel);
+    public async Task<long?> FreeConnectionsAsync(CancellationToken cancel)
+    {
+        var free = await _pool.UseAsync(session => _dialect.FreeConnectionsAsync(session, cancel), cancel);
+        if (!_login.IsPooler)
+        {
+            return free;
+        }
+
+        var tried = Math.Min(ConnectionPolicy.PoolerTrialLogins, free - 1);
+        var granted = await TryLoginsAsync(tried, cancel);
+        return granted < tried ? granted : free;
+    }
 
     public Task<StoreSpace> SpaceAsync(CancellationToken cancel) =>
         Task.FromResult(new StoreSpace(CostOf) { Doubt = "a SQL server does not report its disk" });
@@ -57,6 +71,43 @@ internal sealed class SqlQueries : INodeQueries
         return new SpaceCost(2 * row, 2 * row);
     }
 
+    private static async Task CloseAsync(Task<SqlSession> login)
+    {
+        await ((Task)login).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (login.IsCompletedSuccessfully)
+        {
+            (await login).Close();
+        }
+    }
+
     private static string LineOf(object[] row) =>
         string.Join(' ', row.Select(value => Convert.ToString(value, CultureInfo.InvariantCulture)));
+
+    /// <summary>
+    /// Returns how many sessions a pooler serves at once, up to the given number. It does not report its limit.
+    /// </summary>
+    private async Task<long> TryLoginsAsync(long most, CancellationToken cancel)
+    {
+        var patience = QueuedAfter + ConnectionPolicy.LoginTravel(await RoundTripAsync(cancel));
+        List<Task<SqlSession>> logins = [];
+        try
+        {
+            while (logins.Count < most)
+            {
+                logins.Add(_login.OpenAsync(cancel));
+                await logins[^1].WaitAsync(patience, _time, cancel);
+            }
+
+            return logins.Count;
+        }
+        catch (Exception e) when (e is TimeoutException or DbException)
+        {
+            return logins.Count - 1;
+        }
+        finally
+        {
+            // A queued login ends only after the others are closed.
+            await Task.WhenAll(logins.Select(CloseAsync));
+        }
+    }
 }

@@ -542,7 +542,7 @@ internal sealed class RunPhases(
 
         var cleanUp = new CleanUp(load, _clock, run.Load.TimeoutNanos);
         var cleansUp = run.Data.CleansUp || Found.Causes.Any(cause => cause.Kind == CauseKind.StoreFull);
-        Note(cleansUp ? await cleanUp.DeleteAsync() : cleanUp.Left);
+        Note(cleansUp ? await cleanUp.DeleteAsync(run.Data.CleansUp) : cleanUp.Left);
     }
 
     private void Note(string text) => Found = Found with { Notes = [.. Found.Notes, text] };

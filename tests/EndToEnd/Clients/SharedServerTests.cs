@@ -1,5 +1,4 @@
 using System.Globalization;
-using Testbed.Benchmarks.Support;
 using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Harness.Clusters;
@@ -75,6 +74,7 @@ public sealed class SharedServerTests : IDisposable
         await using var application = await BesideAsync(ClientKind.Resp, $"{Address} --system garnet --cluster attach");
 
         await RefusesTooManyRecordsAsync("--memory");
+        await RunAsync(Refused, "--memory", $"--records 20 --value-size 513KiB {Modest}");
         await LoadsAndRunsOnADataSetAsync();
         await RunAsync(Stopped, "--memory", $"--workload set --value-size 2KiB {Endless}");
 
@@ -88,6 +88,7 @@ public sealed class SharedServerTests : IDisposable
         await using var application = await BesideAsync(ClientKind.Etcd, $"etcd://{Address}");
 
         await RefusesTooManyRecordsAsync("quota");
+        await RunAsync(Refused, "records", "--workload c --records 85000 --value-size 32 --rate 50 --clean-up");
         await RunAsync(Refused, "revisions", "--workload a --records 1000 --rate 1500 --duration 18s");
         await RunAsync(0, "25 updates take", $"--records 20 {Modest}");
         await LoadAsync(0, "20 records of", "--records 20 --value-size 8KiB");
@@ -176,10 +177,11 @@ public sealed class SharedServerTests : IDisposable
         Assert.DoesNotContain("too many connections", File.ReadAllText(In("logs/n0.log")), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_pooler_in_session_mode_keeps_connections_free()
+    [Theory]
+    [InlineData(15)]
+    [InlineData(5)]
+    public async Task A_pooler_in_session_mode_keeps_connections_free(int poolSize)
     {
-        const int poolSize = 15;
         await using var cluster = await StartAsync("postgres");
         await AdministerAsync(ClientKind.Postgres, cluster.Addresses[0], "CREATE DATABASE shop");
         File.WriteAllText(In("users"), "\"postgres\" \"\"\n");
@@ -192,6 +194,14 @@ public sealed class SharedServerTests : IDisposable
         using var pooler = Start("pgbouncer", In("pooler.ini"));
         await using var application = await BesideAsync(ClientKind.Postgres, $"postgres://postgres@{Address}/postgres");
 
+        if (poolSize == 5)
+        {
+            await RunAsync(Refused, "the pooler is known to have", Modest);
+            await application.AssertUnharmedAsync();
+            return;
+        }
+
+        await RunAsync(Refused, "fewer --connections", $"--connections 8 {Modest}");
         await AsksForManyConnectionsAsync("pool_size=");
 
         // The pooler keeps its connections to the server, so their number is that of its clients at the peak.

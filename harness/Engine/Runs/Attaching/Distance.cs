@@ -23,8 +23,12 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
     /// <summary>True if a pooler is in front of the server. It may have far fewer connections than that.</summary>
     public bool IsPooled { get; init; }
 
-    /// <summary>True if the smallest pool, and the connection that watches the node, would leave none free.</summary>
-    public bool HasNoneToSpare => FreeConnections <= SmallestPool + 1;
+    /// <summary>The further connections that are known to be granted, or null if unknown.</summary>
+    public long? CertainConnections =>
+        IsPooled ? Math.Min(FreeConnections ?? long.MaxValue, ConnectionPolicy.PoolerTrialLogins) : FreeConnections;
+
+    /// <summary>Returns the connections that the smallest pools need, with those that watch the node.</summary>
+    public static int FewestConnections(int pools) => pools * (SmallestPool + 1);
 
     /// <summary>
     /// Returns the size of each pool if the harness may have this many connections. The probes have one of them, and

@@ -130,9 +130,13 @@ internal static class SpaceFit
             return run;
         }
 
-        UsageException.ThrowIf(distance.HasNoneToSpare,
-            $"the harness would take all free connections of the server or the user, which has {distance.FreeConnections}; "
-            + "raise the limit, or add --client-setting pool_size=1 if no application needs them");
+        var pools = run.Load.PoolsPerNode + run.Load.IdlePools;
+        var fewest = Distance.FewestConnections(pools);
+        var limit = distance.IsPooled ? "the pooler is known to have" : "the server or the user has";
+        var advice = pools > 1 ? "use fewer --connections or --generators" : "raise the limit";
+        UsageException.ThrowIf(fewest >= distance.CertainConnections,
+            $"the harness needs {fewest} more connections, and {limit} only {distance.CertainConnections} free connections; "
+            + $"{advice}, or add --client-setting pool_size=1 if no application needs them");
         return !distance.IsPooled ? run : run.Noting(
             "the limit of the pooler in front of the server is unknown, so the harness takes only a few connections; "
             + "--client-setting pool_size=N takes more");

@@ -143,8 +143,11 @@ internal sealed class SpaceGuard : IDisposable
             return free < before.ReserveBytes / 2;
         }
 
+        // A stopped run deletes its records, so their tombstones must still fit.
+        var operations = (now.UsedBytes - before.Space.UsedBytes ?? 0) / plan.BytesPerOperation(cost);
+        var tombstones = (long)((plan.Records + (Math.Max(0, operations) * plan.InsertShare)) * cost.Delete);
         var growth = now.UsedBytes - last.UsedBytes ?? 0;
-        return IsNearlyFull(before.ReserveBytes, free - ServerSpace.UnreportedBytes(plan, cost), growth);
+        return IsNearlyFull(before.ReserveBytes, free - tombstones - ServerSpace.UnreportedBytes(plan, cost), growth);
     }
 
     /// <summary>Returns null if the server is down or refuses. The run itself reports such errors.</summary>

@@ -85,7 +85,7 @@ internal sealed record SpaceSurvey(IReadOnlyList<ServerSpace> Servers, int Shard
                 var largest = needs.MaxBy(need => need.Bytes)!;
                 throw new UsageException(
                     $"{address} has {ServerSpace.Describe(space)}; the harness may take {Units.Bytes(spare)}, but needs "
-                    + $"about {Units.Bytes(spare - left)}, mostly for {largest.Purpose}; {largest.Advice}");
+                    + $"about {Units.Bytes(spare - left)}, mostly for {largest.Purpose}; {largest.Advice}{RemedyFor(space)}");
             }
 
             if (cost.InFlight > 0)
@@ -102,6 +102,24 @@ internal sealed record SpaceSurvey(IReadOnlyList<ServerSpace> Servers, int Shard
         return new SpaceGrant(inFlight.Count > 0 ? inFlight.Min() : null, warnings);
     }
 
+    /// <summary>Throws <see cref="UsageException"/> if the tombstones of these records could fill a server.</summary>
+    public void AdmitDeletes(long records, int keyBytes)
+    {
+        // A server that is already read-only needs the deletes before it can be compacted.
+        foreach (var (address, space) in Servers.Where(server => server.Space.Alarm is null))
+        {
+            var needed = (double)records * space.CostOf(new MeanRecord(keyBytes, 0, IsStable: false)).Delete / Shards;
+            if (needed > space.FreeBytes)
+            {
+                throw new UsageException($"{address} has {ServerSpace.Describe(space)}; even deleting the records takes "
+                    + $"about {Units.Bytes(needed)}, so give it more space first{RemedyFor(space)}");
+            }
+        }
+    }
+
+    private static string RemedyFor(StoreSpace space) =>
+        space.Limit!.WhenFull == WhenFull.StaysReadOnly ? "; to free space, compact and defragment the server" : "";
+
     /// <summary>Returns the number of operations that must be able to be in flight.</summary>
     private static double InFlightOf(WritePlan plan) => plan.Shape switch
     {
@@ -116,7 +134,7 @@ internal sealed record SpaceSurvey(IReadOnlyList<ServerSpace> Servers, int Shard
         var slower = plan.FastClients > 0 ? "use fewer --clients" : "use a lower --rate";
         return
         [
-            new((double)plan.Records * cost.Insert / Shards, "the records", "use fewer --records or a smaller --value-size"),
+            new((double)plan.Records * (cost.Insert + cost.Delete) / Shards, "the records", "use fewer --records or a smaller --value-size"),
             new(plan.UpdatesIn(RetentionNanos) * cost.Update / Shards, "the revisions that updates leave",
                 "use a lower --rate, a shorter --duration or a smaller --value-size"),
             new(InFlightOf(plan) * cost.InFlight, "the values in flight", slower + " or a smaller --value-size"),

@@ -28,6 +28,7 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
         var set = await store.ReadAsync(cancel) ?? throw new UsageException(
             $"the store has no data set '{store.Name}'; nothing was removed; if its records remain, repeat the load's "
             + "command with --remove --prefix and the ten digits with which their keys begin", Flags.DataSet);
+        await RequireSpaceAsync(store, set, set.Load.Records, cancel);
         try
         {
             set = await store.BeginRemovalAsync(set, RequireUnused, cancel);
@@ -86,6 +87,7 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
         UsageException.ThrowIf(stored?.Prefix == prefix, $"data set '{store.Name}' still exists; omit --prefix");
 
         var set = DataSet.Empty(workload) with { Prefix = prefix };
+        await RequireSpaceAsync(store, set, set.Records, cancel);
         await new DataSetRemover(store, set.KeysOf(), view).DeleteAsync(0, set.Records, cancel);
         return $"deleted the first {Units.Count(set.Records, "record")} with the prefix '{prefix}', if they existed";
     }
@@ -125,6 +127,12 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
         UsageException.ThrowIf(!options.System.Client.CanDelete,
             $"the {options.System.Name} client does not support deletes; add client.delete to the store description");
         return await DataSetStore.ConnectAsync(await StoreSurvey.MakeAsync(options, cancel), cancel);
+    }
+
+    private static async Task RequireSpaceAsync(DataSetStore store, DataSet set, long records, CancellationToken cancel)
+    {
+        using var guard = await SpaceFit.OpenGuardAsync(store.Run, cancel);
+        guard.Survey.AdmitDeletes(records, set.KeysOf().MaxKeyBytes);
     }
 
     /// <summary>Returns the number after that of the last record that exists in a range.</summary>

@@ -25,6 +25,12 @@ internal sealed class LoadSettings(RunSpec spec)
     /// <summary>The number of generator processes, or 0 if the harness generates the load itself.</summary>
     public int Generators => spec.Get(Flags.Generators);
 
+    /// <summary>The number of independent store clients that send the load to each node.</summary>
+    public int PoolsPerNode => Math.Max(1, Generators) * (PinsClients ? 1 : Connections);
+
+    /// <summary>The number of further store clients, which only load and read back the records.</summary>
+    public int IdlePools => PinsClients || Generators > 0 ? Connections : 0;
+
     public long DurationNanos => spec.Get(Flags.Duration);
 
     public bool UntilInterrupted => spec.Get(Flags.UntilInterrupted);

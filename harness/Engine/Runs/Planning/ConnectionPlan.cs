@@ -142,14 +142,12 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
         double Share(OperationType type) => workload.Weights[(int)type] / workload.Weights.Sum();
 
         var twoTrips = Share(OperationType.ReadModifyWrite) + Share(OperationType.CompareAndSet);
-        var generators = Math.Max(1, load.Generators);
-        var isPinned = load.PinsClients;
         return new ConnectionNeeds(load.Shape, load.Clients)
         {
             AreClientsChosen = load.AreClientsChosen,
             PoolSize = int.TryParse(poolSize, CultureInfo.InvariantCulture, out var size) && size > 0 ? size : null,
-            Pools = generators * (isPinned ? Math.Max(1, store.Nodes) : load.Connections),
-            IdlePools = isPinned || load.Generators > 0 ? load.Connections : 0,
+            Pools = load.PoolsPerNode * (load.PinsClients ? Math.Max(1, store.Nodes) : 1),
+            IdlePools = load.IdlePools,
             ReadShare = (Share(OperationType.Read) + Share(OperationType.Scan) + twoTrips) / (1 + twoTrips),
             Trips = workload.HasTransactions ? workload.MaxTransactionSteps + 2 : 1 + twoTrips,
             Distance = store.Distance,

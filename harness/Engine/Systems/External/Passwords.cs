@@ -95,13 +95,14 @@ internal static partial class Passwords
     [GeneratedRegex(@"^\{env:(\w+)\}$")]
     private static partial Regex Reference();
 
-    // In order: a URL's user:password@, the same with "?x=" in a password that cannot be a port, a lone password@, a
-    // URL's option, one of several pairs in an argument, and an argument that is one pair. "pass=2" is more likely a
-    // label than a password.
+    // In order: a URL's user:password@, the same with "?x=" in a password that cannot be a port, a lone password@,
+    // Lettuce's option before "#service", a URL's option, one of several pairs in an argument, and an argument that is
+    // one pair. "pass=2" is more likely a label than a password.
     [GeneratedRegex(
         @"(?<=://[^:/?\[]*:)" + UrlSyntax.LoginCharacter + "+(?=@)"
         + @"|(?<=://[^:/?\[]*:)(?!\d+[/?,])(?:(?!://).)+(?=@)"
         + @"|(?<=(?:rediss?|valkeys?|nats|-sentinel)://)(?:(?!:)" + UrlSyntax.LoginCharacter + ")+(?=@(?!" + UrlSyntax.LoginCharacter + "*@))"
+        + @"|(?<=[?&]sentinelPassword=)[^&]+(?=#[^&#]*$)"
         + @"|(?<=[?&][\w.-]*" + Secrets.Name + "=)[^&]+"
         + @"|(?<=[\s;,][\w.=-]*" + Secrets.Name + @"=)(?:(?!\s+[\w.-]+=).)+"
         + @"|(?<=^(?!pass=)\s*[\w.:=-]*" + Secrets.Name + @"\s*=).+",

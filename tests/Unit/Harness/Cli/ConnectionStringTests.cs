@@ -308,6 +308,11 @@ public sealed class ConnectionStringTests : IDisposable
         Assert.Contains(Passwords.Placeholder, saved, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Hiding_the_password_of_a_Sentinel_keeps_the_name_of_its_service() => Assert.Equal(
+        $"redis-sentinel://h?sentinelPassword={{{Passwords.Placeholder}}}#main",
+        Passwords.Hide("redis-sentinel://h?sentinelPassword=a#b#main"));
+
     [Theory]
     [InlineData("autocommit=0", true)]
     [InlineData("a='b',%20AutoCommit%20=%20OFF", true)]

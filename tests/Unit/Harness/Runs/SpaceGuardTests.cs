@@ -90,6 +90,17 @@ public sealed class SpaceGuardTests
     }
 
     [Fact]
+    public void Records_are_written_and_removed_only_if_their_tombstones_fit()
+    {
+        var survey = Survey(Space(used: 0, Revisions with { Delete = 1000 }));
+
+        Assert.Empty(survey.Admit(new WritePlan(HalfUpdates, Records: 35_000)).Warnings);
+        Assert.Throws<UsageException>(() => survey.Admit(new WritePlan(HalfUpdates, Records: 45_000)));
+        survey.AdmitDeletes(records: 100_000, keyBytes: 30);
+        Assert.Throws<UsageException>(() => survey.AdmitDeletes(records: 110_000, keyBytes: 30));
+    }
+
+    [Fact]
     public async Task An_alarm_that_follows_the_stop_is_what_the_run_reports()
     {
         var full = Space(used: 99, Revisions);
