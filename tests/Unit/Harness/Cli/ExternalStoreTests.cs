@@ -173,11 +173,12 @@ public sealed class ExternalStoreTests : IDisposable
         var (subcommand, shown) = (line.Split(' ')[0], _cli.Out[printed..]);
         var run = subcommand == "compare" ? _cli.Comparison!.Cells[0][1] : subcommand == "shrink" ? _cli.Shrunk!.Run
             : _cli.Captured!;
+        object[] parts = [run, run.Store, run.Place, run.Load, run.Data, run.Faults, run.Output];
         object?[] facts =
         [
-            .. typeof(RunRequest).GetProperties()
-                .Where(p => p.Name is not ("Spec" or "Argv" or "Arguments" or "Notes" or "Settings"))
-                .Select(property => property.GetValue(run)),
+            .. parts.SelectMany(part => part.GetType().GetProperties()
+                .Where(p => p.Name is not ("Spec" or "Argv" or "Arguments" or "Settings" or "Workload" or "Warnings"))
+                .Select(property => property.GetValue(part))),
             run.System.Launcher.Program, run.System.Launcher.Image, run.CompileFaults().ToJson(),
             run.Thresholds.All, shown,
             subcommand == "compare" ? (_cli.Comparison!.Repeat, _cli.Comparison.Force, _cli.Comparison.FailOn.Count,
