@@ -8,7 +8,7 @@ RUN apt-get update \
  && apt-get install -y --no-install-recommends clang zlib1g-dev \
  && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
-COPY global.json .editorconfig BannedSymbols.*.txt Directory.Build.props Directory.Build.targets Directory.Packages.props ./
+COPY global.json .editorconfig BannedSymbols.clock.txt BannedSymbols.core.txt Directory.Build.props Directory.Build.targets Directory.Packages.props ./
 COPY nodes/ nodes/
 RUN runtime=linux-$(uname -m | sed -e s/x86_64/x64/ -e s/aarch64/arm64/) \
  && dotnet publish nodes/Node -c Release -r "$runtime" -p:PublishAot=true -o /publish \
