@@ -1,7 +1,6 @@
 using System.Collections;
 using System.CommandLine;
 using Testbed.Harness.Cli;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
