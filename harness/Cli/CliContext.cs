@@ -22,6 +22,9 @@ internal sealed record CliContext
 
     public Func<Stream> In { get; init; } = Console.OpenStandardInput;
 
+    /// <summary>Reads a line that the user types. Null if there is no terminal at which to ask.</summary>
+    public Func<string?>? ReadAnswer { get; init; }
+
     public HostOs Os { get; init; } = HostOs.Current;
 
     public IReadOnlyList<string> Argv { get; init; } = [];
@@ -139,6 +142,7 @@ internal sealed record CliContext
             Out = Console.Out,
             Error = Console.Error,
             Argv = argv,
+            ReadAnswer = Console.IsInputRedirected || Console.IsErrorRedirected ? null : Console.ReadLine,
             Interactive = !Console.IsErrorRedirected && (Variable("NO_COLOR") ?? Variable("CI")) is null
                 && Variable("TERM") != "dumb",
             NodeProgram = Variable(RunEnvironment.NodeProgramVariable),

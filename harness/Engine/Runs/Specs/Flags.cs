@@ -321,6 +321,9 @@ internal static class Flags
     public static readonly Flag<bool> DryRun = Add(OfOutput, "--dry-run", Forms.Switch,
         "Validates the options and prints the plan without starting nodes or writing files.");
 
+    public static readonly Flag<bool> Yes = Add(OfOutput, "--yes", Forms.Switch,
+        "Goes ahead where the harness would ask first. Without a terminal, such a command needs it.");
+
     public static readonly Flag<bool> Json = Add(OfOutput, "--json", Forms.Switch,
         "Prints the summary as JSON, and nothing else on standard output.");
 

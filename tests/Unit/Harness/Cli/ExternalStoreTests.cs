@@ -88,6 +88,7 @@ public sealed class ExternalStoreTests : IDisposable
             // The run that is made again has a fault, and no store is upgraded or attached beside one.
             foreach (var option in subcommand.Options.Where(o => o.Name is not ("--strategy" or "--strategies")
                 && o.Name != "--image-tags" // It needs a single store; see ImageChoiceTests.
+                && o.Name != "--yes" // It only answers a question; see ConfirmationTests.
                 && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--data-set" or "--compose" or "--containers")
                 && (subcommand.Name, o.Name) is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted")))
             {
