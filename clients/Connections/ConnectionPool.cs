@@ -63,7 +63,7 @@ internal sealed class ConnectionPool<T> : IDisposable
     public int Count => _open.Count;
 
     /// <summary>Waits for a connection. The caller must pass it to <see cref="Return"/>.</summary>
-    /// <param name="deadline">Is told how long the client itself made the request wait. Null for a probe, which
+    /// <param name="deadline">Is told how long the request waited, and why. Null for a probe, which
     /// goes first because all operations may be waiting for it.</param>
     public async ValueTask<Lease> RentAsync(bool isRead, Deadline? deadline, CancellationToken cancel)
     {
@@ -77,9 +77,8 @@ internal sealed class ConnectionPool<T> : IDisposable
                 return Take(lane);
             }
 
-            var now = _time.GetTimestamp();
-            place = deadline is null
-                ? lane.Waiters.AddFirst(new Waiter(queuedAt: null)) : lane.Waiters.AddLast(new Waiter(now));
+            place = deadline is null ? lane.Waiters.AddFirst(new Waiter(queuedAt: null, TimeSpan.Zero))
+                : lane.Waiters.AddLast(new Waiter(_time.GetTimestamp(), deadline.Timeout));
             Dispatch();
         }
 
@@ -89,14 +88,14 @@ internal sealed class ConnectionPool<T> : IDisposable
         {
             if (place.List is not null)
             {
-                EndWait(lane, place);
+                EndWait(lane, place, hasTimedOut: true);
                 waiter.SetCanceled(cancel);
             }
         }
 
-        if (waiter.OwnWait is { } wait)
+        if (waiter.Wait is { } wait)
         {
-            deadline?.AddQueued(wait);
+            deadline?.AddWait(wait);
         }
 
         return await waiter.Task;
@@ -203,8 +202,8 @@ internal sealed class ConnectionPool<T> : IDisposable
     {
         var isWhole = await lease.Connection.SettleAsync();
 
-        // A request that used up its time in the queue says nothing against the store. Counting it as unserved would
-        // make the next wait the store's too, and so on for as long as the pool is full.
+        // A request that used up its time before it was sent says nothing against the store. Counting it as unserved
+        // would make the next wait the store's too, and so on for as long as the pool is full.
         var isLate = _time.GetElapsedTime(lease.RentedAt) >= expired / 2;
         lock (_lock)
         {
@@ -263,7 +262,7 @@ internal sealed class ConnectionPool<T> : IDisposable
         while (_idle.Count > 0 && NextLane() is { } lane)
         {
             var place = lane.Waiters.First!;
-            EndWait(lane, place);
+            EndWait(lane, place, hasTimedOut: false);
             place.Value.SetResult(Take(lane));
         }
 
@@ -294,7 +293,7 @@ internal sealed class ConnectionPool<T> : IDisposable
         return write?.QueuedAt < read.QueuedAt ? _writes : _reads;
     }
 
-    private void EndWait(Lane lane, LinkedListNode<Waiter> place)
+    private void EndWait(Lane lane, LinkedListNode<Waiter> place, bool hasTimedOut)
     {
         lane.Waiters.Remove(place);
         if (place.Value.QueuedAt is not { } queuedAt)
@@ -303,14 +302,12 @@ internal sealed class ConnectionPool<T> : IDisposable
         }
 
         var other = lane == _reads ? _writes : _reads;
-        var own = lane.Service.EndWait(queuedAt) ?? other.Service.EndWait(queuedAt);
-        if (own > TimeSpan.Zero)
+        var timeout = place.Value.Timeout;
+        place.Value.Wait = lane.Service.EndWait(queuedAt, timeout) ?? other.Service.EndWait(queuedAt, timeout);
+        var isFull = _open.Count >= _size.Total || RoomOf(lane) <= 1 || Refusal is not null;
+        if (isFull && place.Value.Wait?.BlamesPool(hasTimedOut) == true)
         {
-            place.Value.OwnWait = own;
-            if (_open.Count >= _size.Total || RoomOf(lane) <= 1 || Refusal is not null)
-            {
-                Use?.AddWait();
-            }
+            Use?.AddWait();
         }
     }
 
@@ -406,13 +403,15 @@ internal sealed class ConnectionPool<T> : IDisposable
         public int Busy { get; set; }
     }
 
-    internal sealed class Waiter(long? queuedAt)
+    internal sealed class Waiter(long? queuedAt, TimeSpan timeout)
         : TaskCompletionSource<Lease>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         /// <summary>The start of the wait, or null for a probe.</summary>
         public long? QueuedAt => queuedAt;
 
-        /// <summary>The part of the wait for which the client was responsible, or null if there is none.</summary>
-        public TimeSpan? OwnWait { get; set; }
+        public TimeSpan Timeout => timeout;
+
+        /// <summary>The wait once it has ended. Null for a probe, or if the store was sent nothing meanwhile.</summary>
+        public ConnectionWait? Wait { get; set; }
     }
 }

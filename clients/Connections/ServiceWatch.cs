@@ -30,6 +30,9 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
     // Waits that began before this time were caused by a stall or a failure.
     private long _backlogUntil = long.MinValue;
 
+    // Waits that began before this time were caused by a failure, or by a response that came after its timeout.
+    private long _failedUntil = long.MinValue;
+
     // Waits that began before this time may be for the logins to a node that was unreachable.
     private long _refillingUntil = long.MinValue;
 
@@ -55,7 +58,7 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
         var now = time.GetTimestamp();
         if (IsStalled || !isAnswered)
         {
-            Excuse(sentAt, time.GetElapsedTime(sentAt));
+            Excuse(sentAt, time.GetElapsedTime(sentAt), isFailure: !isAnswered);
         }
 
         _busy--;
@@ -73,31 +76,38 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
     /// </summary>
     public void Reconnected()
     {
-        Excuse(_quietSince, LongestBacklog);
+        Excuse(_quietSince, LongestBacklog, isFailure: true);
         _refillingUntil = _backlogUntil;
     }
 
     /// <summary>
-    /// Records the end of a wait, and returns the part of it for which the client is responsible. Returns null if the
-    /// store was sent nothing in that time.
+    /// Records the end of a wait, and returns who is responsible for it. Returns null if the store was sent nothing in
+    /// that time, and has not just failed.
     /// </summary>
-    public TimeSpan? EndWait(long queuedAt)
+    public ConnectionWait? EndWait(long queuedAt, TimeSpan timeout)
     {
-        var own = OwnPartOfWait(queuedAt);
+        var hasFailed = queuedAt <= _failedUntil || (_busy > 0 && time.GetElapsedTime(_quietSince) >= timeout);
+        if (_busy == 0 && _answeredAt < queuedAt && !(hasFailed && IsInBacklog(queuedAt)))
+        {
+            return null;
+        }
+
+        var waited = time.GetElapsedTime(queuedAt);
+        var own = OwnPartOfWait(queuedAt, waited);
         if (own >= ShortestStall)
         {
             _overloadedAt = time.GetTimestamp();
         }
 
-        return own;
+        return new ConnectionWait(own, waited - own, hasFailed);
     }
 
-    private TimeSpan? OwnPartOfWait(long queuedAt)
+    private TimeSpan OwnPartOfWait(long queuedAt, TimeSpan waited)
     {
         var isInBacklog = IsInBacklog(queuedAt);
         if (!IsStalled && !isInBacklog)
         {
-            return _busy > 0 || _answeredAt >= queuedAt ? time.GetElapsedTime(queuedAt) : null;
+            return waited;
         }
 
         var troubleBegan = isInBacklog ? _troubleFrom : _quietSince;
@@ -124,7 +134,7 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
         return queuedAt <= _backlogUntil && time.GetElapsedTime(queuedAt) < LongestBacklogWait;
     }
 
-    private void Excuse(long troubleFrom, TimeSpan backlog)
+    private void Excuse(long troubleFrom, TimeSpan backlog, bool isFailure)
     {
         if (troubleFrom > _troubleUntil)
         {
@@ -134,5 +144,9 @@ internal sealed class ServiceWatch(TimeSpan roundTrip, TimeProvider time)
         _troubleUntil = time.GetTimestamp();
         var seconds = Math.Min(backlog.TotalSeconds, LongestBacklog.TotalSeconds);
         _backlogUntil = Math.Max(_backlogUntil, _troubleUntil + (long)(seconds * time.TimestampFrequency));
+        if (isFailure)
+        {
+            _failedUntil = _backlogUntil;
+        }
     }
 }

@@ -27,7 +27,7 @@ internal sealed class HttpPools(int size, int spare, TimeProvider time, TimeSpan
     public ConnectionUse Use { get; } = new();
 
     /// <summary>Waits until a request may be sent. The caller must pass the lease to <see cref="Leave"/>.</summary>
-    /// <param name="deadline">Is told how long the client itself made the request wait. May be null.</param>
+    /// <param name="deadline">Is told how long the request waited, and why. May be null.</param>
     public async ValueTask<Lease> EnterAsync(string node, Deadline? deadline, CancellationToken cancel)
     {
         var queuedAt = time.GetTimestamp();
@@ -54,7 +54,13 @@ internal sealed class HttpPools(int size, int spare, TimeProvider time, TimeSpan
         if (!permit.IsCompleted)
         {
             await permit.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            EndWait(pool, queuedAt, deadline);
+            EndWait(pool, queuedAt, deadline, hasTimedOut: permit.IsCanceled);
+            if (permit.IsCompletedSuccessfully && cancel.IsCancellationRequested)
+            {
+                // The request timed out just as its turn came, so it must not count as unanswered.
+                pool.Permits.Release();
+                cancel.ThrowIfCancellationRequested();
+            }
         }
 
         await permit;
@@ -108,14 +114,19 @@ internal sealed class HttpPools(int size, int spare, TimeProvider time, TimeSpan
         }
     }
 
-    private void EndWait(Pool pool, long queuedAt, Deadline? deadline)
+    private void EndWait(Pool pool, long queuedAt, Deadline? deadline, bool hasTimedOut)
     {
         lock (_lock)
         {
-            if (pool.Service.EndWait(queuedAt) is { } own && own > TimeSpan.Zero)
+            if (pool.Service.EndWait(queuedAt, deadline?.Timeout ?? TimeSpan.MaxValue) is not { } wait)
+            {
+                return;
+            }
+
+            deadline?.AddWait(wait);
+            if (wait.BlamesPool(hasTimedOut))
             {
                 Use.AddWait();
-                deadline?.AddQueued(own);
             }
         }
     }

@@ -130,7 +130,7 @@ public sealed class ConnectionPolicyTests
             Serve(30);
         }
 
-        Assert.Equal(TimeSpan.FromMilliseconds(ownMillis), watch.EndWait(queuedAt));
+        Assert.Equal(TimeSpan.FromMilliseconds(ownMillis), watch.EndWait(queuedAt, TimeSpan.FromMinutes(1))?.Own);
 
         void Serve(int millis)
         {
@@ -170,7 +170,7 @@ public sealed class ConnectionPolicyTests
         using var deadline = new Deadline(100_000, _time, Cancel);
 
         Pass(60);
-        deadline.AddQueued(TimeSpan.FromMilliseconds(60));
+        deadline.AddWait(new ConnectionWait(TimeSpan.FromMilliseconds(60)));
         Pass(99);
         Assert.False(deadline.Token.IsCancellationRequested);
 
