@@ -53,7 +53,16 @@ internal sealed class Findings
     /// </summary>
     public long? LostWrites => LostWritesOf(Run.Summary);
 
+    /// <summary>The further writes that no read saw, and after which a read returned an older value.</summary>
+    public long PossiblyLostWrites => Run.Summary.Check.AllowsMisses ? 0 : Run.Summary.Check.SuspectWrites ?? 0;
+
+    /// <summary>All periods without service: <see cref="Downs"/> and <see cref="Stalls"/>.</summary>
     public IReadOnlyList<Outage> Outages => Run.Summary.Outages ?? [];
+
+    /// <summary>The outages in which operations failed.</summary>
+    public IReadOnlyList<Outage> Downs => [.. Outages.Where(outage => !outage.IsStall)];
+
+    public IReadOnlyList<Outage> Stalls => [.. Outages.Where(outage => outage.IsStall)];
 
     public ReportClock Clock { get; }
     public IReadOnlyList<FaultSpan> Faults { get; }

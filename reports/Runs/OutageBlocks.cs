@@ -31,18 +31,6 @@ internal static class OutageBlocks
             Latencies(findings.Run.Summary.OutsideOutages ?? []));
     }
 
-    /// <summary>Returns the number of lost writes that are known to have vanished outside all listed outages.</summary>
-    public static long LostOutside(Findings findings)
-    {
-        // The losses of transactions and declared losses have no time, so no outage has a count.
-        if (findings.LostWrites is not long lost || findings.Run.Anomalies.Sum(row => row.LostWrites) != lost)
-        {
-            return 0;
-        }
-
-        return lost - findings.Outages.Sum(outage => (outage.LostWrites ?? 0) + outage.LostHereOrLater);
-    }
-
     private static IEnumerable<Outage> Longest(Findings findings, int max) =>
         findings.Outages.OrderByDescending(outage => outage.LengthNs).Take(max).OrderBy(outage => outage.StartNs);
 

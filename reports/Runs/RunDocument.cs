@@ -10,9 +10,6 @@ internal static class RunDocument
     private const int MaxShortSentences = 3;
     private const int MaxFaultRows = 100;
 
-    /// <summary>Above this share of failed operations there is no p99, and the banner is no longer green.</summary>
-    private const double NotableFailures = 0.01;
-
     private static readonly LatencyPoint[] Percentiles =
         [LatencyPoint.P50, LatencyPoint.P90, LatencyPoint.P99, LatencyPoint.P999];
 
@@ -31,7 +28,9 @@ internal static class RunDocument
         bool arePromisesNews =
             summary.Promises.Any(each => each is { Held: false } or { IsPromised: true, Held: null });
         string?[] subtitle = [RunWords.Version(m), RunWords.Conditions(m), $"seed {m.Seed}", m.StartedUtc];
-        string[] opening = Opening(findings);
+        RunHeadline headline = RunHeadline.Of(findings);
+        string?[] remarks = [headline.Reason, findings.Shortened, .. NoiseText.Cautions(summary)];
+        string? failures = findings.Standing.Look == Look.Good ? RunHeadline.FailedShare(findings) : null;
         Block[] charts = [.. (withCharts ? Charts(findings) : []).Select(chart => new ChartBlock(chart))];
         Block counterexample = summary.Isolation is { } isolation ? AnomalyBlocks.Of(isolation) : new Section(
             "Counterexample", new Listing("counterexample", summary.Check.Counterexample ?? ""),
@@ -54,12 +53,12 @@ internal static class RunDocument
                 Setting(findings), OutageBlocks.Of(findings, MaxSentences), reactions, .. figures, .. charts.Take(1),
                 counterexample, newsOfPromises, .. charts.Skip(1),
             ];
-        return new Document($"{RunWords.Store(m)}, {RunWords.Workload(m)}", opening[0])
+        return new Document($"{RunWords.Store(m)}, {RunWords.Workload(m)}", headline.Answer)
         {
             Subtitle = string.Join(" · ", subtitle.OfType<string>()),
             Word = findings.Standing.Word, Look = findings.Standing.Look, NeedsWord = true,
-            Caveat = Caveat(findings),
-            Remarks = [.. opening[1..], .. NoiseText.Cautions(summary).Prepend(findings.Shortened).OfType<string>()],
+            Caveat = failures is null ? null : "but " + failures,
+            Remarks = [.. remarks.OfType<string>()],
             Blocks =
             [
                 .. first,
@@ -119,30 +118,6 @@ internal static class RunDocument
         .. findings.Run.Manifest.Nodes == 0 ? Array.Empty<Chart>() : [ResourcesChart.Build(findings)],
     ];
 
-    /// <summary>
-    /// Returns the sentences that follow the verdict word. An outage comes first, unless the run proves nothing.
-    /// </summary>
-    private static string[] Opening(Findings findings)
-    {
-        Summary summary = findings.Run.Summary;
-        if (OutageAnswer.Of(findings) is not { } answer)
-        {
-            return [summary.VerdictReason];
-        }
-
-        string lead = summary.ExitCode == 0 ? "The verdict judges the answers, not the downtime" : "The reason for the verdict";
-        return summary.Verdict is VerdictKind.Void or VerdictKind.Unchecked
-            ? [summary.VerdictReason, answer] : [answer, $"{lead}: {summary.VerdictReason}"];
-    }
-
-    private static string? Caveat(Findings findings)
-    {
-        bool areMany = findings.Attempted - findings.Good > NotableFailures * findings.Attempted;
-        return areMany && findings.Standing.Look == Look.Good
-            ? $"but {SuccessRule.FailedPercent(findings.Good, findings.Attempted)} of the operations did not succeed"
-            : null;
-    }
-
     private static Paragraphs Setting(Findings findings)
     {
         Manifest manifest = findings.Run.Manifest;
@@ -176,7 +151,7 @@ internal static class RunDocument
                 + $"understate stalls); {goodput}";
         }
 
-        string unsent = summary.AttemptedShare < 1 - NotableFailures
+        string unsent = summary.AttemptedShare < 1 - RunHeadline.NotableFailures
             ? $"; only {Units.Percent(summary.AttemptedShare)} were sent" : "";
         return $"operations were offered at about {Units.Rate(offered)} {time}, and {goodput}{unsent}";
     }
@@ -213,11 +188,12 @@ internal static class RunDocument
         foreach (OperationSummary o in findings.Total)
         {
             double p99 = LatencyPoint.P99.Of(o);
-            CalmLatency[] calm = [.. (summary.OutsideOutages ?? []).Where(row => row.Operation == o.Operation)];
-            if (!double.IsFinite(p99) && OutageAnswer.P99(calm, "before") is double before)
+            double? Calm(string when) =>
+                summary.OutsideOutages?.FirstOrDefault(row => row.Operation == o.Operation && row.When == when)?.P99Us;
+            if (!double.IsFinite(p99) && Calm(CalmLatency.Before) is double before)
             {
                 yield return ($"p99 of {OperationWords.Plural(o.Operation)}", Units.Micros(before), "before the outage"
-                    + (OutageAnswer.P99(calm, "after") is double after ? $"; {Units.Micros(after)} after" : ""));
+                    + (Calm(CalmLatency.After) is double after ? $"; {Units.Micros(after)} after" : ""));
                 continue;
             }
 
@@ -240,7 +216,8 @@ internal static class RunDocument
         }
         else if (findings.Outages.MaxBy(outage => outage.LengthNs) is { } longest)
         {
-            yield return ("longest outage", Units.Nanos(longest.LengthNs), $"from {OutageText.TimeOfDay(longest)} UTC");
+            yield return ("longest " + OutageText.Noun(longest), Units.Nanos(longest.LengthNs),
+                $"from {OutageText.TimeOfDay(longest)} UTC");
         }
 
         if (summary.KeyAvailability is { } keys)

@@ -48,7 +48,8 @@ public static class SummaryForms
         Summary summary = run.Summary;
         string suite = run.Manifest.Labels is [string label, ..]
             ? label : $"{run.Manifest.Strategy} {run.Manifest.Workload}";
-        string standing = $"{summary.Verdict.Headline()}: {summary.VerdictReason}";
+        RunHeadline headline = RunHeadline.Of(new Findings(run));
+        string standing = $"{summary.Verdict.Headline()}: {headline.Answer}\n{headline.Reason}".TrimEnd();
         bool isValid = summary.Verdict == VerdictKind.Valid;
         string claim = summary switch
         {

@@ -13,7 +13,7 @@ public static class SummaryLine
     {
         Findings findings = new(run);
         Manifest m = run.Manifest;
-        string reason = findings.Standing.Look == Look.Good ? "" : $"{run.Summary.VerdictReason}; ";
+        string reason = findings.Standing.Look == Look.Good ? "" : $"{RunHeadline.Of(findings).Answer.TrimEnd('.')}; ";
         return TableLayout.Printable($"{findings.Standing.Word}  {reason}{RunWords.Store(m)}, "
             + $"{RunWords.Workload(m)}: {string.Join(", ", Metrics(findings))}");
     }
@@ -47,7 +47,7 @@ public static class SummaryLine
             }
         }
 
-        // List failed operations only for a successful run. Otherwise the verdict reason already includes them.
+        // List failed operations only for a successful run. Otherwise the headline already includes them.
         if (findings.Standing.Look == Look.Good && SuccessRule.Failures(findings.Total) is { } failures)
         {
             yield return failures;
@@ -75,7 +75,8 @@ public static class SummaryLine
             yield return "the machine was disturbed";
         }
 
-        if (findings.Faults.Count == 0 && OutageText.Total(findings.Outages) is { } outages)
+        if (findings.Standing.Look == Look.Good && findings.Faults.Count == 0
+            && OutageText.Total(findings.Outages) is { } outages)
         {
             yield return outages;
         }

@@ -12,10 +12,11 @@ public static class OutageText
     /// <param name="originNanos">The start of the measurement.</param>
     public static string Sentence(Outage outage, long originNanos, IReadOnlyList<FaultRow> faults)
     {
+        string state = outage.IsStall ? "stalled" : "unavailable";
         List<string> clauses =
         [
             $"{TimeOfDay(outage)} UTC ({Moment(outage, originNanos)}): "
-                + $"{Affected(outage)} unavailable for {Length(outage)}{Shorter(outage)}",
+                + $"{Affected(outage)} {state} for {Length(outage)}{Shorter(outage)}",
         ];
         if (outage.FaultIds.Count > 0)
         {
@@ -27,7 +28,7 @@ public static class OutageText
             clauses.Add(string.Join(", ", outage.Nodes) + " not answering");
         }
 
-        clauses.Add(outage.Failed == 0 ? "operations waited, but none failed"
+        clauses.Add(outage.IsStall ? "no operation failed"
             : Units.Count(outage.Failed, "operation") + " failed or got no answer");
         if (outage.LostWrites is long lost and > 0)
         {
@@ -36,29 +37,30 @@ public static class OutageText
 
         if (outage.LostHereOrLater > 0)
         {
-            clauses.Add($"{Units.Count(outage.LostHereOrLater, "write")} LOST, in this outage or at another time");
+            clauses.Add($"{Units.Count(outage.LostHereOrLater, "write")} LOST, in this {Noun(outage)} or at another time");
         }
 
         bool hasLoss = outage.LostWrites > 0 || outage.LostHereOrLater > 0;
         if (!hasLoss && outage.StaleReads > 0)
         {
-            clauses.Add($"{Units.Count(outage.StaleReads, "stale read")} followed, so this or an earlier outage may have lost writes");
-        }
-        else if (!hasLoss && outage.LostWrites == 0)
-        {
-            clauses.Add("no lost write seen");
+            clauses.Add($"{Units.Count(outage.StaleReads, "stale read")} followed, so writes were possibly lost here or earlier");
         }
 
         return string.Join("; ", clauses);
     }
 
-    /// <summary>Returns text such as "2 outages, the longest 1.60 s", or null if there was none.</summary>
-    internal static string? Total(IReadOnlyList<Outage> outages) => outages.Count switch
+    public static string Noun(Outage outage) => outage.IsStall ? "stall" : "outage";
+
+    /// <summary>Returns text such as "2 outages, the longest 1.60 s; 1 stall of 200 ms", or null for none.</summary>
+    internal static string? Total(IReadOnlyList<Outage> outages)
     {
-        0 => null,
-        1 => $"1 outage of {Length(outages[0])}",
-        _ => $"{Units.Count(outages.Count, "outage")}, the longest {Length(outages.MaxBy(each => each.LengthNs)!)}",
-    };
+        IEnumerable<string> kinds =
+            from kind in outages.OrderBy(outage => outage.IsStall).GroupBy(Noun)
+            let count = Units.Count(kind.Count(), kind.Key)
+            let longest = Length(kind.MaxBy(outage => outage.LengthNs)!)
+            select kind.Count() == 1 ? $"{count} of {longest}" : $"{count}, the longest {longest}";
+        return outages.Count == 0 ? null : string.Join("; ", kinds);
+    }
 
     internal static string Losses(Outage outage)
     {

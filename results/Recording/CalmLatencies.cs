@@ -50,10 +50,10 @@ public static class CalmLatencies
     {
         if (second.From < down[0].From)
         {
-            return "before";
+            return CalmLatency.Before;
         }
 
-        return second.From < down[^1].From ? "between" : "after";
+        return second.From < down[^1].From ? CalmLatency.Between : CalmLatency.After;
     }
 
     private sealed class Tally

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Testbed.Results;
 
 /// <summary>
@@ -51,10 +53,22 @@ public sealed record Outage(long StartNs, long EndNs, long ReadNs, long WriteNs)
     /// <summary>The injected faults that may have caused it.</summary>
     public IReadOnlyList<int> FaultIds { get => field ?? []; init; }
 
+    /// <summary>
+    /// True if requests only waited, each for less than its timeout. Reports then speak of a stall, and do not say that
+    /// the store was down.
+    /// </summary>
+    [JsonIgnore]
+    public bool IsStall => Failed == 0;
+
     public long LengthOf(bool isRead) => isRead ? ReadNs : WriteNs;
 }
 
 /// <summary>
 /// The latency of one operation type before, between or after the outages. A percentile is null if too many failed.
 /// </summary>
-public sealed record CalmLatency(string When, string Operation, long Sent, double? P50Us, double? P99Us);
+public sealed record CalmLatency(string When, string Operation, long Sent, double? P50Us, double? P99Us)
+{
+    public const string Before = "before";
+    public const string Between = "between";
+    public const string After = "after";
+}

@@ -127,7 +127,7 @@ internal sealed class OutageWatch(LoadSettings load, bool isWatched, RunRecordin
         await AddProxyPausesAsync(cluster);
         foreach (var outage in _feed.Ended(knownUntil))
         {
-            var label = _feed.IsCorrection(outage) ? "outage, longer than first shown: " : "outage: ";
+            var label = OutageText.Noun(outage) + (_feed.IsCorrection(outage) ? ", longer than first shown: " : ": ");
             view.Note(label + OutageText.Sentence(Describe(outage), origin, []));
             _feed.MarkAnnounced(outage);
         }

@@ -31,8 +31,8 @@ public sealed partial class WholeRunTests
         Assert.Equal(findings.Attempted - findings.Good, outage.Failed);
         Assert.Contains("after kill n1; n1 not answering", OutageText.Sentence(outage, 0, findings.Run.Faults),
             StringComparison.Ordinal);
-        Assert.Matches(@"^VALID  Down for 1\.\d\d s at \d\d:\d\d:\d\d UTC\. No lost write was seen\. p99 was ",
-            SummaryForms.Render(findings.Run));
+        Assert.Matches(@"^VALID  Down for 1\.\d\d s at \d\d:\d\d:\d\d UTC\. \d+ % of the operations did not succeed\. "
+            + @"No lost write was seen\. The p99 of \w+ was ", SummaryForms.Render(findings.Run, width: 999));
     }
 
     [Theory]

@@ -1,0 +1,103 @@
+using Testbed.Checker;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>The headline's sentences about lost writes and wrong answers.</summary>
+internal static class AnswerNews
+{
+    public static IEnumerable<News> Of(Findings findings)
+    {
+        Summary summary = findings.Run.Summary;
+        CheckMetrics check = summary.Check;
+        long lost = findings.LostWrites ?? 0;
+        if (lost > 0)
+        {
+            string place = Place(findings, lost);
+            string text = (check.IsLossExact ? "" : "At least ") + Writes(lost, "acknowledged write") + " lost" + place;
+            yield return new News(NewsRank.WrongAnswer, text) { IsInReason = IsLossInReason(summary) && place == "" };
+        }
+
+        if (findings.PossiblyLostWrites > 0)
+        {
+            string noun = lost > 0 ? "more write" : "acknowledged write";
+            yield return new News(NewsRank.WrongAnswer, Writes(findings.PossiblyLostWrites, noun) + " possibly lost");
+        }
+
+        if (lost == 0 && WrongAnswers(summary) is { } wrong)
+        {
+            yield return wrong;
+        }
+
+        if (findings.Downs.Count > 0 && !check.AllowsMisses && findings.LostWrites is null)
+        {
+            yield return new News(NewsRank.NotTested, "It is not known whether writes were lost");
+        }
+
+        // Beside wrong answers or a declared loss, this sentence would read as a denial.
+        bool isClean = check.Result == VerdictKind.Valid.Word() && summary.Verdict != VerdictKind.Invalid
+            && summary.DeclaredLost is null && findings.PossiblyLostWrites == 0;
+        if (findings.Downs.Count > 0 && findings.LostWrites == 0 && isClean)
+        {
+            string text = check.IsLossExact ? "No acknowledged write was lost" : "No lost write was seen";
+            yield return new News(NewsRank.Aftermath, text);
+        }
+    }
+
+    private static string Writes(long count, string noun) => Units.Count(count, noun) + (count == 1 ? " was" : " were");
+
+    /// <summary>Returns a clause about the lost writes that no outage or stall explains, if there are any.</summary>
+    private static string Place(Findings findings, long lost)
+    {
+        // The losses of transactions and declared losses have no time, so no outage has a count.
+        if (findings.Outages.Count == 0 || findings.Run.Anomalies.Sum(row => row.LostWrites) != lost)
+        {
+            return "";
+        }
+
+        long outside = lost - findings.Outages.Sum(outage => (outage.LostWrites ?? 0) + outage.LostHereOrLater);
+        if (outside == 0)
+        {
+            return "";
+        }
+
+        return outside == lost ? " while the store was serving requests"
+            : $", {Units.Count(outside)} of them while the store was serving requests";
+    }
+
+    private static bool IsLossInReason(Summary summary)
+    {
+        if (summary.Verdict != VerdictKind.Invalid)
+        {
+            return true;
+        }
+
+        if (summary.Causes is not [{ Kind: CauseKind.PromiseBroken, Promise: not Promise.Linearizable }, ..])
+        {
+            return false;
+        }
+
+        return summary.Isolation is not null || summary.Causes.Any(
+            cause => cause is { Kind: CauseKind.PromiseBroken, Promise: Promise.NoLostWrites });
+    }
+
+    private static News? WrongAnswers(Summary summary)
+    {
+        long stale = summary.Check.StaleReads;
+        string staleReads = Units.Count(stale, "read") + (stale == 1 ? " was stale" : " were stale");
+        if (summary.Verdict == VerdictKind.Invalid)
+        {
+            // The reason counts the violations of any other promise.
+            bool lacksCount = summary.Causes is [{ Promise: Promise.Linearizable }, ..];
+            return lacksCount && stale > 0 ? new News(NewsRank.WrongAnswer, staleReads) : null;
+        }
+
+        if (summary.Promises.FirstOrDefault(each => each.Held == false) is not { } first)
+        {
+            return null;
+        }
+
+        string text = stale > 0 ? staleReads : $"The check of {PromiseText.Of(first)} failed: {first.Found}";
+        return new News(NewsRank.WrongAnswer, text) { IsInReason = true };
+    }
+}

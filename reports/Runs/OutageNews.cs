@@ -1,0 +1,74 @@
+using System.Globalization;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>The headline's sentences about outages, stalls and the latency around them.</summary>
+internal static class OutageNews
+{
+    public static IEnumerable<News> Of(Findings findings)
+    {
+        if (findings.Downs is [_, ..] downs)
+        {
+            string down = downs.All(outage => outage.IsPartial) ? "partly down" : "down";
+            string subject = OnlyKind(downs) is { } kind ? $"{kind} were {down}" : down;
+            yield return new News(NewsRank.Outage, ChartNames.Sentence($"{subject} {Lengths(downs)}"));
+        }
+
+        if (findings.Stalls is [_, ..] stalls)
+        {
+            string some = stalls.All(stall => stall.IsPartial) ? "some " : "";
+            string verb = findings.Downs.Count > 0 ? "also stalled" : "stalled";
+            string text = $"{some}{OnlyKind(stalls) ?? "requests"} {verb} {Lengths(stalls)}";
+            yield return new News(NewsRank.Stall, ChartNames.Sentence(text));
+        }
+
+        if (findings.Downs.Count > 0 && Latency(findings.Run.Summary.OutsideOutages ?? []) is { } latency)
+        {
+            yield return new News(NewsRank.Aftermath, latency);
+        }
+    }
+
+    /// <summary>Returns "reads" or "writes" if the outages affected only that kind, and otherwise null.</summary>
+    private static string? OnlyKind(IReadOnlyList<Outage> outages)
+    {
+        if (outages.All(outage => outage.ReadNs == 0))
+        {
+            return "writes";
+        }
+
+        return outages.All(outage => outage.WriteNs == 0) ? "reads" : null;
+    }
+
+    private static string Lengths(IReadOnlyList<Outage> outages)
+    {
+        Outage longest = outages.MaxBy(outage => outage.LengthNs)!;
+        string at = $"at {longest.StartUtc.ToString("HH:mm:ss", CultureInfo.InvariantCulture)} UTC";
+        if (outages.Count == 1)
+        {
+            string comma = longest is { HasEnded: true, WasUnderWay: false } ? "" : ",";
+            return $"for {OutageText.Length(longest)}{comma} {at}";
+        }
+
+        string times = outages.Count == 2 ? "twice" : $"{Units.Count(outages.Count)} times";
+        return $"{times}, for {Units.Nanos(outages.Sum(outage => outage.LengthNs))} in all; "
+            + $"the longest {OutageText.Noun(longest)} began {at} and lasted {OutageText.Length(longest)}";
+    }
+
+    /// <summary>
+    /// Gives the p99 of one operation type before the first outage and after the last. It prefers a type that has both
+    /// figures, and among those the one that ended slowest.
+    /// </summary>
+    private static string? Latency(IReadOnlyList<CalmLatency> rows)
+    {
+        var chosen = rows.Where(row => row is { When: CalmLatency.Before or CalmLatency.After, P99Us: not null })
+            .GroupBy(row => row.Operation).MaxBy(halves => (halves.Count(), halves.Last().P99Us));
+        if (chosen is null)
+        {
+            return null;
+        }
+
+        string figures = string.Join(" and ", chosen.Select(row => $"{Units.Micros(row.P99Us)} {row.When}"));
+        return $"The p99 of {OperationWords.Plural(chosen.Key)} was {figures}";
+    }
+}

@@ -1,0 +1,132 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>The importance of a sentence of the headline, highest first.</summary>
+internal enum NewsRank
+{
+    WrongAnswer,
+    NotTested,
+    MissedLimit,
+    Outage,
+    Stall,
+
+    /// <summary>What went well despite an outage.</summary>
+    Aftermath,
+}
+
+/// <summary>One sentence of the headline, without its full stop.</summary>
+internal sealed record News(NewsRank Rank, string Text)
+{
+    /// <summary>True if the reason for the verdict says this too.</summary>
+    public bool IsInReason { get; init; }
+}
+
+/// <summary>The text that follows the verdict word on a terminal, on the page, in Markdown and in JUnit.</summary>
+/// <param name="Answer">The run's news, most important first.</param>
+/// <param name="Reason">A sentence with the reason for the verdict, or null if the answer contains the reason.</param>
+internal sealed record RunHeadline(string Answer, string? Reason)
+{
+    /// <summary>Above this share of failed operations there is no p99, and the banner is no longer green.</summary>
+    public const double NotableFailures = 0.01;
+
+    /// <summary>The sources of news. Sentences of the same rank keep the order of their sources.</summary>
+    private static readonly Func<Findings, IEnumerable<News>>[] Sources =
+    [
+        AnswerNews.Of,
+        Causes,
+        MissedLimits,
+        OutageNews.Of,
+        Failures,
+    ];
+
+    public static RunHeadline Of(Findings findings)
+    {
+        Summary summary = findings.Run.Summary;
+        string reason = summary.VerdictReason;
+        List<News> news = [.. Sources.SelectMany(source => source(findings)).OrderBy(each => each.Rank)];
+        List<News> further = news.FindAll(each => !each.IsInReason);
+        if (!summary.Verdict.Counts())
+        {
+            // Only wrong answers are more important than the reason why a run proves nothing.
+            bool areWrongAnswersFirst = summary.Verdict != VerdictKind.Invalid
+                && news is [{ Rank: NewsRank.WrongAnswer }, ..];
+            if (!areWrongAnswersFirst)
+            {
+                return Leading(reason, further);
+            }
+
+            News verdict = new(NewsRank.NotTested, $"The run is {summary.Verdict.Headline()}: {reason}");
+            IEnumerable<News> all = news.Where(each => each.Rank == NewsRank.WrongAnswer).Append(verdict).Union(further);
+            return new RunHeadline(Join(all.Select(each => each.Text)), null);
+        }
+
+        if (further.TrueForAll(each => each.Rank >= NewsRank.Stall))
+        {
+            return Leading(reason, further);
+        }
+
+        bool isDespiteOutage = summary.ExitCode == 0 && news.Exists(each => each.Rank == NewsRank.Outage);
+        string lead = isDespiteOutage ? "The verdict judges the answers, not the downtime" : "The reason for the verdict";
+        return new RunHeadline(Join(news.Select(each => each.Text)), $"{lead}: {reason}");
+    }
+
+    /// <summary>Returns text such as "46 % of the operations did not succeed", or null if few failed.</summary>
+    public static string? FailedShare(Findings findings) =>
+        findings.Attempted - findings.Good > NotableFailures * findings.Attempted
+            ? $"{SuccessRule.FailedPercent(findings.Good, findings.Attempted)} of the operations did not succeed" : null;
+
+    private static RunHeadline Leading(string reason, List<News> further) =>
+        new(further.Count == 0 ? reason : Join([reason, .. further.Select(each => each.Text)]), null);
+
+    private static string Join(IEnumerable<string> sentences) =>
+        string.Join(' ', sentences.Select(sentence => sentence.EndsWith('.') ? sentence : sentence + "."));
+
+    /// <summary>Returns the causes that qualify a verdict without changing it.</summary>
+    private static IEnumerable<News> Causes(Findings findings)
+    {
+        IEnumerable<string> Details(CauseKind kind) =>
+            findings.Run.Summary.Causes.Where(cause => cause.Kind == kind).Select(cause => cause.Detail).Distinct();
+
+        if (!findings.Run.Summary.Verdict.Counts())
+        {
+            return [];
+        }
+
+        // The detail of a stop begins with a node's name, which must not be capitalized.
+        string[] harm =
+        [
+            .. Details(CauseKind.AllowedDataLoss).Select(ChartNames.Sentence),
+            .. Details(CauseKind.AllowedStop).Take(1).Select(stop => "A node stopped: " + stop),
+        ];
+
+        // Data loss or a stopped node already explains why some guarantees could not be checked.
+        IEnumerable<string> gaps = (harm.Length > 0 ? [] : Details(CauseKind.PartlyJudged))
+            .Concat(Details(CauseKind.EndedEarly)).Concat(Details(CauseKind.AllowedOutage));
+        return
+        [
+            .. harm.Select(text => new News(NewsRank.WrongAnswer, text) { IsInReason = true }),
+            .. gaps.Select(text => new News(NewsRank.NotTested, ChartNames.Sentence(text)) { IsInReason = true }),
+        ];
+    }
+
+    private static IEnumerable<News> MissedLimits(Findings findings)
+    {
+        string[] missed =
+            [.. findings.Run.Summary.Limits.Where(each => each.IsMet == false).Select(each => $"\"{each.Limit}\"")];
+        if (missed.Length > 0)
+        {
+            string names = string.Join(" and ", missed);
+            string text = missed.Length == 1 ? $"The limit {names} was missed" : $"The limits {names} were missed";
+            yield return new News(NewsRank.MissedLimit, text) { IsInReason = true };
+        }
+    }
+
+    private static IEnumerable<News> Failures(Findings findings)
+    {
+        if (FailedShare(findings) is { } share)
+        {
+            yield return new News(NewsRank.Outage, share) { IsInReason = true };
+        }
+    }
+}
