@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds a stand-in for a store's official image from the installed programs, and prints its name. It has the users,
 # paths, volumes and variables of the official Dockerfile. Exits with 3 if a program is not installed.
-#   build.sh postgres|mariadb|mongo|redis|valkey|etcd|nats|haproxy
+#   build.sh postgres|patroni|pgbouncer|mariadb|mongo|redis|valkey|etcd|nats|haproxy|app
 set -euo pipefail
 umask 022
 store=$1
@@ -59,22 +59,56 @@ distribution() {
   declares 'ENTRYPOINT ["docker-entrypoint.sh"]'
 }
 
+# postgresql PROGRAM...: the server, with its usual programs and these.
+postgresql() {
+  major=$(ls /usr/lib/postgresql | sort -n | tail -n 1) || missing postgresql
+  local home=/usr/lib/postgresql/$major
+  distribution postgres 999 /var/lib/postgresql /var/lib/postgresql/data /var/run/postgresql
+  PATH=$home/bin:$PATH programs "$home/bin" postgres initdb psql pg_basebackup pg_ctl pg_isready "$@"
+  for library in plpgsql dict_snowball libpqwalreceiver; do copy "$home/lib/$library.so"; done
+  for file in "/usr/share/postgresql/$major"/{*.*,timezonesets,tsearch_data/*.stop,extension/plpgsql*}; do copy "$file"; done
+  copy /usr/share/zoneinfo/UTC
+  copy /usr/lib/locale/C.utf8 /usr/lib/locale/en_US.utf8
+  programs /usr/bin locale
+  path+=:$home/bin
+  declares "ENV PG_MAJOR=$major PGDATA=/var/lib/postgresql/data LANG=en_US.utf8"
+}
+
+# python PACKAGE...: Debian's Python, with these packages.
+python() {
+  local library file name
+  PATH=/usr/bin programs /usr/bin python3
+  library=/usr/lib/$(basename "$(realpath /usr/bin/python3)")
+  for file in "$library"/*; do
+    case ${file##*/} in config-* | test | sitecustomize.py) ;; *) copy "$file" ;; esac
+  done
+  for name; do
+    for file in /usr/lib/python3/dist-packages/"$name"*; do copy "$file"; done
+  done
+  binaries+=($(find -L "$work/copied/usr/lib" -name '*.cpython-*.so'))
+}
+
 case $store in
   postgres)
-    major=$(ls /usr/lib/postgresql | sort -n | tail -n 1) || missing postgresql
-    home=/usr/lib/postgresql/$major
-    distribution postgres 999 /var/lib/postgresql /var/lib/postgresql/data /var/run/postgresql
-    PATH=$home/bin:$PATH programs "$home/bin" postgres initdb psql pg_basebackup pg_ctl pg_isready
-    for library in plpgsql dict_snowball libpqwalreceiver; do copy "$home/lib/$library.so"; done
-    for file in "/usr/share/postgresql/$major"/{*.*,timezonesets,tsearch_data/*.stop,extension/plpgsql*}; do copy "$file"; done
-    copy /usr/share/zoneinfo/UTC
-    copy /usr/lib/locale/C.utf8 /usr/lib/locale/en_US.utf8
-    programs /usr/bin locale
+    postgresql
     mkdir "$work/plain/docker-entrypoint-initdb.d"
-    path+=:$home/bin
     signal=SIGINT
-    declares "ENV PG_MAJOR=$major PGDATA=/var/lib/postgresql/data LANG=en_US.utf8" 'VOLUME /var/lib/postgresql/data' \
-      'EXPOSE 5432' 'CMD ["postgres"]' ;;
+    declares 'VOLUME /var/lib/postgresql/data' 'EXPOSE 5432' 'CMD ["postgres"]' ;;
+  # As in Patroni's repository, one image serves for the database, etcd and HAProxy.
+  patroni)
+    postgresql pg_controldata pg_rewind pg_waldump
+    programs /usr/bin patroni patronictl etcd haproxy
+    python patroni cdiff click dateutil dns etcd prettytable psutil psycopg2 six urllib3 wcwidth yaml
+    declares 'USER postgres' ;;
+  pgbouncer)
+    distribution pgbouncer 70 /etc/pgbouncer
+    programs /usr/bin pgbouncer
+    declares 'USER pgbouncer' 'WORKDIR /etc/pgbouncer' ;;
+  # An application that keeps one connection to $DATABASE_URL, and exits when it loses it.
+  app)
+    distribution app 1000 /app
+    PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH programs /usr/bin psql
+    declares 'USER app' 'CMD ["app"]' ;;
   mariadb)
     distribution mysql 999 /var/lib/mysql /run/mysqld
     programs /usr/sbin mariadbd

@@ -1,0 +1,56 @@
+"""The shapes, and the facts about each that its Compose file does not state."""
+import time
+from dataclasses import dataclass, field
+
+import stores
+
+
+@dataclass
+class Shape:
+    store: type
+    nodes: list
+    options: dict = field(default_factory=dict)
+    # False if no other node can take over.
+    fails_over: bool = True
+    # The service that exits when it loses the database.
+    application: str = None
+
+    def start(self, name, project):
+        """Starts the project, and returns its store when all nodes have joined."""
+        project.up(name)
+        store = self.store(project, self.nodes, **self.options)
+        deadline = time.monotonic() + 120
+        while True:
+            failure = None
+            try:
+                if store.prepare():
+                    return store
+            except ImportError:
+                raise
+            except Exception as error:
+                failure = error
+            if time.monotonic() > deadline:
+                raise TimeoutError(f"{name} did not become ready: {failure!r}")
+            time.sleep(0.5)
+
+
+def three(prefix):
+    return [f"{prefix}{number}" for number in (1, 2, 3)]
+
+
+SHAPES = {
+    "patroni": Shape(stores.Postgres, three("patroni"), dict(via="haproxy", port=5000)),
+    "mongodb": Shape(stores.MongoDb, three("mongo")),
+    "mongodb-one-port": Shape(stores.MongoDb, three("mongo"), dict(has_login=True)),
+    "redis-cluster": Shape(stores.RedisCluster, [f"redis-node-{number}" for number in range(6)]),
+    "sentinel": Shape(stores.Sentinel, three("redis")),
+    "mariadb": Shape(stores.MariaDb, ["master", "replica"], fails_over=False),
+    "galera": Shape(stores.Galera, three("node")),
+    "etcd": Shape(stores.Etcd, three("etcd")),
+    "nats": Shape(stores.Nats, three("nats")),
+    "photos": Shape(stores.Postgres, ["database"], dict(database="photos"), fails_over=False, application="server"),
+    "social": Shape(stores.Postgres, ["db"], fails_over=False, application="web"),
+    "wiki": Shape(stores.Postgres, ["postgres"], dict(user="editor", database="wiki"), fails_over=False, application="web"),
+    "hardened": Shape(stores.Postgres, ["db"], dict(database="example"), fails_over=False),
+    "pooler": Shape(stores.Postgres, ["db"], fails_over=False),
+}
