@@ -8,7 +8,7 @@ internal static class StandInImage
     private const int NotInstalled = 3;
 
     /// <summary>Returns the name of a stand-in. It is built on first use, and stays in the engine.</summary>
-    /// <param name="store">One of postgres, mariadb, mongo, redis, valkey, etcd, nats and haproxy.</param>
+    /// <param name="store">One of the names at the top of build.sh.</param>
     public static async Task<string> OfAsync(string store)
     {
         DockerEngine.Require();
