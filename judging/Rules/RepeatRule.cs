@@ -13,6 +13,24 @@ public readonly record struct FlooredPair(double Baseline, double Candidate, dou
 /// half of the time, equal builds produce such a streak with a probability of 4^-Repeats.</param>
 public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
 {
+    /// <summary>
+    /// A run is far worse if it exceeds this multiple of what the margin allows: six times the baseline, for a margin
+    /// of 50 %.
+    /// </summary>
+    private const double FarRatio = 4;
+
+    /// <summary>The number of pairs after which a check within its limit holds, however close to it.</summary>
+    private const int PairsNearLimit = 3;
+
+    /// <summary>True if a check that is over halfway to its limit stays open until more pairs confirm it.</summary>
+    public bool RepeatsNearLimit { get; init; }
+
+    /// <summary>
+    /// The margin that pairs must exceed to prove a regression. Pairs that exceed only <see cref="Margin"/> leave the
+    /// check open.
+    /// </summary>
+    public double MarginToFail { get; init; } = Margin;
+
     /// <summary>Returns the worst acceptable candidate value for the given baseline value.</summary>
     public double Limit(double baseline, double floor)
     {
@@ -39,27 +57,63 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
         return 3 * worse > pairs.Count && better >= 2 && isBalanced;
     }
 
+    /// <summary>
+    /// Returns the candidate's values that are many times worse than every run of the baseline, worst first. The
+    /// baseline shows no noise of that size, so other pairs cannot excuse them.
+    /// </summary>
+    public IReadOnlyList<double> FarWorse(IReadOnlyList<FlooredPair> pairs)
+    {
+        double worst = WorstBaseline(pairs);
+        IEnumerable<FlooredPair> far = pairs.Where(pair => IsFarWorse(pair with { Baseline = worst }));
+        return [.. far.Select(pair => pair.Candidate).OrderByDescending(Badness)];
+    }
+
+    public double WorstBaseline(IReadOnlyList<FlooredPair> pairs) => pairs.Select(pair => pair.Baseline).MaxBy(Badness);
+
     public FailState Judge(IReadOnlyList<FlooredPair> pairs)
     {
         if (3 * CountBeyond(pairs) <= pairs.Count || IsTooNoisy(pairs))
         {
-            return FailState.Kept;
+            return FarWorse(pairs).Count > 0 || NeedsRepeat(pairs) ? FailState.Open : FailState.Kept;
         }
 
+        return (this with { Margin = MarginToFail }).IsProven(pairs) ? FailState.Failed : FailState.Open;
+    }
+
+    public bool IsBeyond(FlooredPair pair) => Badness(pair.Candidate) > Badness(Limit(pair.Baseline, pair.Floor));
+
+    private bool IsProven(IReadOnlyList<FlooredPair> pairs)
+    {
         // With up to four pairs, compare the candidate with the worst baseline run. With more pairs, the reference
         // value moves towards the baseline's median.
         int ignoredBaselines = Math.Max(0, pairs.Count - 3) / 2;
         int confirming = CountBeyond(pairs, ignoredBaselines);
 
         // A pair that is closer to the limit than to the baseline is no evidence either way.
-        RepeatRule halfway = this with { Margin = Margin / 2 };
-        FlooredPair[] halfFloors = [.. pairs.Select(pair => pair with { Floor = pair.Floor / 2 })];
-        int contradicting = pairs.Count - halfway.CountBeyond(halfFloors, ignoredBaselines);
+        int contradicting = pairs.Count - CountOverHalfway(pairs, ignoredBaselines);
         bool isMajority = 2 * confirming > pairs.Count;
-        return isMajority && confirming >= Repeats + (2 * contradicting) ? FailState.Failed : FailState.Open;
+        return isMajority && confirming >= Repeats + (2 * contradicting);
     }
 
-    public bool IsBeyond(FlooredPair pair) => Badness(pair.Candidate) > Badness(Limit(pair.Baseline, pair.Floor));
+    private bool NeedsRepeat(IReadOnlyList<FlooredPair> pairs) => RepeatsNearLimit
+        && pairs.Count < PairsNearLimit
+        && 2 * CountOverHalfway(pairs, ignoredBaselines: pairs.Count / 2) > pairs.Count;
+
+    private bool IsFarWorse(FlooredPair pair)
+    {
+        double larger = Math.Max(pair.Baseline, pair.Candidate);
+        double smaller = Math.Min(pair.Baseline, pair.Candidate);
+
+        // The floor keeps a value near zero from making a small difference look large.
+        return IsBeyond(pair) && larger > FarRatio * (1 + Margin) * Math.Max(smaller, pair.Floor);
+    }
+
+    private int CountOverHalfway(IReadOnlyList<FlooredPair> pairs, int ignoredBaselines)
+    {
+        RepeatRule halfway = this with { Margin = Margin / 2 };
+        FlooredPair[] halfFloors = [.. pairs.Select(pair => pair with { Floor = pair.Floor / 2 })];
+        return halfway.CountBeyond(halfFloors, ignoredBaselines);
+    }
 
     /// <param name="ignoredBaselines">The number of worst baseline runs to skip when choosing the reference
     /// value.</param>

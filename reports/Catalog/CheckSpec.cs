@@ -17,7 +17,8 @@ internal enum CheckScope
 }
 
 /// <summary>The settings of a check, which counts the pairs of runs in which the candidate exceeds a limit.</summary>
-/// <param name="Margin">The default allowed regression, as a fraction of the baseline.</param>
+/// <param name="Margin">The default allowed regression, as a fraction of the baseline. Zero means that only the floor
+/// is allowed, whatever the margin of the other metrics.</param>
 /// <param name="Repeats">See <see cref="RepeatRule.Repeats"/>.</param>
 /// <param name="Floor">Computes the largest difference that is always ignored, given the baseline and candidate runs.
 /// Returns null if the pair cannot be judged.</param>
@@ -27,6 +28,15 @@ internal sealed record CheckSpec(
     Func<SoakRun, IEnumerable<TimedValue>>? Curve = null)
 {
     public CheckScope Scope { get; init; }
+
+    /// <summary>The <see cref="RepeatRule.MarginToFail"/> that applies while the check has no margin.</summary>
+    public double MarginToFail { get; init; }
+
+    /// <inheritdoc cref="RepeatRule.RepeatsNearLimit"/>
+    public bool RepeatsNearLimit { get; init; } = true;
+
+    /// <summary>Gets the number of writes over which an amount of bytes accumulates. Null for other metrics.</summary>
+    public Func<SoakRun, double>? Writes { get; init; }
 
     /// <summary>
     /// Gets the label that says when a run showed the regression. Null if the check covers only one such time.

@@ -53,12 +53,16 @@ public static class GateChecks
             new(Margin: 1, Erratic, (_, _) => 0.01) { Scope = CheckScope.EachKind }) with { Follows = ["lost-writes"] },
         Memory("memory", "memory after loading", run => run.Footprint?.LoadedRssBytes,
             new(Margin: 0.2, Amount, LoadedFloor)),
+
+        // Much of the baseline's growth may be a heap that warms up, so a margin on it would hide a leak. But such a
+        // heap also varies, so a difference that is small beside it only prevents a pass.
         Memory("memory-growth", "memory growth under load", AtFixedRate(MemoryGrowth),
-            new(Margin: 0.5, Amount, GrowthFloor)),
+            new(Margin: 0, Amount, GrowthFloor) { MarginToFail = 0.25, Writes = run => run.WritesUntilLate }),
         Memory("memory-peak", "peak memory", AtFixedRate(run => Max(run.Memory)),
             new(Margin: 0.5, Timing, PerNode(4 * MemoryFloorPerNode))),
         Check("disk-written", "bytes written to disk", "disk use", Units.Bytes, AtFixedRate(run => Max(run.DiskWritten)),
-            new(Margin: 0.25, Amount, WrittenFloor, run => run.DiskWritten)),
+            new(Margin: 0.25, Amount, WrittenFloor, run => run.DiskWritten)
+                { Writes = run => run.Run.Summary.Check.AcknowledgedWrites }),
         Check("disk-kept", "bytes kept on disk", "disk use", Units.Bytes,
             AtFixedRate(run => run.DiskKept.Average(size => (double?)size.Value)),
             new(Margin: 0.25, Amount, PerNode(MiB), run => run.DiskKept)),
@@ -128,11 +132,12 @@ public static class GateChecks
 
     /// <summary>
     /// Adapts a check to <c>--fail-on</c>, where a rule has a single outcome and three pairs must suffice to break it.
+    /// The user chose its limit, so it holds however close the values come.
     /// </summary>
     internal static Metric AsRule(Metric check)
     {
         CheckScope scope = check.Check!.Scope == CheckScope.EachKind ? CheckScope.Soak : check.Check.Scope;
-        return check with { Check = check.Check with { Repeats = Amount, Scope = scope } };
+        return check with { Check = check.Check with { Repeats = Amount, Scope = scope, RepeatsNearLimit = false } };
     }
 
     private static Metric Check(
@@ -199,12 +204,12 @@ public static class GateChecks
     }
 
     /// <summary>
-    /// Computes the floor for memory growth. It scales with heap size, and a candidate that starts smaller may also
-    /// grow by the amount it saved.
+    /// Computes the floor for memory growth. It scales with the memory after loading, but not with later growth. A
+    /// candidate that starts smaller may also grow by the amount it saved.
     /// </summary>
     private static double? GrowthFloor(SoakRun baseline, SoakRun candidate)
     {
-        double ofHeap = baseline.LateMedian(baseline.Memory) / 10 ?? 0;
+        double ofHeap = baseline.Footprint?.LoadedRssBytes / 10.0 ?? 0;
         double saved = baseline.Footprint?.LoadedRssBytes - candidate.Footprint?.LoadedRssBytes ?? 0;
         return Math.Max(ofHeap, MemoryFloorPerNode * baseline.Run.Manifest.Nodes) + Math.Max(0, saved);
     }

@@ -1,4 +1,6 @@
+using System.Globalization;
 using Testbed.Judging;
+using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Workloads;
 
@@ -57,6 +59,21 @@ internal sealed class SoakRun(Findings findings)
     public double? NotOkShare => PhaseValues.NotOkShare(findings);
 
     public long Attempted => findings.Attempted;
+
+    /// <summary>
+    /// Estimates the writes between the loading of the records and the time of a <see cref="LateMedian"/>, which is
+    /// the middle of the last third.
+    /// </summary>
+    public double WritesUntilLate
+    {
+        get
+        {
+            string? records = Run.Manifest.WorkloadProperties.GetValueOrDefault("recordcount");
+            long loaded = long.TryParse(records, CultureInfo.InvariantCulture, out long count) ? count : 0;
+            long measured = Operations.Where(each => OperationNames.IsWrite(each.Operation)).Sum(each => each.Ok);
+            return Run.Summary.Check.AcknowledgedWrites - loaded - (measured / 6.0);
+        }
+    }
 
     /// <summary>Node CPU time per operation, for each second.</summary>
     public IEnumerable<TimedValue> CpuMicros

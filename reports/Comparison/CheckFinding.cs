@@ -31,7 +31,10 @@ internal sealed class CheckFinding
             }
         }
 
-        RepeatRule? rule = spec.IsEvent ? null : new(metric.Direction, margin, spec.Repeats);
+        RepeatRule? rule = spec.IsEvent ? null : new(metric.Direction, margin, spec.Repeats)
+        {
+            RepeatsNearLimit = spec.RepeatsNearLimit, MarginToFail = margin > 0 ? margin : spec.MarginToFail,
+        };
         Metric = metric;
         Runs = measured;
         Samples = new PairedCheck(metric.Name, round, rule, values)
@@ -73,6 +76,21 @@ internal sealed class CheckFinding
 
     public double? Limit => Samples.Rule is { } rule ? Typical(pair => rule.Limit(pair.Baseline, pair.Floor)) : null;
 
+    /// <summary>
+    /// The size of the regression that the limit allows, such as "+38.0 MB (about 1.20 kB per write)". Only a numeric
+    /// check that was measured has one.
+    /// </summary>
+    public string Allowance
+    {
+        get
+        {
+            double? amount = Typical(pair => Math.Abs(Samples.Rule!.Limit(pair.Baseline, pair.Floor) - pair.Baseline));
+            string size = (Metric.Direction == Direction.LowerIsBetter ? "+" : "-") + Metric.Format(amount);
+            double? writes = Runs.Average(pair => Metric.Check!.Writes?.Invoke(new SoakRun(pair.Candidate)));
+            return writes >= 1 ? $"{size} (about {Units.Bytes(amount / writes)} per write)" : size;
+        }
+    }
+
     public string Word => State switch
     {
         null => "not measured",
@@ -91,15 +109,29 @@ internal sealed class CheckFinding
                 return $"{Metric.Label} could not be measured";
             }
 
-            if (IsEvent)
+            if (Samples.Rule is not { } rule)
             {
                 return $"{Metric.Label} in {Values.Count(pair => pair.Candidate > 0)} of "
                     + $"{Units.Count(Values.Count, "run")} (baseline: {Values.Count(pair => pair.Baseline > 0)})";
             }
 
             string change = $"{Label} {Metric.Format(Candidate)} against {Metric.Format(Baseline)}";
-            return State == FailState.Failed ? change
-                : $"{change} (beyond its limit in {Samples.Beyond} of {Units.Count(Values.Count, "pair")})";
+            if (State == FailState.Failed)
+            {
+                return change;
+            }
+
+            // The medians would hide a minority of runs.
+            string pairs = Units.Count(Values.Count, "pair");
+            if (rule.FarWorse(Values) is [double worst, ..] far)
+            {
+                return $"{Label} {Metric.Format(worst)} against {Metric.Format(rule.WorstBaseline(Values))} in each "
+                    + $"side's worst run (many times worse in {far.Count} of {pairs})";
+            }
+
+            return Samples is { State: FailState.Open, Beyond: 0 }
+                ? $"{change} (over halfway to its limit of {Metric.Format(Limit)} after {pairs})"
+                : $"{change} (beyond its limit in {Samples.Beyond} of {pairs})";
         }
     }
 

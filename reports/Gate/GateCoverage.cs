@@ -11,7 +11,7 @@ internal sealed record GateCoverage(
     /// </summary>
     private const double MaxBound = 10;
 
-    private const int TopicsPerLine = 3;
+    private const int ChecksPerLine = 3;
 
     public static GateCoverage From(GateFindings gate)
     {
@@ -59,21 +59,24 @@ internal sealed record GateCoverage(
         let bound = each.Outcomes.Max(o => o.Worsening * Math.Exp(o.HalfWidth) ?? double.PositiveInfinity)
         select (bound < MaxBound ? $"up to {Units.Times(bound)} " : "") + $"worse {each.Topic}{each.Condition}";
 
-    /// <summary>Lists the clean checks. A topic is named as a whole only if all of its checks were measured.</summary>
-    private static IEnumerable<string> Passed(CheckFinding[] checks) =>
-        from topic in checks.GroupBy(check => check.Metric.Topic)
-        where topic.All(IsClean)
-        from check in topic
-        group check.Metric.Name by topic.First().IsEvent into names
-        from few in Topics(names).Chunk(TopicsPerLine)
-        select (names.Key ? "" : "large regressions in ") + PlainAnswer.List(few);
+    /// <summary>Lists the topics whose checks are all clean: events by name, and other checks with a size.</summary>
+    private static IEnumerable<string> Passed(CheckFinding[] checks)
+    {
+        ILookup<bool, CheckFinding> isOfEvent = checks.GroupBy(check => check.Metric.Topic)
+            .Where(topic => topic.All(IsClean))
+            .SelectMany(topic => topic, (topic, check) => (topic.First().IsEvent, Check: check))
+            .ToLookup(each => each.IsEvent, each => each.Check);
+        IEnumerable<string> events = Topics(isOfEvent[true].Select(check => check.Metric.Name));
+        IEnumerable<string> sizes = isOfEvent[false].Select(check => $"{check.Metric.Label} {check.Allowance}");
+        return events.Chunk(ChecksPerLine).Concat(sizes.Chunk(ChecksPerLine)).Select(few => PlainAnswer.List(few));
+    }
 
     private static bool IsClean(CheckFinding check) =>
         check.Samples is { State: FailState.Kept, IsTooNoisy: false, Beyond: 0 };
 
     private static string Doubt(CheckFinding check)
     {
-        if (check.IsEvent || check.Values.Count == 0)
+        if (check.IsEvent || check.State == FailState.Open)
         {
             return check.Sentence;
         }

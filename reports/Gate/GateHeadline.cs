@@ -53,7 +53,8 @@ internal static class GateHeadline
             + $"needs {SeriesJudge.MinGateRounds}; increase --budget",
         GateDoubt.LopsidedDiscards => Discards(GateAssessment.BlameDiscards(gate.Series.Samples.Discarded)),
         GateDoubt.IncompleteResources => "no regression was seen, but " + gate.Series.Model!.IncompleteResources,
-        GateDoubt.Suspicion => List(gate, GateAssessment.IsSuspicious, FailState.Open) + "; increase --budget to confirm",
+        GateDoubt.Suspicion => List(gate, GateAssessment.IsSuspicious, FailState.Open)
+            + "; increase --budget to confirm, or --allow more",
         _ when gate.Deciding is [var steadiest, ..] => $"a {Units.Percent(steadiest.Margin)} regression is not ruled out "
             + $"for {Changed(steadiest)}; increase --budget or --allow runs",
         _ => "no deciding metric was measured",

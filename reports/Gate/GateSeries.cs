@@ -142,7 +142,8 @@ public sealed class GateSeries(double margin)
         return margins;
     }
 
-    private double DefaultMargin(Metric metric) => Math.Max(metric.Check?.Margin ?? 0, Rules.MinimumEffect);
+    private double DefaultMargin(Metric metric) =>
+        metric.Check is { Margin: 0 } ? 0 : Math.Max(metric.Check?.Margin ?? 0, Rules.MinimumEffect);
 
     private double MarginOf(Metric metric)
     {

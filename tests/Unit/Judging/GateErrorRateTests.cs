@@ -30,7 +30,7 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
         {
             "miniraft-quiet" => 65,
             "etcd-overloaded" => 84,
-            "redis-quiet" => 95,
+            "redis-quiet" => 93,
             _ => 98,
         };
         Assert.InRange(ends[GateVerdict.Passed].Count(), Gates * passedPercent / 100, Gates);

@@ -1,3 +1,4 @@
+using CsCheck;
 using Testbed.Judging;
 
 namespace Testbed.Tests.Unit.Judging;
@@ -9,7 +10,10 @@ public sealed class RepeatRuleTests
     [InlineData(new[] { 1.0, 1, 1 }, new[] { 9.0, 9, 9 }, FailState.Kept)]
     [InlineData(new[] { 100.0 }, new[] { 900.0 }, FailState.Open)]
     [InlineData(new[] { 100.0, 100 }, new[] { 900.0, 100 }, FailState.Open)]
-    [InlineData(new[] { 100.0, 100, 100 }, new[] { 900.0, 100, 100 }, FailState.Kept)]
+    [InlineData(new[] { 100.0, 100, 100 }, new[] { 400.0, 100, 100 }, FailState.Kept)]
+    [InlineData(new[] { 100.0, 100, 100 }, new[] { 900.0, 100, 100 }, FailState.Open)]
+    [InlineData(new[] { 100.0, 100, 500 }, new[] { 900.0, 100, 100 }, FailState.Kept)]
+    [InlineData(new[] { 0.1, 0.1, 0.1 }, new[] { 40.0, 0.1, 0.1 }, FailState.Kept)]
     [InlineData(new[] { 100.0, 100 }, new[] { 150.0, double.PositiveInfinity }, FailState.Open)]
     [InlineData(new[] { 100.0, 100 }, new[] { 130.0, 130 }, FailState.Open)]
     [InlineData(new[] { 100.0, 100, 100 }, new[] { 130.0, 130, 130 }, FailState.Failed)]
@@ -42,6 +46,48 @@ public sealed class RepeatRuleTests
 
         Assert.Equal(expected, new RepeatRule(Direction.LowerIsBetter, Margin: 0.25, Repeats: 6).Judge(pairs));
     }
+
+    /// <summary>The other pairs may be equal, lucky or unlucky, by up to a factor of four.</summary>
+    [Fact]
+    public void No_other_pairs_excuse_a_pair_that_is_many_times_worse()
+    {
+        Gen<double> usual = Gen.Int[600, 2400].Select(millis => (double)millis);
+        Gen.Select(Gen.Select(usual, usual, Gen.Bool).Array[1, 30], Gen.Int[15, 600], Gen.Bool).Sample(
+            (rounds, seconds, isRate) =>
+            {
+                Direction direction = isRate ? Direction.HigherIsBetter : Direction.LowerIsBetter;
+                RepeatRule rule = new(direction, Margin: 0.5, Repeats: 5);
+                List<FlooredPair> pairs = [];
+                foreach ((double baseline, double candidate, bool isBad) in rounds)
+                {
+                    double millis = isBad || pairs.Count == 0 ? seconds * 1000 : candidate;
+                    pairs.Add(isRate ? new(1e6 / baseline, 1e6 / millis, 10) : new(baseline, millis, 100));
+
+                    Assert.NotEqual(FailState.Kept, rule.Judge(pairs));
+                }
+            },
+            iter: 500);
+    }
+
+    [Fact]
+    public void A_check_over_halfway_to_its_limit_holds_only_after_three_pairs_or_one_that_contradicts() =>
+        Gen.Select(Gen.Int[1, 1000], Gen.Int[1, 200], Gen.Int[51, 99], Gen.Bool).Sample(
+            (baseline, floor, percent, isRate) =>
+            {
+                Direction direction = isRate ? Direction.HigherIsBetter : Direction.LowerIsBetter;
+                RepeatRule rule = new(direction, Margin: 0.35, Repeats: 4) { RepeatsNearLimit = true };
+                FlooredPair near = At(percent);
+                FlooredPair far = At(percent - 51);
+
+                Assert.Equal((FailState.Open, FailState.Open), (rule.Judge([near]), rule.Judge([near, near])));
+                Assert.All(
+                    [rule.Judge([far]), rule.Judge([near, far]), rule.Judge([near, near, near])],
+                    state => Assert.Equal(FailState.Kept, state));
+                Assert.Equal(FailState.Kept, (rule with { RepeatsNearLimit = false }).Judge([near]));
+
+                FlooredPair At(int way) =>
+                    new(baseline, baseline + ((rule.Limit(baseline, floor) - baseline) * way / 100), floor);
+            });
 
     /// <summary>Members of etcd that start at once wait for each other in half of all starts, a second each.</summary>
     [Theory]

@@ -33,9 +33,29 @@ public sealed class SeriesJudgeTests
     public void Kill_rounds_continue_while_they_look_worse(params double[] factors) =>
         Assert.Equal(GateVerdict.Regression, Gate(Degraded, RoundKind.Kill, factors));
 
+    [Theory]
+    [InlineData(5, GateVerdict.Passed)]
+    [InlineData(50, GateVerdict.Undecided)]
+    public void Two_soak_rounds_with_a_stall_do_not_convict(double factor, GateVerdict verdict) =>
+        Assert.Equal(verdict, Gate(GateChecks.Stall, RoundKind.Soak, factor, factor, 1, 1, 1, 1));
+
     [Fact]
-    public void Two_soak_rounds_with_a_stall_do_not_convict() =>
-        Assert.Equal(GateVerdict.Passed, Gate(GateChecks.Stall, RoundKind.Soak, 50, 50, 1, 1, 1, 1));
+    public void A_gate_that_saw_a_failover_take_many_times_longer_does_not_pass()
+    {
+        double[] choices = [0.6, 1, 50];
+        Gen.Select(Gen.Int[0, 2].Select(i => choices[i]).Array[0, 11], Gen.Int[0, 1]).Sample(
+            (others, position) =>
+            {
+                double[] factors = [.. others.Take(position), 50, .. others.Skip(position)];
+
+                Assert.NotEqual(GateVerdict.Passed, Gate(GateChecks.LeaderStall, RoundKind.LeaderKill, factors));
+            },
+            iter: 30);
+    }
+
+    [Fact]
+    public void A_regression_is_found_although_its_first_soak_round_stayed_within_the_limit() =>
+        Assert.Equal(GateVerdict.Regression, Gate("memory", RoundKind.Soak, 1.15, 1.3, 1.3, 1.3));
 
     [Fact]
     public void A_required_second_soak_runs_although_the_budget_is_spent()
@@ -85,6 +105,18 @@ public sealed class SeriesJudgeTests
     }
 
     [Fact]
+    public void Every_check_that_is_over_halfway_to_its_limit_is_repeated_first()
+    {
+        IReadOnlyList<PairedCheck> checks = SimulatedGate.Template.Checks;
+        Assert.All(checks.Where(check => check is { Rule: not null, IsInAllRounds: false }), check =>
+        {
+            double candidate = 100 + (0.6 * (check.Rule!.Limit(100, floor: 5) - 100));
+
+            Assert.Equal(check.Round, NextAfterFirstPair(check with { Pairs = [new(100, candidate, Floor: 5)] }));
+        });
+    }
+
+    [Fact]
     public void A_gate_that_had_no_time_to_try_a_kind_of_round_does_not_pass()
     {
         RoundShare untried = new(RoundKind.Saturation, Weight: 1);
@@ -109,7 +141,7 @@ public sealed class SeriesJudgeTests
     [InlineData(3, GateVerdict.Passed)]
     public void One_unlucky_election_is_repeated_although_the_budget_is_spent(int pairs, GateVerdict? verdict)
     {
-        FlooredPair[] stalls = [new(100, 900, 0), new(100, 100, 0), new(100, 100, 0)];
+        FlooredPair[] stalls = [new(100, 500, 0), new(100, 100, 0), new(100, 100, 0)];
         PairedCheck check = new("stall", RoundKind.LeaderKill, new(Direction.LowerIsBetter, 0.5, 5), stalls[..pairs]);
         RoundShare[] rounds = [new(RoundKind.Main, 1) { Done = 4 }, new(RoundKind.LeaderKill, 1) { Done = pairs }];
         PairedSamples samples = new([MetricOf([100, 101, 99, 100])], [check]);
@@ -247,7 +279,7 @@ public sealed class SeriesJudgeTests
                 _ => (0, factor - 1),
             };
             double seconds = metric.Round == RoundKind.Soak ? 35 : 5;
-            return new GateRoundRow(0, "", IsDiscarded: false, seconds, metric.Name, baseline, candidate, Floor: 0);
+            return new GateRoundRow(0, "", IsDiscarded: false, seconds, metric.Name, baseline, candidate, Floor: 5);
         }
     }
 }

@@ -86,6 +86,18 @@ public sealed partial class GateExecutorTests : IDisposable
     }
 
     [Theory]
+    [InlineData(1, "--seed=1", ExitCodes.Ok, 2)]
+    [InlineData(9, "--seed=1", ExitCodes.Ok, 3)]
+    [InlineData(9, "--budget=150s", ExitCodes.Undecided, 1)]
+    public async Task A_soak_round_that_is_over_halfway_to_a_limit_is_repeated_before_a_pass(
+        int badSoaks, string option, int exitCode, int soaks)
+    {
+        Assert.Equal(exitCode, await GateOfMemoryAsync(badSoaks, option, badBytes: 115_000_000));
+
+        Assert.Equal(soaks, _runs.Made.Count(IsSoakOfCandidate));
+    }
+
+    [Theory]
     [InlineData(1.7, "--seed=1", 2_000)]
     [InlineData(1.1, "--seed=1", 300)]
     [InlineData(1.7, "--warmup=500ms", 500)]
@@ -331,15 +343,15 @@ public sealed partial class GateExecutorTests : IDisposable
     private string Read(string name) =>
         File.ReadAllText(Directory.GetFiles(_runs.Root, name, SearchOption.AllDirectories).Single());
 
-    /// <summary>All runs are alike, but the candidate's first soaks take three times the memory.</summary>
-    private Task<int> GateOfMemoryAsync(int badSoaks, string option)
+    /// <summary>All runs are alike, but the candidate's first soaks take more memory than the usual 100 MB.</summary>
+    private Task<int> GateOfMemoryAsync(int badSoaks, string option, long badBytes = 300_000_000)
     {
         Summary? first = null;
         _runs.Change = summary =>
         {
             first ??= summary;
             var isBad = IsSoakOfCandidate(_runs.Made[^1]) && _runs.Made.Count(IsSoakOfCandidate) <= badSoaks;
-            return first with { Footprint = new Footprint(1) { LoadedRssBytes = isBad ? 300_000_000 : 100_000_000 } };
+            return first with { Footprint = new Footprint(1) { LoadedRssBytes = isBad ? badBytes : 100_000_000 } };
         };
         return GateAsync(WithoutCounters, _ => [], "--kill=0", option);
     }

@@ -1,0 +1,132 @@
+using CsCheck;
+using Testbed.Judging;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Tests.Unit.Reports;
+
+/// <summary>Gates of five nodes that hold 380 MB after loading, and grow in their soak rounds.</summary>
+public sealed class GateLeakTests
+{
+    private const long Mega = 1_000_000;
+    private const long Loaded = 380 * Mega;
+
+    private static readonly RunData Plain = new FakeRun { Kills = 0, Seconds = 6, WriteShare = 0.5 }.Build();
+
+    [Theory]
+    [InlineData(220, 310, 1, FailState.Open)]
+    [InlineData(220, 310, 3, FailState.Failed)]
+    [InlineData(2_000, 2_090, 3, FailState.Open)]
+    [InlineData(220, 245, 1, FailState.Open)]
+    [InlineData(220, 245, 3, FailState.Kept)]
+    [InlineData(220, 230, 1, FailState.Kept)]
+    public void A_leak_beside_a_growing_heap_is_repeated_and_fails_if_it_is_large_for_that_heap(
+        int baseline, int candidate, int soaks, FailState state) =>
+        Assert.Equal(state, Growth(Series(new(0.1), baseline, candidate, soaks)).State);
+
+    [Fact]
+    public void No_growth_of_the_baseline_and_no_margin_of_other_metrics_hides_a_leak() =>
+        Gen.Select(Gen.Int[0, 5_000], Gen.Int[40, 400], Gen.Int[1, 4], Gen.Int[1, 50]).Sample(
+            (warmUp, leak, soaks, percent) =>
+            {
+                CheckFinding growth = Growth(Series(new(percent / 100.0), warmUp, warmUp + leak, soaks));
+
+                Assert.True(growth.State > FailState.Kept);
+                Assert.Equal(Loaded / 10, growth.Limit - growth.Baseline);
+            },
+            iter: 10);
+
+    [Theory]
+    [InlineData(0.5, FailState.Kept)]
+    [InlineData(0.1, FailState.Failed)]
+    public void A_margin_that_the_user_gives_is_a_share_of_the_baseline(double margin, FailState state)
+    {
+        GateSeries series = new(0.1) { Margins = new Dictionary<string, double> { ["memory-growth"] = margin } };
+
+        Assert.Equal(state, Growth(Series(series, 500, 600, soaks: 3)).State);
+    }
+
+    [Fact]
+    public void Equal_heaps_that_vary_by_more_than_the_limit_fail_at_most_one_gate_in_a_hundred()
+    {
+        const int seed = 1;
+        Random random = new(seed);
+        RepeatRule rule = Growth(Series(new(0.1), 0, 0, soaks: 1)).Samples.Rule!;
+
+        int failed = Enumerable.Range(0, 2_000).Count(_ => Gate() == FailState.Failed);
+
+        Assert.True(failed <= 20, $"seed {seed}: {failed} of 2,000");
+
+        FailState Gate()
+        {
+            List<FlooredPair> pairs = [];
+            do
+            {
+                pairs.Add(new FlooredPair(random.Next(400, 600), random.Next(400, 600), Floor: 12));
+            }
+            while (pairs.Count < 12 && rule.Judge(pairs) == FailState.Open);
+
+            return rule.Judge(pairs);
+        }
+    }
+
+    /// <summary>Of 49,000 writes, 10,000 load the records, and about 1,000 follow the reading of the memory.</summary>
+    [Fact]
+    public void A_pass_gives_the_size_of_the_leak_that_it_ruled_out()
+    {
+        GateCoverage coverage = GateCoverage.From(Gate(GateVerdict.Passed, Series(new(0.1), 220, 220, soaks: 1)));
+
+        Assert.Matches(@"growth under load \+38.0 MB \(about (99\d B|1.00 kB) per write\)", string.Concat(coverage.RuledOut));
+        Wording.Hold(string.Join('\n', coverage.RuledOut));
+    }
+
+    [Fact]
+    public void An_undecided_gate_says_how_close_or_how_far_the_candidate_was()
+    {
+        GateSeries once = Series(Series(new(0.1), 20, 20, soaks: 3), 20, 900, soaks: 1);
+        foreach (GateSeries series in new[] { Series(new(0.1), 220, 245, soaks: 1), once })
+        {
+            GateFindings gate = Gate(GateVerdict.Undecided, series) with { Doubt = GateDoubt.Suspicion };
+
+            Wording.Hold(GateHeadline.Sentence(gate));
+            Assert.Contains(Growth(series).Sentence, GateCoverage.From(gate).NotRuledOut);
+            Assert.Equal("inconclusive", Growth(series).Word);
+            Assert.NotEmpty(GateDocument.Page(gate, series.Model!).Blocks);
+        }
+    }
+
+    private static CheckFinding Growth(GateSeries series) =>
+        series.Checks.Single(check => check.Metric.Name == "memory-growth");
+
+    /// <summary>Adds a main round, and soak rounds in which the sides grow by the given megabytes.</summary>
+    private static GateSeries Series(GateSeries series, int baseline, int candidate, int soaks)
+    {
+        series.Add(new(Plain, Plain));
+        for (int soak = 0; soak < soaks; soak++)
+        {
+            series.Add(new(Soak(baseline), Soak(candidate)));
+        }
+
+        return series;
+    }
+
+    private static RunData Soak(int grownMegabytes) => Plain with
+    {
+        Manifest = Plain.Manifest with
+        {
+            Round = RoundKind.Soak, WorkloadProperties = new Dictionary<string, string> { ["recordcount"] = "10000" },
+        },
+        Summary = Plain.Summary with
+        {
+            Footprint = new Footprint(1) { LoadedRssBytes = Loaded },
+            Check = Plain.Summary.Check with { AcknowledgedWrites = 49_000 },
+        },
+        Nodes = [.. Plain.Nodes.Select(row => row with { RssBytes = (Loaded + (grownMegabytes * Mega)) / 5 })],
+    };
+
+    private static GateFindings Gate(GateVerdict verdict, GateSeries series) => new()
+    {
+        Verdict = verdict, Series = series, Baseline = new("old", "", ""), Candidate = new("new", "", ""),
+        Allowed = 0.1, Seconds = 1, BudgetSeconds = 1,
+    };
+}
