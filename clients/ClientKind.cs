@@ -28,7 +28,7 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
         {
             Scheme = UrlScheme.Etcd, YcsbBindings = [], Programs = ["etcd"], Primary = null,
             PlaceOf = setting => setting(EtcdKeys.PrefixSetting) is { } prefix ? $"the prefix '{prefix}'" : "the key space",
-            Self = EtcdStatus("member_id"), Groups = [EtcdStatus("cluster_id")],
+            Self = EtcdStatus("member_id"), Groups = [EtcdStatus("cluster_id")], ClientsFollowMembers = true,
         },
     };
 
@@ -44,7 +44,12 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
             Programs = ["redis-server", "valkey-server", "keydb-server"], Self = new("INFO server", @"run_id:(\w+)"),
 
             // Each shard of a Redis Cluster has its own replication id, so the owner of slot 0 stands for the cluster.
-            Groups = [new("CLUSTER NODES", @"^(\w+) .*connected 0\b"), new("INFO replication", @"master_replid:(\w+)")],
+            Groups =
+            [
+                new("CLUSTER NODES", @"^(\w+) .*connected 0\b") { Writers = WriterLayout.Sharded },
+                new("INFO replication", @"master_replid:(\w+)"),
+            ],
+            DataDirectory = new("CONFIG GET dir", "^(/.*)"),
         },
     };
 
@@ -61,7 +66,7 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
         {
             Scheme = UrlScheme.Nats, YcsbBindings = [], Programs = ["nats-server"], Primary = null,
             PlaceOf = _ => "the bucket 'testbed'",
-            Self = NatsGreeting("server_id"), Groups = [NatsGreeting("cluster")],
+            Self = NatsGreeting("server_id"), Groups = [NatsGreeting("cluster")], ClientsFollowMembers = true,
         },
     };
 
@@ -72,6 +77,7 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
         Programs = ["postgres", "postmaster"],
         Self = new("SELECT extract(epoch FROM pg_postmaster_start_time())::text", "(.+)"),
         Groups = [new("SELECT system_identifier FROM pg_control_system()", "(.+)")],
+        DataDirectory = new("SHOW data_directory", "^(/.*)"),
     });
 
     public static ClientKind MySql { get; } = OfSql("mysql", new MySqlDialect(), new()
@@ -80,9 +86,11 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
         PlaceOf = setting => PlaceIn("table", setting, "test"),
         Primary = new("SHOW VARIABLES LIKE 'read_only'", "OFF"),
         Self = new("SELECT @@hostname, @@port, @@server_id", "(.+)"),
+        Groups = [new("SHOW STATUS LIKE 'wsrep_cluster_state_uuid'", @"uuid (\S+)") { Writers = WriterLayout.All }],
+        DataDirectory = new("SELECT @@datadir", "^(/.*)"),
 
-        // Only a privileged user could see the source of an asynchronous replica.
-        Groups = [new("SHOW STATUS LIKE 'wsrep_cluster_state_uuid'", @"uuid (\S+)")],
+        // The columns after the state are the source's host, the user, the port and the retry interval.
+        Source = new("SHOW REPLICA STATUS", @"(\S+) \S+ \d+ \d+ "),
     });
 
     public static ClientKind MongoDb { get; } = new("mongodb", options => new MongoStoreClient(options))
@@ -95,7 +103,8 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
             Scheme = UrlScheme.MongoDb, YcsbBindings = ["mongodb"], Programs = ["mongod"], Primary = null,
             PlaceOf = setting => PlaceIn("collection", setting, MongoStoreClient.DefaultDatabase),
             Self = new("{ hello: 1 }", "\"processId\" : ([^,]+)"),
-            Groups = [new("{ hello: 1 }", @"""hosts"" : \[([^\]]+)")],
+            Groups = [new("{ hello: 1 }", @"""hosts"" : \[([^\]]+)")], ClientsFollowMembers = true,
+            DataDirectory = new("{ getCmdLineOpts: 1 }", "\"dbPath\" : \"(/[^\"]*)"),
         },
     };
 

@@ -22,6 +22,15 @@ internal sealed record KnownServer
     /// <summary>Matches only on the primary. Null if the bundled description has its own leader probe.</summary>
     public required ServerRequest? Primary { get; init; }
 
+    /// <summary>Captures the host that a replica copies from. Null if <see cref="Groups"/> covers replicas.</summary>
+    public ServerRequest? Source { get; init; }
+
+    /// <summary>Captures the directory of the server's data. Null if the server does not report it.</summary>
+    public ServerRequest? DataDirectory { get; init; }
+
+    /// <summary>True if the store's own drivers use all members of a cluster, whichever one they were given.</summary>
+    public bool ClientsFollowMembers { get; init; }
+
     /// <summary>
     /// Names the part of the server that the client writes to, given a function that looks up a client setting.
     /// </summary>
@@ -30,4 +39,19 @@ internal sealed record KnownServer
 
 /// <summary>A request to a server and a pattern for its response. The members are those of a probe.</summary>
 internal sealed record ServerRequest(
-    string? Query, string Matches, string? Http = null, string? Post = null, string? Send = null);
+    string? Query, string Matches, string? Http = null, string? Post = null, string? Send = null)
+{
+    /// <summary>The nodes that accept writes in a group that this request identifies.</summary>
+    public WriterLayout Writers { get; init; }
+}
+
+/// <summary>The nodes of one store that accept writes.</summary>
+internal enum WriterLayout
+{
+    One,
+
+    /// <summary>Each shard has its own primary.</summary>
+    Sharded,
+
+    All,
+}

@@ -17,6 +17,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
     public const string ServiceSetting = "service";
     public const string SentinelUserSetting = "sentinel_user";
     public const string SentinelPasswordSetting = "sentinel_password";
+    public const string AddressMapSetting = "address_map";
 
     private const string WaitSetting = "wait";
 
@@ -66,9 +67,10 @@ internal sealed class RespClient : ExternalClient, IBatchClient
             .DistinctBy(node => node.Item).ToDictionary(node => node.Item, node => node.Index);
         _routes = new RespRoutes(
             watched.Length > 0 ? [] : nodes, Addresses(options.OwnNodes), options.PinnedNode is not null,
-            (address, heard) => numbers.TryGetValue(address, out var number)
+            (address, heard) => numbers.TryGetValue(_login.Reach(address), out var number)
                 ? new RespNode(nodes[number], number, _login, _replicas, heard, Denied, _stop.Token)
-                : new RespNode(address, ClientAnswer.OtherNode, _login, _replicas, heard, Denied, _stop.Token),
+                : new RespNode(
+                    _login.Reach(address), ClientAnswer.OtherNode, _login, _replicas, heard, Denied, _stop.Token),
             IsUsable);
         _sentinels = watched.Length == 0 ? null : new Sentinels(
             service!, SentinelLogin.Of(options.Settings), _login, _routes.Follow,
@@ -80,7 +82,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
     /// <summary>The names of the settings that this client supports. See docs/guides/write-a-client.md.</summary>
     public static IReadOnlyList<string> Settings { get; } =
     [
-        WaitSetting, SentinelsSetting, ServiceSetting, SentinelUserSetting, SentinelPasswordSetting,
+        WaitSetting, SentinelsSetting, ServiceSetting, SentinelUserSetting, SentinelPasswordSetting, AddressMapSetting,
         RoutingClient.DatabaseSetting, ExternalClientOptions.ReplicaReadsSetting, .. ClientSecurity.Settings,
         .. TlsVersions.Settings,
     ];

@@ -9,6 +9,7 @@ namespace Testbed.Clients.Resp;
 internal sealed class RespLogin
 {
     private readonly string[]? _select;
+    private readonly Dictionary<DnsEndPoint, DnsEndPoint> _addressMap = [];
 
     public RespLogin(ExternalClientOptions options)
     {
@@ -23,6 +24,17 @@ internal sealed class RespLogin
 
         // Some proxies and users cannot select even the default database.
         _select = database == 0 ? null : ["SELECT", database.ToString(CultureInfo.InvariantCulture)];
+        var pairs = options.Settings.GetValueOrDefault(RespClient.AddressMapSetting, "");
+        foreach (var pair in pairs.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        {
+            if (pair.Split('=') is not [var announced, var reached])
+            {
+                throw new ExternalClientException(
+                    $"the client setting '{RespClient.AddressMapSetting}' must list pairs, such as redis1:6379=localhost:7001");
+            }
+
+            _addressMap[Parse(announced)] = Parse(reached);
+        }
     }
 
     public ClientSecurity Security { get; }
@@ -48,7 +60,10 @@ internal sealed class RespLogin
         };
     }
 
-    public DnsEndPoint AddressOf(string text) => HostAndPort.Parse(text, Security.UsesTls ? 6380 : 6379);
+    public DnsEndPoint AddressOf(string text) => Reach(Parse(text));
+
+    /// <summary>Returns the address at which this machine reaches a server that the store announces.</summary>
+    public DnsEndPoint Reach(DnsEndPoint announced) => _addressMap.GetValueOrDefault(announced, announced);
 
     /// <summary>
     /// Queues the commands before it returns, so that the caller can pipeline its own. The result is the server's error
@@ -77,4 +92,6 @@ internal sealed class RespLogin
         (_, [_, ..]) => ["AUTH", password],
         _ => null,
     };
+
+    private DnsEndPoint Parse(string text) => HostAndPort.Parse(text, Security.UsesTls ? 6380 : 6379);
 }

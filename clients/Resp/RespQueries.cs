@@ -98,7 +98,7 @@ internal sealed class RespQueries : INodeQueries
         var info = await connection.AskAsync(long.MaxValue, "INFO", "server");
         if (info?.Text.Contains("_mode:sentinel", StringComparison.Ordinal) == true)
         {
-            return await new SentinelDirectory(connection, _address).ReadAsync(_settings, accepted);
+            return await new SentinelDirectory(connection, _address, _login).ReadAsync(_settings, accepted);
         }
 
         RequireLogin(refusal);

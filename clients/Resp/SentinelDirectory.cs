@@ -1,9 +1,10 @@
 using System.Net;
+using Testbed.Clients.Connections;
 
 namespace Testbed.Clients.Resp;
 
 /// <summary>Asks one Sentinel for the nodes of its service, and for the other Sentinels.</summary>
-internal sealed class SentinelDirectory(RespConnection connection, DnsEndPoint address)
+internal sealed class SentinelDirectory(RespConnection connection, DnsEndPoint address, RespLogin nodes)
 {
     /// <summary>The service of the bundled descriptions. It says nothing about what the user wants.</summary>
     private const string DefaultService = "main";
@@ -37,7 +38,8 @@ internal sealed class SentinelDirectory(RespConnection connection, DnsEndPoint a
         return new Discovery([.. running.Prepend(primary).Select(AddressOf)], Self: null) { Settings = found };
     }
 
-    private static string AddressOf(Dictionary<string, string> server) => Join(server["ip"], server["port"]);
+    private string AddressOf(Dictionary<string, string> server) =>
+        HostAndPort.Format(nodes.AddressOf(Join(server["ip"], server["port"])));
 
     private static string Join(string host, string port) =>
         host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}";

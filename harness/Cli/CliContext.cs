@@ -25,6 +25,9 @@ internal sealed record CliContext
     /// <summary>Reads a line that the user types. Null if there is no terminal at which to ask.</summary>
     public Func<string?>? ReadAnswer { get; init; }
 
+    /// <summary>The platform of <c>--compose</c> and <c>--containers</c>, or null if there is none.</summary>
+    public Clusters.IUserContainers? UserContainers { get; init; }
+
     public HostOs Os { get; init; } = HostOs.Current;
 
     public IReadOnlyList<string> Argv { get; init; } = [];
@@ -88,7 +91,7 @@ internal sealed record CliContext
         OptionVariables = [.. OptionSources.Variables((CliCommand)parse.CommandResult.Command).Select(v => v.Name)],
         Os = Os,
         Platforms = Platforms.Of,
-        UserContainers = new Clusters.Docker.Attached.UserContainers(),
+        UserContainers = UserContainers,
     };
 
     /// <summary>Executes a command that starts runs, or prints its plan if <c>--dry-run</c> is set.</summary>

@@ -57,7 +57,8 @@ internal static class CliHost
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal);
-        var exitCode = await RunAsync(CliContext.OfProcess(args), stop.Token);
+        await using var containers = new Clusters.Docker.Attached.UserContainers();
+        var exitCode = await RunAsync(CliContext.OfProcess(args) with { UserContainers = containers }, stop.Token);
         if (output.Failure is not { } failure)
         {
             return exitCode;

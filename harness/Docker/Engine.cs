@@ -18,7 +18,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
     /// <summary>The newest API version whose responses the harness understands.</summary>
     private static readonly System.Version NewestApi = new(1, 51);
 
-    private static readonly TimeSpan FirstAnswerTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FirstAnswerTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(100);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
@@ -172,6 +172,9 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
             AuthenticationException =>
                 $"the certificate of the Docker engine at {endpoint} does not match that host name or is not signed by "
                 + "ca.pem in DOCKER_CERT_PATH, or the engine rejects the client certificate",
+            _ when e is OperationCanceledException or TimeoutException =>
+                $"the Docker engine at {endpoint} did not respond within {FirstAnswerTimeout.TotalSeconds} s; "
+                + "it may be overloaded, so try again, or check DOCKER_HOST",
             SocketException or OperationCanceledException or TimeoutException or HttpRequestException =>
                 $"no Docker engine answers at {endpoint}; start it or set DOCKER_HOST; {otherwise}",
             var cause => $"the Docker engine at {endpoint} cannot be used: {Reason(cause)}; {otherwise}",

@@ -17,6 +17,9 @@ public sealed partial record RunSpec
     /// <summary>One-line messages that tell the user how the options were interpreted.</summary>
     internal IReadOnlyList<string> Notes { get; private init; } = [];
 
+    /// <summary>The store or login that was found in the user's containers, or null.</summary>
+    internal FoundStore? Found { get; init; }
+
     /// <summary>This spec without derived values.</summary>
     internal RunSpec Said => Where(value => value.Origin.Kind != OriginKind.Derived);
 

@@ -47,5 +47,5 @@ internal static class ChartNames
     public static string FaultLabel(FaultSpan fault) =>
         FaultName(fault) + (fault.Healed ? "" : ", not healed");
 
-    public static string FaultName(FaultSpan fault) => $"{fault.Kind} {fault.Node}".TrimEnd();
+    public static string FaultName(FaultSpan fault) => $"{fault.Kind} {fault.Target}".TrimEnd();
 }

@@ -61,7 +61,8 @@ internal static class ResourcesChart
 
     private static IReadOnlyList<NodeSamples> Group(Findings findings, TimeFrame frame) =>
     [
-        .. findings.Run.Nodes.GroupBy(n => n.Node).OrderBy(g => g.Key, StringComparer.Ordinal)
+        .. findings.Run.Nodes.GroupBy(n => NodeNames.Of(findings.Run, n.Node))
+            .OrderBy(g => g.Key, StringComparer.Ordinal)
             .Select(g => new NodeSamples(
                 g.Key,
                 [

@@ -18,6 +18,9 @@ internal readonly record struct FaultSpan(
 
     /// <summary>The nodes that the fault made unavailable.</summary>
     public IReadOnlyList<string> Away { get; init; } = [Node];
+
+    /// <summary>The target as a reader knows it, with its container and role if it has any.</summary>
+    public string Target { get; init; } = Node;
 }
 
 /// <summary>An interval during which the given number of nodes were unavailable.</summary>
@@ -38,7 +41,7 @@ public static class Downtime
     /// measurement.
     /// </summary>
     internal static IReadOnlyList<FaultSpan> Spans(RunData run, ReportClock clock) =>
-        Spans(run.Faults, run.Manifest.Nodes, clock);
+        Spans(run.Faults, run.Manifest.Nodes, clock, fault => NodeNames.Of(run, fault));
 
     /// <summary>
     /// Returns a predicate that tests whether a fault kind makes its node unavailable, according to the given JSON
@@ -90,7 +93,8 @@ public static class Downtime
         return [.. outages.Select(outage => outage.LostWrites == 0 ? outage with { LostWrites = null } : outage)];
     }
 
-    private static List<FaultSpan> Spans(IReadOnlyList<FaultRow> faults, int nodes, ReportClock clock)
+    private static List<FaultSpan> Spans(
+        IReadOnlyList<FaultRow> faults, int nodes, ReportClock clock, Func<FaultRow, string>? nameOf = null)
     {
         double end = clock.Phases.Count == 0 ? 0 : clock.Phases.Max(p => p.End);
         double from = clock.Phases.Select(p => p.Start).DefaultIfEmpty(double.NegativeInfinity).Min();
@@ -114,6 +118,7 @@ public static class Downtime
                     Gone = gone < back ? gone : start,
                     Back = back,
                     Away = Away(fault.Node, nodes),
+                    Target = nameOf?.Invoke(fault) ?? fault.Node,
                 });
             }
         }

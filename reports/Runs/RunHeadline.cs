@@ -36,7 +36,9 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         AnswerNews.Of,
         Causes,
         MissedLimits,
+        ContainerNews.Target,
         OutageNews.Of,
+        ContainerNews.Effects,
         Failures,
     ];
 

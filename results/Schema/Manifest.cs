@@ -96,6 +96,10 @@ public sealed record Manifest
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public AttachedStore? Attached { get; init; }
 
+    /// <summary>The user's containers that ran the nodes, in node order. Null for any other run.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<NodeContainer>? Containers { get; init; }
+
     /// <summary>Returns false only if the store is known not to survive this many nodes being down.</summary>
     public bool MayTolerate(int down) =>
         Attached is { Tolerance: null } ? down < Nodes : down <= Tolerance;

@@ -186,6 +186,10 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UpgradeMetrics? Upgrade { get; init; }
 
+    /// <summary>The changes in the user's containers that are no nodes. Null if the run watched none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<NeighbourEvent>? Neighbours { get; init; }
+
     /// <summary>The rebuild progress of each ECC node that restarted without its data.</summary>
     public IReadOnlyList<RebuildMetrics> Rebuilds { get => field ?? []; init; }
 

@@ -46,11 +46,13 @@ internal static class RerunCommand
             var directory = RunDirectory.Open(RunChoice.Resolve(parse.GetRequiredValue(name), context));
             var earlier = new EarlierRun(
                 directory, given, context.DirectoryPath, manifest => OptionSources.OfArguments(manifest, parse));
-            return CliCommand.LocatingAsync(earlier.Spec, spec =>
+            return CliCommand.LocatingAsync(earlier.Spec, async spec =>
             {
-                var run = RunResolver.Resolve(spec, context.ForRuns(parse) with { NodeProgram = null });
+                var forRuns = context.ForRuns(parse) with { NodeProgram = null };
+                var run = RunResolver.Resolve(await ProjectResolver.CompleteAsync(spec, forRuns, cancel), forRuns);
+                await RunCommand.ConfirmFoundStoreAsync(run, context, cancel);
                 earlier.RestoreEnvironment(run, context.SetVariable);
-                return action(directory, run, earlier.Differences, cancel);
+                return await action(directory, run, earlier.Differences, cancel);
             });
         });
     }

@@ -29,7 +29,7 @@ internal static class RunCommand
                 ("--system NAME|FILE", "Store to start; see 'harness systems'."),
                 ("--nodes N|URL", "Nodes to start, or the URL of your database."),
                 ("--clean-up", "Deletes the run's records from your database."),
-                ("--compose PROJECT", "Injects the faults into your database's containers."),
+                ("--compose PROJECT", "Tests the database in your Compose project."),
                 ("--workload b", "YCSB workload a to f, or a property file."),
                 ("--rate N|max", "Operations per second, or as many as possible."),
                 ("--duration 30s", "Length of the measurement."),
@@ -41,8 +41,27 @@ internal static class RunCommand
         };
         var flags = Flags.All.Append(OptionSources.File)
             .OrderBy(flag => flag.Section is Flags.OfContainers or Flags.OfKubernetes or Flags.OfUpgrade);
-        return command.With(flags).Does(context, (spec, parse, cancel) =>
-            MakeAsync(RunResolver.ResolveSingle(spec, context.ForRuns(parse)), context, spec.PlacesLine, cancel));
+        return command.With(flags).Does(context, async (spec, parse, cancel) =>
+        {
+            var forRuns = context.ForRuns(parse);
+            var run = RunResolver.ResolveSingle(await ProjectResolver.CompleteAsync(spec, forRuns, cancel), forRuns);
+            await ConfirmFoundStoreAsync(run, context, cancel);
+            return await MakeAsync(run, context, spec.PlacesLine, cancel);
+        });
+    }
+
+    /// <summary>Shows the plan and asks before faults hit a store or use a login that the harness chose.</summary>
+    public static async Task ConfirmFoundStoreAsync(RunRequest run, CliContext context, CancellationToken cancel)
+    {
+        var isSettled = run.Spec.Get(Flags.Yes) || run.Spec.Get(Flags.DryRun);
+        if (run.Spec.Found is not { } found || !run.Faults.AreAsked || isSettled)
+        {
+            return;
+        }
+
+        var plan = await RunPlanner.PlanAsync(run, cancel);
+        await Confirmation.RequireAsync(
+            context, run.Spec, $"{found.Inference}, and the faults are real", DryRun.Lines(PlanText.Of(plan)), cancel);
     }
 
     /// <summary>Executes a run, or prints its plan if <c>--dry-run</c> is set.</summary>

@@ -165,13 +165,22 @@ internal static class DryRun
         }
     }
 
-    private static void Write(CliContext context, IEnumerable<(string Label, string Text)> rows)
+    /// <summary>Formats labelled rows. A label is shown only where it changes.</summary>
+    public static IEnumerable<string> Lines(IEnumerable<(string Label, string Text)> rows)
     {
         var before = "";
         foreach (var (label, text) in rows)
         {
-            context.Out.WriteLine((label == before ? "" : label).PadRight(10) + TableLayout.Printable(text));
+            yield return (label == before ? "" : label).PadRight(10) + TableLayout.Printable(text);
             before = label;
+        }
+    }
+
+    private static void Write(CliContext context, IEnumerable<(string Label, string Text)> rows)
+    {
+        foreach (var line in Lines(rows))
+        {
+            context.Out.WriteLine(line);
         }
     }
 }

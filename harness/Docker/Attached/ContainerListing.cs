@@ -13,13 +13,13 @@ internal static class ContainerListing
     private const string ServiceLabel = "com.docker.compose.service";
 
     /// <summary>Lists the containers in the order of their names.</summary>
-    public static async Task<NamedContainer[]> ListAsync(
-        Engine engine, Toolbox toolbox, ClusterOptions options, ContainerChoice choice)
+    public static async Task<NamedContainer[]> ListAsync(ContainerDoors doors, ContainerChoice choice)
     {
+        var engine = doors.Engine;
         var listed = await Engine.CallAsync(c => engine.Client.Containers.ListContainersAsync(new() { All = true }, c));
         var meant = listed.Where(each =>
             IsInProject(each) || choice.Names.Any(name => IsCalled(each, name.Split(':')[0])));
-        await new ContainerUndo(engine, toolbox, "").RequireNoneAsync([.. meant.Select(each => each.ID)]);
+        await new ContainerUndo(engine, doors.Toolbox, "").RequireNoneAsync([.. meant.Select(each => each.ID)]);
         var running = listed.Where(each => each.State is "running" or "paused").ToList();
         var project = running.FindAll(IsInProject);
         if (choice.Project is not null && project.Count == 0)
@@ -57,13 +57,20 @@ internal static class ContainerListing
                 var container = await UserContainer.InspectAsync(engine, id);
                 var top = await Engine.CallAsync(c => engine.Client.Containers.ListProcessesAsync(id, new(), c));
                 List<string> commands = [.. (top.Processes ?? []).Select(columns => columns[^1])];
+                var service = choice.Project is null ? null : container.Label(ServiceLabel);
+                var isAlone = project.Count(each => Label(each, ServiceLabel) == service) == 1;
+                var mounts = (container.Details.Mounts ?? []).Select(mount => mount.Destination);
                 return new NamedContainer(container.Id, container.Name, commands)
                 {
+                    ShortName = service is not null && isAlone ? service : container.Name,
+                    Hosts = [.. container.Hosts.Append(service ?? container.Name).Distinct()],
+                    Arguments = [container.Details.Path, .. container.Details.Args ?? []],
+                    Ports = [.. container.Ports],
+                    HasTemporaryTmpfs = mounts.Concat(container.Host.Tmpfs?.Keys ?? []).Any(HarmRules.IsTemporary),
                     Variables = [.. container.Details.Config?.Env ?? []],
                     IsChosen = chosen.ContainsKey(id),
                     GivenPort = chosen.GetValueOrDefault(id),
-                    PortBehind = address => container.PortBehind(address, engine.PublishedHost),
-                    TunnelTo = node => new NodeTunnel(engine, toolbox, options, node, () => container),
+                    Door = doors.To(container),
                 };
             }
             catch (EngineException e)

@@ -18,6 +18,7 @@ internal sealed class DockerNodes : IUserNodes
     private readonly ClusterOptions _options;
     private readonly Toolbox _toolbox;
     private readonly AttachedFaults _faults;
+    private readonly NeighbourWatch _neighbours;
     private readonly List<AttachedNode> _nodes = [];
     private readonly List<NodeTunnel> _tunnels = [];
 
@@ -27,6 +28,7 @@ internal sealed class DockerNodes : IUserNodes
         _options = options;
         _toolbox = new Toolbox(engine, options);
         _faults = new AttachedFaults(engine, _toolbox, options, _nodes);
+        _neighbours = new NeighbourWatch(engine, options.Containers!.Others, options.Time);
     }
 
     public IReadOnlyList<string> ProbeAddresses => [.. _tunnels.Select(tunnel => tunnel.Address)];
@@ -61,6 +63,8 @@ internal sealed class DockerNodes : IUserNodes
             throw;
         }
     }
+
+    public IReadOnlyList<NeighbourEvent>? NeighbourEvents(long nowNanos) => _neighbours.EventsUntil(nowNanos);
 
     public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
         _faults.InjectAsync(fault, node, cancel);
@@ -97,6 +101,7 @@ internal sealed class DockerNodes : IUserNodes
     public async ValueTask DisposeAsync()
     {
         await _faults.DisposeAsync();
+        await _neighbours.DisposeAsync();
         await Task.WhenAll(_tunnels.Select(tunnel => tunnel.DisposeAsync().AsTask()));
         await _toolbox.DisposeAsync();
         _engine.Dispose();
@@ -109,7 +114,10 @@ internal sealed class DockerNodes : IUserNodes
             var container = await UserContainer.InspectAsync(_engine, found.Id);
             var node = new AttachedNode(_engine, container);
             _nodes.Add(node);
-            _tunnels.Add(new NodeTunnel(_engine, _toolbox, _options, found, () => node.Container));
+            _tunnels.Add(new NodeTunnel(_engine, _toolbox, _options.NodeAccess, found, () => node.Container)
+            {
+                ClientAddress = _options.AttachTo[0],
+            });
         }
 
         await Task.WhenAll(_tunnels.Select(tunnel => tunnel.PrepareAsync()));

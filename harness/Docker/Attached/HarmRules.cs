@@ -7,8 +7,10 @@ namespace Testbed.Harness.Clusters.Docker.Attached;
 /// <summary>Refuses faults that could not be undone, or that would reach beyond the store's nodes.</summary>
 internal static class HarmRules
 {
-    // People keep a test database's files in /tmp and /dev/shm too, so those are not among these.
     private static readonly string[] ScratchDirectories = ["/run/", "/var/run/"];
+
+    /// <summary>Returns true for a directory of temporary files, which may hold a test database too.</summary>
+    public static bool IsTemporary(string path) => path.TrimEnd('/') is "/tmp" or "/var/tmp" or "/dev/shm";
 
     /// <summary>Checks every node, since a role may move to any of them. Throws <see cref="UsageException"/>.</summary>
     public static async Task CheckAsync(Engine engine, ClusterOptions options)
@@ -63,7 +65,7 @@ internal static class HarmRules
             return "its orchestrator would replace it; use pause";
         }
 
-        if (inMemory.FirstOrDefault(path => !IsScratch(path)) is { } directory)
+        if (inMemory.FirstOrDefault(path => MayHoldData(path, node)) is { } directory)
         {
             return $"the files in its tmpfs {directory} would be lost; keep them on disk, or use pause";
         }
@@ -72,12 +74,27 @@ internal static class HarmRules
             ? "Docker would publish it on another port afterwards; give it a fixed host port, or use pause" : null;
     }
 
-    private static bool IsScratch(string path) =>
-        Array.Exists(ScratchDirectories, scratch => (path + "/").StartsWith(scratch, StringComparison.Ordinal));
+    private static bool MayHoldData(string tmpfs, FoundNode node)
+    {
+        if (IsTemporary(tmpfs))
+        {
+            return node.DataDirectory is not { } data || IsIn(data, tmpfs.TrimEnd('/') + "/");
+        }
+
+        return !Array.Exists(ScratchDirectories, scratch => IsIn(tmpfs, scratch));
+
+        static bool IsIn(string path, string directory) => (path + "/").StartsWith(directory, StringComparison.Ordinal);
+    }
 
     private static bool HasRandomPort(UserContainer container, FoundNode node)
     {
         if (node.Address is not { } address || container.Addresses.Contains(NodePlace.HostOf(address).Trim('[', ']')))
+        {
+            return false;
+        }
+
+        // The address may also be a name or a tunnel, which do not depend on a published port.
+        if (!container.Published.Any(each => $"{each.Outer.Port}" == NodePlace.PortOf(address)))
         {
             return false;
         }

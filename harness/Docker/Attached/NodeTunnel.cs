@@ -7,23 +7,25 @@ namespace Testbed.Harness.Clusters.Docker.Attached;
 
 /// <summary>
 /// Gives probes a fixed address for a node. The container's own address may change at a restart, and on macOS and
-/// Windows the host cannot reach it at all. The load never passes through here.
+/// Windows the host cannot reach it at all. The load passes through here only if it has no other way in.
 /// </summary>
+/// <param name="access">The value of <c>--node-access</c>.</param>
 internal sealed class NodeTunnel(
-    Engine engine, Toolbox toolbox, ClusterOptions options, FoundNode node, Func<UserContainer> current)
+    Engine engine, Toolbox toolbox, string access, FoundNode node, Func<UserContainer> current)
     : INodeTunnel
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _end = new();
-
-    // A visible cgroup proves that the engine's socket is not forwarded from another machine.
-    private readonly bool _isDirect = options.NodeAccess == "direct" || (options.NodeAccess == "auto"
-        && engine.IsOnThisMachine && current().Addresses.Count > 0
-        && ControlGroup.TryOpen((int)current().State.Pid, node.Id) is not null);
-
+    private readonly bool _isDirect = IsDirect(engine, current(), access);
     private Task _accepting = Task.CompletedTask;
 
     public string Address { get; private set; } = node.Address ?? "";
+
+    /// <summary>An address of the client. The tunnel keeps the name for which that verifies certificates.</summary>
+    public string? ClientAddress { get; init; }
+
+    /// <summary>Inspects the container again before each connection, if nothing else follows its restarts.</summary>
+    public Func<Task> RefreshAsync { get; init; } = () => Task.CompletedTask;
 
     /// <summary>True if each connection starts a process, which takes a while.</summary>
     public bool UsesToolbox => node.Address is null && Route(current()) is null;
@@ -40,8 +42,7 @@ internal sealed class NodeTunnel(
             await toolbox.BesideAsync(current());
         }
 
-        // Keep the name for which the client verifies certificates.
-        var host = NodePlace.HostOf(options.AttachTo[0]) == "localhost" ? "localhost" : "127.0.0.1";
+        var host = ClientAddress is { } address && NodePlace.HostOf(address) == "localhost" ? "localhost" : "127.0.0.1";
         _listener.Start();
         Address = $"{host}:{((IPEndPoint)_listener.LocalEndpoint).Port}";
         _accepting = AcceptAsync(_end.Token);
@@ -55,16 +56,22 @@ internal sealed class NodeTunnel(
         _end.Dispose();
     }
 
-    private DnsEndPoint? Route(UserContainer container)
+    // A visible cgroup proves that the engine's socket is not forwarded from another machine.
+    public static bool IsDirect(Engine engine, UserContainer container, string access) => access == "direct"
+        || (access == "auto" && engine.IsOnThisMachine && container.Addresses.Count > 0
+            && ControlGroup.TryOpen((int)container.State.Pid, container.Id) is not null);
+
+    /// <summary>Returns the address at which this machine reaches a container's port, or null if it has none.</summary>
+    public static DnsEndPoint? RouteTo(Engine engine, UserContainer container, int port, bool isDirect)
     {
-        if (_isDirect && container.Addresses is [var address, ..])
+        if (isDirect && container.Addresses is [var address, ..])
         {
-            return new DnsEndPoint(address, node.Port);
+            return new DnsEndPoint(address, port);
         }
 
         foreach (var (inner, outer) in container.Published)
         {
-            if (inner == node.Port && engine.OwnContainer is null
+            if (inner == port && engine.OwnContainer is null
                 && UserContainer.HostOf(outer, engine.PublishedHost) is { } host)
             {
                 return new DnsEndPoint(host, outer.Port);
@@ -73,6 +80,8 @@ internal sealed class NodeTunnel(
 
         return null;
     }
+
+    private DnsEndPoint? Route(UserContainer container) => RouteTo(engine, container, node.Port, _isDirect);
 
     private async Task AcceptAsync(CancellationToken end)
     {
@@ -98,6 +107,7 @@ internal sealed class NodeTunnel(
         using var client = accepted;
         client.NoDelay = true;
         var near = client.GetStream();
+        await RefreshAsync();
         var container = current();
         if (!container.IsRunning)
         {

@@ -29,6 +29,18 @@ internal sealed record UserContainer(ContainerInspectResponse Details)
            select address,
     ];
 
+    public IEnumerable<string> Networks => Details.NetworkSettings?.Networks?.Keys ?? [];
+
+    /// <summary>The names and addresses by which other containers reach this one.</summary>
+    public IEnumerable<string> Hosts => (Details.NetworkSettings?.Networks?.Values ?? [])
+        .SelectMany(network => network.Aliases ?? []).Append(Details.Config?.Hostname ?? "").Concat(Addresses)
+        .Where(host => host.Length > 0);
+
+    /// <summary>The TCP ports that are exposed or published, by their numbers inside the container.</summary>
+    public IEnumerable<int> Ports => (Details.Config?.ExposedPorts?.Keys ?? [])
+        .Where(port => port.EndsWith("/tcp", StringComparison.Ordinal)).Select(port => Number(port.Split('/')[0]))
+        .Union(Published.Select(each => each.Inner));
+
     /// <summary>The published TCP ports.</summary>
     public IEnumerable<(int Inner, IPEndPoint Outer)> Published =>
         from port in Details.NetworkSettings?.Ports?.AsEnumerable() ?? []

@@ -1,15 +1,20 @@
 namespace Testbed.Harness.Clusters.Docker.Attached;
 
 /// <summary>Implements <c>--compose</c> and <c>--containers</c> with a Docker engine.</summary>
-internal sealed class UserContainers : IUserContainers
+internal sealed class UserContainers : IUserContainers, IAsyncDisposable
 {
-    public async Task<FoundContainers> FindAsync(
-        ContainerChoice choice, ClusterOptions options, CancellationToken cancel)
+    private readonly Lock _lock = new();
+    private Task<ContainerDoors>? _opening;
+
+    public async Task<IReadOnlyList<NamedContainer>> ListAsync(
+        ContainerChoice choice, string access, CancellationToken cancel)
     {
-        using var engine = await Engine.ConnectAsync("or omit --compose and --containers", cancel);
-        await using var toolbox = new Toolbox(engine, options);
-        var named = await ContainerListing.ListAsync(engine, toolbox, options, choice);
-        return await new NodeSearch(options).FindAsync(named, cancel);
+        lock (_lock)
+        {
+            _opening ??= OpenAsync(access, cancel);
+        }
+
+        return await ContainerListing.ListAsync(await _opening, choice);
     }
 
     public async Task CheckAsync(ClusterOptions options, CancellationToken cancel)
@@ -30,4 +35,15 @@ internal sealed class UserContainers : IUserContainers
             throw new ClusterStartException(e.Message);
         }
     }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_opening is { IsCompletedSuccessfully: true })
+        {
+            await (await _opening).DisposeAsync();
+        }
+    }
+
+    private static async Task<ContainerDoors> OpenAsync(string access, CancellationToken cancel) =>
+        new(await Engine.ConnectAsync("or omit --compose and --containers", cancel), access);
 }

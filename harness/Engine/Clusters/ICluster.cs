@@ -14,6 +14,9 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     /// </summary>
     IReadOnlyList<string> Addresses { get; }
 
+    /// <summary>The address of each node itself. They differ from <see cref="Addresses"/> behind a proxy.</summary>
+    IReadOnlyList<string> NodeAddresses => Addresses;
+
     /// <summary>Raised when a node or a supporting process, such as the link proxy, exits unexpectedly.</summary>
     event Action<NodeFailure>? UnexpectedExit;
 
@@ -55,6 +58,10 @@ internal interface ICluster : INodeControl, IAsyncDisposable
 
     /// <summary>The data directory of each node, as that node sees it.</summary>
     IReadOnlyList<string> DataPaths => [];
+
+    /// <summary>Returns the changes in the user's other containers, or null if none were watched throughout.</summary>
+    /// <param name="nowNanos">The run's clock, which gives the events their times.</param>
+    IReadOnlyList<NeighbourEvent>? NeighbourEvents(long nowNanos) => null;
 
     /// <summary>Returns a node's processes as of its last sample. Empty unless they run here, on Linux.</summary>
     IReadOnlyList<ProcessStat> ProcessesOf(int node) => [];

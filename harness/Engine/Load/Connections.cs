@@ -44,6 +44,7 @@ internal sealed class Connections : IKvClient
             Seed = unchecked(options.Seed + ((ulong)number << SeedShift)), PinnedNode = node,
         });
 
+        Options = options;
         IsDistant = options.RoundTrip >= ConnectionPolicy.Nearby;
         _time = time;
         _hasTransactions = options.Isolation is not null;
@@ -51,6 +52,8 @@ internal sealed class Connections : IKvClient
         _pinned = [.. options.Nodes.Select((_, node) => new Lazy<IKvClient>(() => Connect(Max + node, node)))];
         _working = pins ? [.. _clients, .. _pinned.Select(client => client.Value)] : _clients;
     }
+
+    public KvClientOptions Options { get; }
 
     /// <summary>The prefix of the run's keys. A store may hold other people's data outside it.</summary>
     public string KeyPrefix { get; init; } = "";

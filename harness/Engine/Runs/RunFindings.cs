@@ -71,6 +71,9 @@ internal sealed record RunFindings
     /// <summary>Informational messages about where the cluster's nodes ran.</summary>
     public IReadOnlyList<string> ClusterNotes { get; init; } = [];
 
+    /// <inheritdoc cref="Summary.Neighbours"/>
+    public IReadOnlyList<NeighbourEvent>? Neighbours { get; init; }
+
     /// <summary>Messages about nodes whose machines were lost for reasons other than an injected fault.</summary>
     public IReadOnlyList<string> Losses { get; init; } = [];
 

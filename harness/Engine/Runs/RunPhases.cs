@@ -77,7 +77,7 @@ internal sealed class RunPhases(
             {
                 Traffic = _traffic.Phases, ClusterNotes = cluster.Notes, Losses = cluster.Losses,
                 DurabilityDoubt = cluster.Syncs?.Doubt, Reordering = cluster.Syncs?.Reordering,
-                Footprint = _footprint.Found,
+                Footprint = _footprint.Found, Neighbours = cluster.NeighbourEvents(_clock.NowNanos),
             };
             await CleanUpAsync();
         }

@@ -14,9 +14,15 @@ internal sealed class ContainerCluster(ClusterOptions options, IUserNodes nodes)
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
     private readonly LeaderClaims _claims = new();
-    private readonly AttachedCluster _probes = new(
-        nodes.ProbeAddresses, options.Time,
-        system: options.System.WithRoundTrip(options.System.RoundTrip + nodes.ProbeDelay));
+
+    // Each node has its own probe, because the nodes may have different logins.
+    private readonly AttachedCluster[] _probes =
+    [
+        .. options.Containers!.Nodes.Zip(nodes.ProbeAddresses, (node, address) => new AttachedCluster(
+            [address], options.Time,
+            system: ServerInquiry.LoggedIn(options.System, node.Login)
+                .WithRoundTrip(options.System.RoundTrip + nodes.ProbeDelay))),
+    ];
 
     /// <summary>Never raised: the user may stop a container too, so an exit is only noted.</summary>
     public event Action<NodeFailure>? UnexpectedExit
@@ -27,13 +33,17 @@ internal sealed class ContainerCluster(ClusterOptions options, IUserNodes nodes)
 
     public IReadOnlyList<string> Addresses => options.AttachTo;
 
-    public int Count => _probes.Count;
+    public IReadOnlyList<string> NodeAddresses => nodes.ProbeAddresses;
+
+    public int Count => _probes.Length;
 
     public bool HasStorageMetrics => false;
 
     public IReadOnlyDictionary<string, string> Facts => nodes.Facts;
 
     public IReadOnlyList<string> Notes => nodes.Notes;
+
+    public IReadOnlyList<NeighbourEvent>? NeighbourEvents(long nowNanos) => nodes.NeighbourEvents(nowNanos);
 
     public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
         nodes.InjectAsync(fault, node, cancel);
@@ -68,7 +78,7 @@ internal sealed class ContainerCluster(ClusterOptions options, IUserNodes nodes)
         await Task.WhenAll(Enumerable.Range(0, Count).Select(node => StatusAsync(node, cancel))));
 
     public Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel) =>
-        nodes.HaltedState(node) is null ? _probes.StatusAsync(node, cancel) : Task.FromResult<NodeStatus?>(null);
+        nodes.HaltedState(node) is null ? _probes[node].StatusAsync(0, cancel) : Task.FromResult<NodeStatus?>(null);
 
     public async Task<NodeRow> SampleAsync(int node, CancellationToken cancel)
     {
@@ -80,14 +90,14 @@ internal sealed class ContainerCluster(ClusterOptions options, IUserNodes nodes)
         }
 
         // A running container is never reported as down, which would mean that its counters start again from zero.
-        await _probes.SampleAsync(node, cancel);
-        var status = _probes.LastStatuses[node];
+        await _probes[node].SampleAsync(0, cancel);
+        var status = _probes[node].LastStatuses[0];
         return NodeStatus.Row(name, status is null ? "unknown" : "up", use, status);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _probes.DisposeAsync();
+        await Task.WhenAll(_probes.Select(probe => probe.DisposeAsync().AsTask()));
         await nodes.DisposeAsync();
     }
 }

@@ -1,13 +1,15 @@
 using Testbed.Faults;
 using Testbed.Injectors;
+using Testbed.Results;
 
 namespace Testbed.Harness.Clusters;
 
 /// <summary>A platform that can inject faults into containers that the harness did not create.</summary>
 internal interface IUserContainers
 {
-    /// <summary>Finds the nodes of an attached store. Throws <see cref="UsageException"/> if in doubt.</summary>
-    Task<FoundContainers> FindAsync(ContainerChoice choice, ClusterOptions options, CancellationToken cancel);
+    /// <summary>Lists the running containers by name. Throws <see cref="UsageException"/> if one is missing.</summary>
+    /// <param name="access">The value of <c>--node-access</c>.</param>
+    Task<IReadOnlyList<NamedContainer>> ListAsync(ContainerChoice choice, string access, CancellationToken cancel);
 
     /// <summary>Throws <see cref="UsageException"/> if a planned fault could not be undone.</summary>
     Task CheckAsync(ClusterOptions options, CancellationToken cancel);
@@ -27,6 +29,9 @@ internal interface IUserNodes : IAsyncDisposable
     IReadOnlyDictionary<string, string> Facts { get; }
 
     IReadOnlyList<string> Notes { get; }
+
+    /// <inheritdoc cref="ICluster.NeighbourEvents"/>
+    IReadOnlyList<NeighbourEvent>? NeighbourEvents(long nowNanos);
 
     /// <summary>Returns "down" or "paused" if the node was so at its last sample or fault, otherwise null.</summary>
     string? HaltedState(int node);

@@ -1,36 +1,131 @@
+using Testbed.Clients;
+using Testbed.Clients.Mongo;
+using Testbed.Clients.Resp;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>Finds the nodes of an attached store among the user's containers.</summary>
+/// <summary>Surveys an attached store whose nodes are among the user's containers.</summary>
 internal static class ContainerSurvey
 {
-    public static async Task<StoreFacts> FindAsync(SurveyedRun run, ContainerChoice named, CancellationToken cancel)
+    public static async Task<StoreFacts> FindAsync(RunRequest request, ContainerChoice named, CancellationToken cancel)
     {
-        var platform = run.Context.UserContainers
+        var platform = request.Context.UserContainers
             ?? throw new UsageException("--compose and --containers need Docker, which the library lacks; use the command line");
-        var system = run.System;
-        if (system.File is { Leader: null, Client.Kind.Server.Primary: { } primary } file)
+        var all = await platform.ListAsync(named, request.Place.NodeAccess, cancel);
+        var store = await ResolveNamesAsync(new StoreFacts(request.Store), all, request.Time);
+        store = await ExternalAttachment.ReachAsync(request, store, cancel);
+        var search = new NodeSearch(ServerInquiry.WithRoles(store.System), store.AttachTo, request.Time);
+        var found = await search.FindAsync(all, cancel);
+        if (FollowsMembers(store, found))
         {
-            var probed = file with { Leader = Probe.Of<LeaderProbe>(primary) };
-            system = new ExternalSystem(probed) { RoundTrip = system.RoundTrip };
+            (store, found) = await WithMembersAsync(store, found, all);
         }
 
-        var found = await platform.FindAsync(named, run.ForCluster() with { System = system }, cancel);
-        List<string> notes = [.. run.Store.NodeNotes, found.Describe()];
-        if (run.Store.Attached?.Members is { } members && members > found.Nodes.Count)
+        store = await ExternalAttachment.FindAsync(request, store, cancel);
+        var system = found.Primary is null ? store.System : ServerInquiry.WithRoles(store.System);
+        if (found.Writers == WriterLayout.Sharded)
         {
-            notes.Add($"WARNING: the store has {members} members, but faults reach only these containers; "
-                + "a partition does not separate them from the others");
+            system = new ExternalSystem(system.File! with { Sharded = true }) { RoundTrip = system.RoundTrip };
         }
 
-        return run.Store with
+        return store with
         {
-            System = found.Primary is null ? run.System : system,
+            System = system,
             Containers = found,
             Nodes = found.Nodes.Count,
-            NodeNotes = notes,
+            NodeNotes = [.. store.NodeNotes, .. NotesOn(store, found, all)],
         };
+    }
+
+    /// <summary>Replaces the containers' names in the addresses, and gives a Redis client a map of them.</summary>
+    private static async Task<StoreFacts> ResolveNamesAsync(
+        StoreFacts store, IReadOnlyList<NamedContainer> all, TimeProvider time)
+    {
+        var names = new ContainerNames(all);
+        var resolved = await Task.WhenAll(store.AttachTo.Select(names.ResolveAsync));
+        var changes = store.AttachTo.Zip(resolved, (name, addresses) => (Name: name, At: string.Join(" and ", addresses)))
+            .Where(each => each.Name != each.At).Select(each => $"{each.Name} at {each.At}").ToList();
+        store = store.WithAddresses(
+            [.. resolved.SelectMany(each => each).Distinct()],
+            changes.Count == 0 ? [] : [$"the client reaches {string.Join(", ", changes)}"]);
+        var hasMap = store.ClientSettings.ContainsKey(RespClient.AddressMapSetting);
+        if (store.System.Client.Kind != ClientKind.Resp || hasMap)
+        {
+            return store;
+        }
+
+        var servers = new NodeSearch(store.System, store.AttachTo, time).ServersAmong(all)
+            .Select(each => (each.Container, each.Node.Port));
+        var sentinels = all.Where(each => each.IsSentinel).Select(each => (each, each.SentinelPort));
+        var map = await names.MapAsync(servers.Concat(sentinels));
+        Dictionary<string, string> settings = new(store.ClientSettings)
+        {
+            [RespClient.AddressMapSetting] = string.Join(',', map.Select(each => $"{each.Key}={each.Value}")),
+        };
+        return store with { System = store.System.WithClient(settings), ClientSettings = settings };
+    }
+
+    /// <summary>Returns true if the store's own drivers would use all members, and no proxy is in between.</summary>
+    private static bool FollowsMembers(StoreFacts store, FoundContainers found)
+    {
+        _ = bool.TryParse(store.ClientSettings.GetValueOrDefault(MongoNode.DirectSetting), out var isDirect);
+        var follows = store.System.Client.Kind?.Server is { ClientsFollowMembers: true }
+            || found.Writers == WriterLayout.Sharded;
+        return follows && !isDirect && HasNoProxy(store, found);
+    }
+
+    private static bool HasNoProxy(StoreFacts store, FoundContainers found) =>
+        store.AttachTo.All(address => found.Nodes.Any(node => node.Address == address));
+
+    private static async Task<(StoreFacts Store, FoundContainers Found)> WithMembersAsync(
+        StoreFacts store, FoundContainers found, IReadOnlyList<NamedContainer> all)
+    {
+        // A member that refused the client's login, as an arbiter does, would stop the run.
+        var missing = found.Nodes.Where(node => node is { Address: null, Login: null }).ToList();
+        if (missing.Count == 0)
+        {
+            return (store, found);
+        }
+
+        var nodes = await Task.WhenAll(found.Nodes.Select(async node => !missing.Contains(node) ? node : node with
+        {
+            Address = await all.First(each => each.Id == node.Id).Door.ReachAsync(node.ShortName, node.Port),
+        }));
+        var note = "the client also uses the members " + string.Join(", ", missing.Select(node => node.ShortName));
+        var addresses = nodes.Select(node => node.Address).OfType<string>();
+        return (store.WithAddresses([.. addresses], [note]), found with { Nodes = nodes });
+    }
+
+    private static IEnumerable<string> NotesOn(
+        StoreFacts store, FoundContainers found, IReadOnlyList<NamedContainer> all)
+    {
+        yield return found.Describe();
+        if (found.Nodes.Select(node => node.Login).FirstOrDefault(login => login?.Password is not null) is { } own)
+        {
+            yield return $"a node refused the client's login, so probes use the password from {own.Source}";
+        }
+
+        if (store.Attached?.Members is { } members && members > found.Nodes.Count)
+        {
+            yield return $"WARNING: the store has {members} members, but faults reach only these containers; "
+                + "a partition does not separate them from the others";
+        }
+
+        if (found.OnlyEntrance(store.AttachTo) is { } only)
+        {
+            yield return $"WARNING: the load goes only to {found.Nodes[only].ShortName}, so a fault there is an outage "
+                + "of that address, whatever the other nodes do";
+        }
+
+        var followsSentinels = store.ClientSettings.ContainsKey(RespClient.SentinelsSetting);
+        if (store.System.Client.Kind == ClientKind.Resp && !followsSentinels && HasNoProxy(store, found)
+            && found.Nodes.Count > 1 && all.FirstOrDefault(each => each.IsSentinel) is { } sentinel)
+        {
+            yield return "WARNING: the client ignores the Sentinels, and may stay on a deposed primary; to follow them, use "
+                + $"{Flags.Nodes.Name} redis://{sentinel.ShortName}:{sentinel.SentinelPort}";
+        }
     }
 }

@@ -13,12 +13,30 @@ internal static class ExternalAttachment
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(20);
 
     public static Task<StoreFacts> FindAsync(RunRequest request, CancellationToken cancel) =>
-        FindAsync(request, new StoreFacts(request.Store), discovers: true, cancel);
+        FindAsync(request, new StoreFacts(request.Store), cancel);
 
-    private static async Task<StoreFacts> FindAsync(
-        RunRequest request, StoreFacts store, bool discovers, CancellationToken cancel)
+    public static Task<StoreFacts> FindAsync(RunRequest request, StoreFacts store, CancellationToken cancel) =>
+        FindAsync(request, store, store.AttachTo, discovers: true, cancel);
+
+    /// <summary>Only waits for the addresses, and replaces those of Sentinels with their servers'.</summary>
+    public static async Task<StoreFacts> ReachAsync(RunRequest request, StoreFacts store, CancellationToken cancel)
     {
-        var title = NodeChoice.InferredTitle(request.Spec) ?? store.System.Facts.Title;
+        var title = TitleOf(request);
+        var probe = store.System.CreateProbe(NodePlace.Of(store.AttachTo));
+        using var connections = probe as IDisposable;
+        store = await MemberDiscovery.KeepReadyAsync(store, title, hasContainers: true, probe, request.Time, cancel);
+        return store.System.Client.Kind == ClientKind.Resp && probe is ExternalProbe external
+            ? await MemberDiscovery.CompleteAsync(store, store.AttachTo, title, external, cancel) : store;
+    }
+
+    private static string TitleOf(RunRequest request) =>
+        NodeChoice.InferredTitle(request.Spec) ?? request.System.Facts.Title;
+
+    /// <param name="typed">The first addresses, including those that are down.</param>
+    private static async Task<StoreFacts> FindAsync(
+        RunRequest request, StoreFacts store, IReadOnlyList<string> typed, bool discovers, CancellationToken cancel)
+    {
+        var title = TitleOf(request);
         var probe = store.System.CreateProbe(NodePlace.Of(store.AttachTo));
         using var connections = probe as IDisposable;
         var hasContainers = request.Place.Containers is not null;
@@ -34,15 +52,15 @@ internal static class ExternalAttachment
             var ready = store.AttachTo;
             if (discovers)
             {
-                store = await MemberDiscovery.CompleteAsync(store, request.Store.AttachTo, title, external, cancel);
+                store = await MemberDiscovery.CompleteAsync(store, typed, title, external, cancel);
             }
 
             if (!store.AttachTo.SequenceEqual(ready))
             {
-                return await FindAsync(request, store, discovers: false, cancel);
+                return await FindAsync(request, store, typed, discovers: false, cancel);
             }
 
-            store = await SurveyAsync(store, request.Store.AttachTo, title, file, external, cancel);
+            store = await SurveyAsync(store, typed, title, file, external, cancel);
         }
 
         var distance = await Distance.MeasureAsync(store, external, cancel);

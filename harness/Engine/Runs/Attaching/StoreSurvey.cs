@@ -16,13 +16,13 @@ internal static class StoreSurvey
             return new SurveyedRun(request, new StoreFacts(request.Store));
         }
 
-        var store = request.System.UsesBundledNode
-            ? await Attachment.FindAsync(request, cancel) : await ExternalAttachment.FindAsync(request, cancel);
         if (request.Place.Containers is { } named)
         {
-            store = await ContainerSurvey.FindAsync(new SurveyedRun(request, store), named, cancel);
+            return new SurveyedRun(request, await ContainerSurvey.FindAsync(request, named, cancel));
         }
 
+        var store = request.System.UsesBundledNode
+            ? await Attachment.FindAsync(request, cancel) : await ExternalAttachment.FindAsync(request, cancel);
         return new SurveyedRun(request, store);
     }
 

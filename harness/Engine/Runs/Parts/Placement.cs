@@ -16,8 +16,7 @@ internal sealed class Placement(RunSpec spec, StoreSetup store, HostOs os, Func<
     public IPlatform? Platform { get; } = platforms(spec.Get(Flags.Cluster));
 
     /// <summary>The running containers that the user named, or null.</summary>
-    public ContainerChoice? Containers => spec.Has(Flags.Compose) || spec.Has(Flags.Containers)
-        ? new(spec.Get(Flags.Compose), spec.Get(Flags.Containers)?.Split(',') ?? []) : null;
+    public ContainerChoice? Containers => ContainersIn(spec);
 
     /// <summary>
     /// The node program of a built-in store, or null for the bundled program. External stores keep their program in
@@ -67,4 +66,7 @@ internal sealed class Placement(RunSpec spec, StoreSetup store, HostOs os, Func<
 
     /// <summary>Test-only: name of a bug planted in the nodes and the client.</summary>
     public string? Plant => spec.Get(Flags.Plant);
+
+    public static ContainerChoice? ContainersIn(RunSpec spec) => spec.Has(Flags.Compose) || spec.Has(Flags.Containers)
+        ? new(spec.Get(Flags.Compose), spec.Get(Flags.Containers)?.Split(',') ?? []) : null;
 }

@@ -18,7 +18,7 @@ internal static class ConnectionResolver
     public static RunSpec Resolve(RunSpec spec, string directory)
     {
         spec = WorkloadChoice.WithPropertyFiles(spec, directory);
-        var nodes = spec.Said.Get(Flags.Nodes);
+        var nodes = spec.Found?.Nodes ?? spec.Said.Get(Flags.Nodes);
         if (nodes?.Url is not null && spec.Get(Flags.Cluster) != ClusterKind.Attach)
         {
             ThrowIf(spec.IsMeant(Flags.Cluster), "a URL in --nodes names a running store; omit --cluster", Flags.Cluster);
@@ -119,8 +119,8 @@ internal static class ConnectionResolver
     }
 
     /// <summary>
-    /// Merges the settings: the URL overrides YCSB's login, and the option overrides both. libpq's variables fill in
-    /// what neither these nor the description give, and then its default files do.
+    /// Merges the settings: the URL overrides a container's or YCSB's login, and the option overrides all. libpq's
+    /// variables fill in what neither these nor the description give, and then its default files do.
     /// </summary>
     private static RunSpec WithSettings(
         RunSpec spec, IEnumerable<KeyValuePair<string, string>> login, StoreUrl? url, LibpqVariables? variables,
@@ -131,7 +131,9 @@ internal static class ConnectionResolver
         var known = client?.Kind.Settings ?? [];
         var store = NodeChoice.InferredTitle(spec) ?? system.Name;
         Dictionary<string, string> settings = [];
-        var given = login.Concat(url?.Settings.AsEnumerable() ?? []).Concat(spec.Said.Get(Flags.ClientSetting));
+        var found = spec.Found?.Settings.ToList() ?? [];
+        var given = found.Concat(login).Concat(url?.Settings.AsEnumerable() ?? [])
+            .Concat(spec.Said.Get(Flags.ClientSetting));
         foreach (var (name, value) in given)
         {
             var setting = known.FirstOrDefault(each => JsonPart.Plain(each) == JsonPart.Plain(name));
@@ -151,7 +153,9 @@ internal static class ConnectionResolver
             settings[name] = value;
         }
 
-        settings = settings.ToDictionary(each => each.Key, each => ValueOf(each.Key, each.Value, directory));
+        // A container's text must not be able to refer to the variables of this machine.
+        settings = settings.ToDictionary(
+            each => each.Key, each => found.Contains(each) ? each.Value : ValueOf(each.Key, each.Value, directory));
         if (url is { Scheme.PrefersTls: true } && !ClientSecurity.DecideTls(Over(described, settings)))
         {
             settings["tls"] = "prefer";

@@ -93,7 +93,8 @@ internal static class Flags
     { Default = ClusterKind.Process, DefaultText = "process", Variable = "TESTBED_CLUSTER_KIND" });
 
     public static readonly Flag<string?> Compose = Maybe(OfContainers, "--compose", Forms.Text("PROJECT"),
-        "Running Compose project of the store in --nodes. The containers of its nodes get the faults, and are measured.");
+        "Running Compose project whose database is tested. Without --nodes, the database and its login are found in it. "
+        + "The containers of its nodes get the faults, and are measured.");
 
     public static readonly Flag<string?> Containers = Maybe(OfContainers, "--containers", Forms.ContainerNames,
         "Running containers of the store in --nodes, each as NAME or NAME:PORT. With --compose, also names of services.");

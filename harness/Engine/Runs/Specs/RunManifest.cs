@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Runtime.InteropServices;
 using Testbed.Clients;
+using Testbed.Clients.Resp;
 using Testbed.Faults;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
@@ -42,6 +43,7 @@ internal static class RunManifest
             Durability = run.Store.Level.Word(),
             Cluster = run.Place.Kind.Name(),
             Attached = run.Store.Attached is { } found ? found with { Tolerance = run.Store.Tolerance } : null,
+            Containers = ContainersOf(run),
             Workload = workload.Name,
             WorkloadProperties = workload.Properties.ToDictionary(p => p.Key, p => p.Value),
             Seed = run.Seed,
@@ -73,6 +75,13 @@ internal static class RunManifest
         o.Spec.With(Flags.Seed, o.Seed)
             .With(Flags.Workload, o.Spec.Has(Flags.Workload) ? WholeWorkload(o.Data.WorkloadName) : null)
             .OfRun.Values.ToDictionary(value => value.Flag.Name[2..], value => value.Texts);
+
+    private static List<NodeContainer>? ContainersOf(RunPlan run)
+    {
+        var only = run.Store.Containers?.OnlyEntrance(run.Store.AttachTo);
+        return run.Store.Containers?.Nodes
+            .Select((node, index) => new NodeContainer($"n{index}", node.Name, node.ShortName, node.Role, index == only)).ToList();
+    }
 
     private static string WholeWorkload(string name) =>
         (WorkloadChoice.Names.Contains(name, StringComparer.OrdinalIgnoreCase) && !File.Exists(name))
@@ -140,8 +149,9 @@ internal static class RunManifest
             yield return new(option.Key, run.System.Options.Contains(option) ? run.Store.Settings[option] ?? "" : "");
         }
 
-        // The login does not change what a run measures.
-        var ofClient = run.Store.ClientSettings.ExceptBy(ClientSecurity.Settings, each => each.Key);
+        // Neither the login nor the containers' addresses change what a run measures.
+        var ofClient = run.Store.ClientSettings
+            .ExceptBy([.. ClientSecurity.Settings, RespClient.AddressMapSetting], each => each.Key);
         var pairs = run.Place.NamedSettings.Concat(ofClient).Select(each => Passwords.Hide($"{each.Key}={each.Value}"));
         if (string.Join(", ", pairs.Order(StringComparer.Ordinal)) is { Length: > 0 } settings)
         {

@@ -1,6 +1,7 @@
 using Testbed.Checker;
 using Testbed.Client;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Load;
 using Testbed.Harness.Replicas;
 using Testbed.Results;
 
@@ -42,11 +43,6 @@ internal static class ReplicaCheck
                 cluster.Count == 1 ? "the run knows only one node" : "the client cannot query individual nodes");
         }
 
-        if (run.Store.Containers?.Nodes.Select(node => node.Address).SequenceEqual(cluster.Addresses) == false)
-        {
-            return ReplicaComparison.NotCompared("--nodes does not have the address of each container");
-        }
-
         if (load.Own.Spec.DataSetWriter is not null && load.Own.WrittenKeyCount == 0)
         {
             return ReplicaComparison.NotCompared("the run wrote no record");
@@ -77,9 +73,11 @@ internal static class ReplicaCheck
             load.Client.CloseIdle();
         }
 
+        await using var own = BehindProxy(run, cluster, load.Client);
         try
         {
-            var read = system.UsesBundledNode ? ReplicaReaders.Peeking(probes) : ReplicaReaders.Through(load.Client.To);
+            var read = system.UsesBundledNode
+                ? ReplicaReaders.Peeking(probes) : ReplicaReaders.Through((own ?? load.Client).To);
             if (run.Store.Promises.AllowsMisses)
             {
                 read = WithoutMisses(read);
@@ -96,6 +94,24 @@ internal static class ReplicaCheck
                 load.Client.CloseIdle();
             }
         }
+    }
+
+    /// <summary>Returns clients for the nodes themselves, or null if the load has the address of each.</summary>
+    private static Connections? BehindProxy(RunPlan run, ICluster cluster, Connections client)
+    {
+        if (run.Store.Containers is not { } found || cluster.NodeAddresses.SequenceEqual(cluster.Addresses))
+        {
+            return null;
+        }
+
+        // Each client knows only its own node, so that it cannot turn to another.
+        return new Connections(0, client.Options with { Nodes = cluster.NodeAddresses }, run.Time, options =>
+        {
+            var node = options.PinnedNode!.Value;
+            var system = run.System.WithClient(found.Nodes[node].Login?.Settings ?? []);
+            var own = options with { Nodes = [options.Nodes[node]], PinnedNode = 0 };
+            return system.Client.Connect(own, run.Store.Settings);
+        });
     }
 
     /// <summary>

@@ -94,6 +94,7 @@ internal static class RunSummary
             Rebuilds = Rebuilds(found),
             DeclaredLost = loss,
             Nodes = Nodes(run, found),
+            Neighbours = found.Neighbours,
             ClientCounters = found.ClientCounters,
             Notes = [.. notes.Select(run.System.Redact)],
         };

@@ -9,6 +9,8 @@ internal sealed record ServerIdentity(string? Self, string? Group)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
+    public WriterLayout Writers { get; init; }
+
     public static async Task<ServerIdentity> AskAsync(SystemFile file, string address, CancellationToken cancel)
     {
         if (file.Client.Kind.Server is not { } server)
@@ -17,22 +19,32 @@ internal sealed record ServerIdentity(string? Self, string? Group)
         }
 
         using var transport = new ProbeTransport(file.Security());
-        var node = file.Values(NodePlace.Of([address]));
-        var self = await ReadAsync(server.Self);
-        string? group = null;
+        var self = await ReadAsync(file, address, server.Self, transport, cancel);
         foreach (var request in server.Groups)
         {
-            group ??= await ReadAsync(request);
+            if (await ReadAsync(file, address, request, transport, cancel) is { } group)
+            {
+                return new ServerIdentity(self, group) { Writers = request.Writers };
+            }
         }
 
-        return new ServerIdentity(self, group);
+        return new ServerIdentity(self, null);
+    }
 
-        async Task<string?> ReadAsync(ServerRequest request)
-        {
-            var probe = Probe.Of<Probe>(request);
-            var answer = await file.Time
-                .WithinAsync(Timeout, token => probe.AskAsync(transport, node, token), cancel);
-            return answer?.Match?.Groups[1].Value;
-        }
+    /// <summary>Returns the value that a request captures. Returns null without a request, or if it fails.</summary>
+    public static async Task<string?> ReadAsync(
+        SystemFile file, string address, ServerRequest? request, CancellationToken cancel)
+    {
+        using var transport = new ProbeTransport(file.Security());
+        return request is null ? null : await ReadAsync(file, address, request, transport, cancel);
+    }
+
+    private static async Task<string?> ReadAsync(
+        SystemFile file, string address, ServerRequest request, ProbeTransport transport, CancellationToken cancel)
+    {
+        var probe = Probe.Of<Probe>(request);
+        var node = file.Values(NodePlace.Of([address]));
+        var answer = await file.Time.WithinAsync(Timeout, token => probe.AskAsync(transport, node, token), cancel);
+        return answer?.Match?.Groups[1].Value;
     }
 }

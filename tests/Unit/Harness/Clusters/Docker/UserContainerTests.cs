@@ -37,7 +37,7 @@ public sealed class UserContainerTests
     [InlineData("node app.js --database postgres --port 80", false, null)]
     public void Only_a_server_process_makes_a_container_a_candidate(string command, bool isServer, int? port)
     {
-        var named = new NamedContainer("id", "db", [command]) { PortBehind = _ => null, TunnelTo = _ => null! };
+        var named = new NamedContainer("id", "db", [command]) { Door = null! };
         string[] programs = ["postgres", "redis-server"];
         Assert.Equal((isServer, port), (named.Runs(programs), named.ConfiguredPort(programs)));
     }
@@ -54,10 +54,14 @@ public sealed class UserContainerTests
                 HarmRules.WhyNot(kind, plain, Node, "app", []),
                 HarmRules.WhyNot(kind, plain, Node, null, ["/rundata"]),
                 HarmRules.WhyNot(kind, plain, Node, null, ["/tmp"]),
-                HarmRules.WhyNot(kind, plain, Node with { Address = "localhost:32768" }, null, []),
+                HarmRules.WhyNot(kind, plain, Node with { DataDirectory = "/tmp/data" }, null, ["/tmp"]),
+                HarmRules.WhyNot(kind, plain, Node with { DataDirectory = "/data" }, null, ["/data/wal"]),
+                HarmRules.WhyNot(kind, AtRandomPort(32768), Node with { Address = "localhost:32768" }, null, []),
             ];
             Assert.All(refusals, why => Assert.Equal(kind == FaultKinds.Pause, why is null));
             Assert.Null(HarmRules.WhyNot(kind, plain, Node, null, ["/var/run", "/run/postgresql"]));
+            Assert.Null(HarmRules.WhyNot(kind, plain, Node with { DataDirectory = "/tmpdata" }, null, ["/tmp"]));
+            Assert.Null(HarmRules.WhyNot(kind, AtRandomPort(32768), Node with { Address = "db:5432" }, null, []));
         }
     }
 
@@ -66,6 +70,15 @@ public sealed class UserContainerTests
         Assert.NotNull(HarmRules.WhyNot(FaultKinds.Partition, Container(new() { NetworkMode = "host" }), Node, null, []));
 
     private static UserContainer Container(HostConfig host) => new(new ContainerInspectResponse { HostConfig = host });
+
+    private static UserContainer AtRandomPort(int port) => new(new ContainerInspectResponse
+    {
+        HostConfig = new(),
+        NetworkSettings = new()
+        {
+            Ports = new Dictionary<string, IList<PortBinding>> { ["5432/tcp"] = [new() { HostPort = $"{port}" }] },
+        },
+    });
 
     /// <summary>Each server is NAME or NAME:GROUP. The client's address leads to the server "a".</summary>
     private static List<Candidate> MembersOf(string servers, bool areChosen) => Membership.Of(

@@ -1,0 +1,126 @@
+using System.Collections.Concurrent;
+using System.Formats.Tar;
+using Docker.DotNet.Models;
+
+namespace Testbed.Harness.Clusters.Docker.Attached;
+
+/// <summary>Opens ways into the user's containers, and keeps them until it is disposed.</summary>
+/// <param name="access">The value of <c>--node-access</c>.</param>
+internal sealed class ContainerDoors(Engine engine, string access) : IAsyncDisposable
+{
+    private const int MaxFileBytes = 1 << 20;
+    private const int MaxLinks = 4;
+
+    private readonly ConcurrentDictionary<(string Id, int Port), Lazy<Task<NodeTunnel>>> _tunnels = new();
+    private readonly ConcurrentDictionary<string, (string Id, int Port)> _reached = new();
+
+    public Engine Engine => engine;
+
+    public Toolbox Toolbox { get; } = new(engine, new ClusterOptions
+    {
+        Strategy = "", LogDirectory = "", DataDirectory = "", Seed = 0, Warn = Console.Error.WriteLine,
+    });
+
+    public IContainerDoor To(UserContainer container) => new Door(this, container);
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var opening in _tunnels.Values.Select(each => each.Value).Where(each => each.IsCompletedSuccessfully))
+        {
+            await (await opening).DisposeAsync();
+        }
+
+        await Toolbox.DisposeAsync();
+        engine.Dispose();
+    }
+
+    private async Task<string> ReachAsync(UserContainer container, string host, int port)
+    {
+        // A name in the user's hosts file leads to this machine, and so goes with a published port.
+        var published = container.Published.ToList();
+        if (!published.Exists(each => each.Inner == port))
+        {
+            port = published.Where(each => each.Outer.Port == port).Select(each => each.Inner).FirstOrDefault(port);
+        }
+
+        var isDirect = NodeTunnel.IsDirect(engine, container, access);
+        string address;
+        if (await SharesNetworkAsync(container))
+        {
+            address = $"{host}:{port}";
+        }
+        else if (NodeTunnel.RouteTo(engine, container, port, isDirect) is { } route)
+        {
+            address = route.Host.Contains(':', StringComparison.Ordinal) ? $"[{route.Host}]:{route.Port}" : $"{route.Host}:{route.Port}";
+        }
+        else
+        {
+            var opening = _tunnels.GetOrAdd((container.Id, port), _ => new(() => OpenAsync(container, port)));
+            address = (await opening.Value).Address;
+        }
+
+        _reached[address] = (container.Id, port);
+        return address;
+    }
+
+    /// <summary>Returns true if the harness runs in a container to which Docker resolves the other's names.</summary>
+    private async Task<bool> SharesNetworkAsync(UserContainer container) => engine.OwnContainer is { } own
+        && (await UserContainer.InspectAsync(engine, own)).Networks.Intersect(container.Networks).Any(name => name != "bridge");
+
+    private async Task<NodeTunnel> OpenAsync(UserContainer container, int port)
+    {
+        var node = new FoundNode(container.Id, container.Name, port, null);
+        var tunnel = new NodeTunnel(engine, Toolbox, access, node, () => container)
+        {
+            RefreshAsync = async () => container = await UserContainer.InspectAsync(engine, container.Id),
+        };
+        await tunnel.PrepareAsync();
+        return tunnel;
+    }
+
+    private async Task<string?> ReadAsync(UserContainer container, string path, int links = 0)
+    {
+        var parameters = new ContainerPathStatParameters { Path = path };
+        try
+        {
+            var (text, link) = await Engine.CallAsync<(string?, string?)>(async cancel =>
+            {
+                var archive = await engine.Client.Containers
+                    .GetArchiveFromContainerAsync(container.Id, parameters, false, cancel);
+                await using var tar = new TarReader(archive.Stream!);
+                var entry = await tar.GetNextEntryAsync(cancellationToken: cancel);
+                if (entry is not { DataStream: { } data, Length: <= MaxFileBytes })
+                {
+                    return (null, archive.Stat?.LinkTarget);
+                }
+
+                using var reader = new StreamReader(data);
+                return (await reader.ReadToEndAsync(cancel), null);
+            });
+            return link is ['/', ..] && links < MaxLinks ? await ReadAsync(container, link, links + 1) : text;
+        }
+        catch (EngineException)
+        {
+            // The file does not exist, or is in a tmpfs, which Docker cannot copy from.
+            return null;
+        }
+    }
+
+    private NodeTunnel TunnelTo(UserContainer container, FoundNode node, string? clientAddress) =>
+        new(engine, Toolbox, access, node, () => container) { ClientAddress = clientAddress };
+
+    private sealed class Door(ContainerDoors doors, UserContainer container) : IContainerDoor
+    {
+        public int? PortBehind(string address) =>
+            doors._reached.TryGetValue(address, out var target) && target.Id == container.Id
+                ? target.Port : container.PortBehind(address, doors.Engine.PublishedHost);
+
+        public INodeTunnel TunnelTo(FoundNode node, string? clientAddress) =>
+            doors.TunnelTo(container, node, clientAddress);
+
+        public Task<string> ReachAsync(string host, int port) => doors.ReachAsync(container, host, port);
+
+        public Task<string?> ReadAsync(string path) => doors.ReadAsync(
+            container, path.StartsWith('/') ? path : $"{container.Details.Config?.WorkingDir}/{path}");
+    }
+}

@@ -1,0 +1,125 @@
+using Testbed.Clients;
+using Testbed.Clients.Urls;
+using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.External;
+
+namespace Testbed.Harness.Clusters;
+
+/// <summary>Asks the servers of one kind in the user's containers who they are. It only reads.</summary>
+/// <param name="clientAddress">An address of the client, or null if it has none yet.</param>
+internal sealed class ServerInquiry(
+    SystemDescription system, ContainerNames names, string? clientAddress, TimeProvider time)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+
+    private KnownServer? Server => system.Client.Kind?.Server;
+
+    /// <summary>Returns the system with a leader probe, if its servers can say that they accept writes.</summary>
+    public static SystemDescription WithRoles(SystemDescription system)
+    {
+        if (system.File is not { Leader: null, Client.Kind.Server.Primary: { } primary } file)
+        {
+            return system;
+        }
+
+        var probed = file with { Leader = Probe.Of<LeaderProbe>(primary) };
+        return new ExternalSystem(probed) { RoundTrip = system.RoundTrip };
+    }
+
+    /// <summary>Returns the system with a login, for questions that need no particular database.</summary>
+    public static SystemDescription LoggedIn(SystemDescription system, FoundLogin? login)
+    {
+        var isMySql = system.Client.Kind?.Server?.Scheme == UrlScheme.MySql;
+        return login is null ? system
+            : system.WithClient(login.SettingsIn(login.Database ?? (isMySql ? "information_schema" : null)));
+    }
+
+    /// <summary>
+    /// Asks each server with the first login that it accepts: the client's, its container's, or that of another of
+    /// the servers, since a replica often has only its primary's users.
+    /// </summary>
+    /// <param name="triesClient">False if the client has no login yet.</param>
+    /// <param name="admits">Selects the containers' logins that may be tried.</param>
+    public async Task<List<Candidate>> AskAsync(
+        IReadOnlyList<(NamedContainer Container, FoundNode Node)> servers, bool triesClient,
+        Func<FoundLogin, bool> admits, CancellationToken cancel)
+    {
+        var logins = new Lazy<Task<List<FoundLogin>[]>>(
+            () => Task.WhenAll(servers.Select(each => LoginsOfAsync(each.Container))));
+        var candidates = await Task.WhenAll(servers.Select(async (server, index) =>
+        {
+            await using var tunnel = server.Container.Door.TunnelTo(server.Node, clientAddress);
+            await tunnel.PrepareAsync();
+            var best = triesClient ? await AskAsync(server.Container, server.Node, tunnel.Address, cancel) : null;
+            if (best is { Identity.Self: not null })
+            {
+                return best;
+            }
+
+            var all = await logins.Value;
+            var ordered = all[index].Concat(all.SelectMany(each => each)).Where(admits);
+            foreach (var login in ordered.DistinctBy(each => (each.User, each.Password, each.Database)))
+            {
+                var next = await AskAsync(server.Container, server.Node with { Login = login }, tunnel.Address, cancel);
+                if (next.Identity.Self is not null)
+                {
+                    return next;
+                }
+
+                best = best is null || (best.Failure is not null && next.Failure is null) ? next : best;
+            }
+
+            return best ?? Silent(server.Node, "its container has no login of that user");
+        }));
+        return Membership.WithReplicas([.. candidates]);
+    }
+
+    /// <summary>Returns the identity of the server behind a port of a proxy, or null if none responds.</summary>
+    public async Task<string?> ServerBehindAsync(
+        NamedContainer proxy, int port, FoundLogin? login, CancellationToken cancel)
+    {
+        await using var tunnel = proxy.Door.TunnelTo(new FoundNode(proxy.Id, proxy.Name, port, null), clientAddress);
+        await tunnel.PrepareAsync();
+        return await ServerIdentity.ReadAsync(LoggedIn(system, login).File!, tunnel.Address, Server!.Self, cancel);
+    }
+
+    private async Task<List<FoundLogin>> LoginsOfAsync(NamedContainer container)
+    {
+        var logins = Server is null ? [] : await ContainerLogins.ReadAsync(container, Server.Scheme);
+        PasswordFilter.Learn(logins.Select(login => login.Password).OfType<string>()
+            .Select(password => KeyValuePair.Create(password, $"{{{Passwords.Placeholder}}}")));
+        return logins;
+    }
+
+    private async Task<Candidate> AskAsync(
+        NamedContainer container, FoundNode node, string address, CancellationToken cancel)
+    {
+        var asking = LoggedIn(system, node.Login);
+        var probe = asking.CreateProbe(NodePlace.Of([address]));
+        using var connections = probe as IDisposable;
+        if (!await time.WithinAsync(Timeout, token => probe.IsServingAsync(address, token), cancel))
+        {
+            return Silent(node, (probe.FailureAt(address) ?? ProbeFailure.Late).Why);
+        }
+
+        var file = asking.File!;
+        var identity = await ServerIdentity.AskAsync(file, address, cancel);
+        var status = await NodeStatus.AskAsync(probe, address, Timeout, time, cancel);
+        if (container.HasTemporaryTmpfs && Server is not null)
+        {
+            var directory = await ServerIdentity.ReadAsync(file, address, Server.DataDirectory, cancel);
+            node = node with { DataDirectory = directory ?? container.ConfiguredDirectory(Server.Programs) };
+        }
+
+        var source = identity.Group is not null || Server?.Source is null ? null
+            : await ServerIdentity.ReadAsync(file, address, Server.Source, cancel)
+                ?? container.Variable("MARIADB_MASTER_HOST") ?? container.Variable("MYSQL_MASTER_HOST");
+        return new Candidate(node, identity, status is { IsLeader: true })
+        {
+            SourceId = source is not null && names.Called(source) is [var only] ? only.Id : null,
+        };
+    }
+
+    private static Candidate Silent(FoundNode node, string why) =>
+        new(node, new ServerIdentity(null, null), Leads: false, why);
+}
