@@ -202,9 +202,9 @@ internal sealed class ConnectionPool<T> : IDisposable
     {
         var isWhole = await lease.Connection.SettleAsync();
 
-        // A request that used up its time before it was sent says nothing against the store. Counting it as unserved
-        // would make the next wait the store's too, and so on for as long as the pool is full.
-        var isLate = _time.GetElapsedTime(lease.RentedAt) >= expired / 2;
+        // A request may time out just as it gets its connection. If the store still answers in time, counting it as
+        // unserved would make the next waits the store's too, and so on for as long as the pool is full.
+        var isLate = _time.GetElapsedTime(lease.RentedAt) >= expired;
         lock (_lock)
         {
             var doubtsOthers = !isWhole && _open.Contains(lease) && lease.RentedAt > _checkedAt;

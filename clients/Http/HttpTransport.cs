@@ -84,7 +84,8 @@ internal sealed class HttpTransport : IDisposable
         {
             if (lease is { } held)
             {
-                _pools.Leave(held, isAnswered: answer is not null);
+                // A request that timed out just as its turn came says nothing against the store.
+                _pools.Leave(held, isAnswered: answer is not null || call.Deadline is { EndedInQueue: true });
             }
         }
     }

@@ -64,6 +64,7 @@ public sealed class ConnectionPolicyTests
 
     [Theory]
     [InlineData(20, 0)]
+    [InlineData(31, 30)]
     [InlineData(1000, 30)]
     public async Task A_request_that_timed_out_counts_as_served_only_if_the_store_was_quick(int timeout, int ownMillis)
     {
