@@ -61,22 +61,25 @@ internal sealed class MongoConcerns
     /// <summary>The members that serve replica reads, or null if all take turns.</summary>
     public string? Preference { get; }
 
-    /// <summary>True if a write is in the journal when it is acknowledged. A majority always waits for it.</summary>
-    public bool IsJournaled => _journal || !_nodes.IsInt32;
-
     /// <summary>The read concern, or null for the strongest that the server supports.</summary>
     public string? Read { get; }
 
+    /// <summary>Returns true if a write is in the journal when it is acknowledged.</summary>
+    /// <param name="journalsMajority">True if a majority waits for the journal even without j: true. That is the
+    /// default of a replica set, but a standalone server never does.</param>
+    public bool IsJournaled(bool journalsMajority) => _journal || (journalsMajority && !_nodes.IsInt32);
+
     /// <summary>Returns the anomalies that these concerns permit.</summary>
     /// <param name="members">The size of the replica set, or null if it is unknown.</param>
-    public IEnumerable<Caveat> Caveats(int? members)
+    /// <param name="journalsMajority">See <see cref="IsJournaled"/>.</param>
+    public IEnumerable<Caveat> Caveats(int? members, bool journalsMajority = true)
     {
         if (_nodes.IsInt32 && (members is null || _nodes.AsInt32 <= members / 2))
         {
             yield return new(Weakness.LosesWrites, $"with {WriteSetting}={_nodes}, a failover can undo acknowledged writes");
         }
 
-        if (!IsJournaled)
+        if (!IsJournaled(journalsMajority))
         {
             yield return new(Weakness.LosesWrites, $"with {JournalSetting}=false, a crash can lose acknowledged writes")
             {

@@ -44,7 +44,8 @@ internal sealed class MongoHello(BsonDocument response)
     }
 
     /// <param name="members">The members in the replica set's configuration, or null if the user may not read it.</param>
-    public NodeSurvey Survey(MongoConcerns concerns, BsonArray? members)
+    /// <param name="journalsMajority">The configuration's writeConcernMajorityJournalDefault.</param>
+    public NodeSurvey Survey(MongoConcerns concerns, BsonArray? members, bool journalsMajority = true)
     {
         if (!IsPrimary)
         {
@@ -52,7 +53,8 @@ internal sealed class MongoHello(BsonDocument response)
             return new NodeSurvey(null, []) { Primary = Primary, IsArbiter = isArbiter };
         }
 
-        var level = concerns.IsJournaled ? Durability.Fsync : Durability.Memory;
+        journalsMajority &= !IsStandalone;
+        var level = concerns.IsJournaled(journalsMajority) ? Durability.Fsync : Durability.Memory;
         if (IsRouter)
         {
             return new NodeSurvey("router", [.. concerns.Caveats(members: null)]) { Level = level };
@@ -63,13 +65,16 @@ internal sealed class MongoHello(BsonDocument response)
             var process = response.GetValue("topologyVersion", null)?["processId"];
             var reads = new Caveat(
                 Weakness.UnsafeReads, "a standalone MongoDB lets reads see writes that a crash can still undo");
-            return new NodeSurvey($"{process}", [.. concerns.Caveats(members: 1), reads]) { Level = level, Members = 1 };
+            return new NodeSurvey($"{process}", [.. concerns.Caveats(members: 1, journalsMajority), reads])
+            {
+                Level = level, Members = 1,
+            };
         }
 
         // The response omits hidden members, which may vote. A member without a vote may acknowledge a write in place
         // of a voter, so each raises the number that makes a majority by one.
         var size = members?.Sum(member => member["votes"].ToInt32() > 0 ? 1 : 2);
-        return new NodeSurvey($"{SetName} {response["hosts"]}", [.. concerns.Caveats(size)])
+        return new NodeSurvey($"{SetName} {response["hosts"]}", [.. concerns.Caveats(size, journalsMajority)])
         {
             Level = level, Members = members?.Count ?? Count("hosts") + Count("passives") + Count("arbiters"),
 

@@ -18,12 +18,14 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
     {
         var hello = await HelloAsync(cancel);
         BsonArray? members = null;
+        var journalsMajority = true;
         try
         {
             if (hello is { IsPrimary: true, SetName: not null })
             {
-                var response = await RunAsync(new("replSetGetConfig", 1), cancel);
-                members = response["config"]["members"].AsBsonArray;
+                var config = (await RunAsync(new("replSetGetConfig", 1), cancel))["config"].AsBsonDocument;
+                members = config["members"].AsBsonArray;
+                journalsMajority = config.GetValue("writeConcernMajorityJournalDefault", true).ToBoolean();
             }
         }
         catch (MongoCommandException)
@@ -31,7 +33,7 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
             // The command needs the role clusterMonitor.
         }
 
-        return hello.Survey(_concerns, members);
+        return hello.Survey(_concerns, members, journalsMajority);
     }
 
     /// <summary>Runs a command in the admin database. The command and the response are JSON.</summary>

@@ -1,5 +1,7 @@
 using MongoDB.Bson;
+using Testbed.Clients;
 using Testbed.Clients.Mongo;
+using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Clients;
 
@@ -28,6 +30,24 @@ public sealed class MongoConcernsTests
     [InlineData("journal=false write_timeout_ms=5", """{ "w" : "majority", "j" : false, "wtimeout" : 5 }""")]
     public void A_write_waits_for_the_journal_and_times_out_by_default(string settings, string sent) =>
         Assert.Equal(sent, Concerns(settings).Write(1000).ToString());
+
+    [Theory]
+    [InlineData("journal=false", false, true, Durability.Memory)]
+    [InlineData("journal=true", false, true, Durability.Fsync)]
+    [InlineData("journal=false", true, true, Durability.Fsync)]
+    [InlineData("journal=false", true, false, Durability.Memory)]
+    [InlineData("journal=true", true, false, Durability.Fsync)]
+    public void A_majority_implies_the_journal_only_in_a_replica_set_that_says_so(
+        string settings, bool isReplicaSet, bool journalsMajority, Durability level)
+    {
+        var set = isReplicaSet ? "setName: 's', hosts: ['a']" : "";
+        var hello = new MongoHello(BsonDocument.Parse($"{{ isWritablePrimary: true, {set} }}"));
+
+        var survey = hello.Survey(Concerns(settings), members: null, journalsMajority);
+
+        Assert.Equal(level, survey.Level);
+        Assert.Equal(level == Durability.Memory, survey.Caveats.Any(caveat => caveat.Weakness == Weakness.LosesWrites));
+    }
 
     private static MongoConcerns Concerns(string settings) =>
         new(settings.Split(' ').Select(pair => pair.Split('=')).ToDictionary(pair => pair[0], pair => pair[1]));
