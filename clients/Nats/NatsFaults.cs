@@ -13,6 +13,8 @@ internal static class NatsFaults
 {
     public const int NoMessage = 10037;
     public const int NoStream = 10059;
+    public const int NotEnabledForAccount = 10039;
+    public const int NotEnabled = 10076;
 
     private const int TooLarge = 10054;
     private const int WrongLastSequence = 10071;

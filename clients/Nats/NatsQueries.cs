@@ -33,9 +33,11 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
     // Every server accepts writes and forwards them. Only the system account may read when JetStream syncs its files.
     public Task<NodeSurvey?> SurveyAsync(CancellationToken cancel) => _line.UseAsync<NodeSurvey?>(async (link, token) =>
     {
-        var replicas = await ReplicasAsync(link.Connection, token);
+        await RequireJetStreamAsync(link.Connection, token);
+        var config = await ConfigAsync(link.Connection, token);
+        var replicas = (int?)config?["num_replicas"];
         var isNewInCluster = replicas is null && link.Connection.ServerInfo?.Cluster is not null;
-        return new NodeSurvey(WriteGroup: "any server", [])
+        return new NodeSurvey(WriteGroup: "any server", [.. NatsBucket.Caveats(config)])
         {
             Members = replicas, Voters = replicas, Doubt = isNewInCluster ? ReplicasNote : null,
         };
@@ -47,7 +49,7 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
     public Task<StoreSpace> SpaceAsync(CancellationToken cancel) => _line.UseAsync(async (link, token) =>
     {
         // A bucket that does not exist yet most likely gets three replicas in a cluster.
-        _replicas ??= await ReplicasAsync(link.Connection, token);
+        _replicas ??= (int?)(await ConfigAsync(link.Connection, token))?["num_replicas"];
         var replicas = _replicas ?? (link.Connection.ServerInfo?.Cluster is null ? 1 : 3);
         return NatsSpace.Of(await AskAsync(link.Connection, NatsSpace.AccountInfo, token), replicas);
     }, cancel);
@@ -56,9 +58,28 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
 
     public void Dispose() => _line.Dispose();
 
-    /// <summary>Returns the bucket's number of replicas, or null if it does not exist or has no leader.</summary>
-    private static async Task<int?> ReplicasAsync(NatsConnection connection, CancellationToken cancel) =>
-        (int?)(await AskAsync(connection, NatsClient.BucketInfo, cancel))?["config"]?["num_replicas"];
+    /// <summary>Throws <see cref="StoreFaultException"/> if the user cannot reach JetStream.</summary>
+    private static async Task RequireJetStreamAsync(NatsConnection connection, CancellationToken cancel)
+    {
+        // The greeting alone proves nothing, since a server without JetStream may pass requests on to one with it.
+        var account = await AskAsync(connection, NatsSpace.AccountInfo, cancel);
+        var isDisabled = (int?)account?["error"]?["err_code"] is NatsFaults.NotEnabled or NatsFaults.NotEnabledForAccount;
+        if (connection.ServerInfo is { JetStreamAvailable: false } && (account is null || isDisabled))
+        {
+            throw Refusal("JetStream is not enabled on this server; start it with --jetstream");
+        }
+
+        if (isDisabled)
+        {
+            throw Refusal("JetStream is not enabled for this user's account; enable it there, or log in as another user");
+        }
+
+        static StoreFaultException Refusal(string why) => new(new("JetStream is not enabled") { Mistake = why });
+    }
+
+    /// <summary>Returns the bucket's configuration, or null if it does not exist or has no leader.</summary>
+    private static async Task<JsonNode?> ConfigAsync(NatsConnection connection, CancellationToken cancel) =>
+        (await AskAsync(connection, NatsClient.BucketInfo, cancel))?["config"];
 
     /// <summary>Sends a request to JetStream's API. Returns null if there is no response.</summary>
     private static async Task<JsonNode?> AskAsync(NatsConnection connection, string subject, CancellationToken cancel)

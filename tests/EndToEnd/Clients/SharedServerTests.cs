@@ -141,6 +141,18 @@ public sealed class SharedServerTests : IDisposable
         await application.AssertUnharmedAsync();
     }
 
+    [Theory]
+    [InlineData("", "on this server")]
+    [InlineData("jetstream { store_dir: js }", "for this user's account")]
+    public async Task A_NATS_without_JetStream_is_refused_before_the_run(string jetStream, string where)
+    {
+        File.WriteAllLines(In("nats.conf"),
+            [$"listen: \"{Address}\"", jetStream, "accounts { shop { users: [{ user: ann, password: \"her-secret\" }] } }"]);
+        using var server = Start("nats-server", $"-c {In("nats.conf")}");
+
+        await ExpectAsync(Stopped, $"JetStream is not enabled {where}", $"run --nodes nats://ann:her-secret@{Address} --dry-run");
+    }
+
     [Fact]
     public async Task The_disk_of_MongoDB_keeps_space_for_its_journal()
     {
