@@ -71,14 +71,9 @@ internal sealed class ExecGuard : IDisposable
     /// <summary>Returns the start options of the shell, whose standard input is a pipe from this process.</summary>
     internal static ProcessStartInfo StartInfo(int program)
     {
-        var info = new ProcessStartInfo("/bin/sh") { UseShellExecute = false, RedirectStandardInput = true };
-        string[] words =
-            ["-c", Script, "testbed-guard", program.ToString(CultureInfo.InvariantCulture)];
-        foreach (var word in words)
-        {
-            info.ArgumentList.Add(word);
-        }
-
+        var info = OwnSession.StartInfo(
+            ["/bin/sh", "-c", Script, "testbed-guard", program.ToString(CultureInfo.InvariantCulture)]);
+        info.RedirectStandardInput = true;
         return info;
     }
 }

@@ -42,23 +42,13 @@ internal sealed class ExecProgram : IDisposable
     public static ExecProgram Start(ExternalClientOptions options, string? logFile)
     {
         var program = Find(options.Program);
-        var info = new ProcessStartInfo
-        {
-            UseShellExecute = false,
-            CreateNoWindow = true,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            Environment = { [ExternalClientOptions.ProgramVariable] = "1" },
-        };
-        string[] command = OperatingSystem.IsWindows()
-            ? [program, .. options.Arguments]
-            : ["/bin/sh", "-c", Script, "testbed-client", program, .. options.Arguments];
-        info.FileName = command[0];
-        foreach (var word in command.Skip(1))
-        {
-            info.ArgumentList.Add(word);
-        }
+        var info = OperatingSystem.IsWindows()
+            ? new ProcessStartInfo(program, options.Arguments) { CreateNoWindow = true }
+            : OwnSession.StartInfo(["/bin/sh", "-c", Script, "testbed-client", program, .. options.Arguments]);
+        info.RedirectStandardInput = true;
+        info.RedirectStandardOutput = true;
+        info.RedirectStandardError = true;
+        info.Environment[ExternalClientOptions.ProgramVariable] = "1";
 
         var log = logFile is null ? null : Open(logFile);
         var name = LastWords.Plain(

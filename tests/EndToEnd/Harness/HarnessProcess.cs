@@ -89,6 +89,10 @@ internal sealed class HarnessProcess : IAsyncDisposable
         string[] arguments, params (string Name, string Value)[] environment) =>
         Launch(["dotnet", Program, .. arguments], environment);
 
+    /// <summary>Starts the harness as the command of another program, such as timeout.</summary>
+    public static HarnessProcess StartUnder(string[] wrapper, string[] arguments) =>
+        Launch([.. wrapper, "dotnet", Program, .. arguments], []);
+
     private static HarnessProcess Launch(
         IReadOnlyList<string> command, IReadOnlyList<(string Name, string Value)> environment,
         string? directory = null)

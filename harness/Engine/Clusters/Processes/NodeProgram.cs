@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Testbed.Clients.Exec;
 using Testbed.Harness.Systems;
 using Testbed.Reports;
 
@@ -70,9 +71,12 @@ internal static class NodeProgram
         var marking = mark is null || !OperatingSystem.IsLinux() ? ""
             : $"{{ ulimit -S -w {mark} || ulimit -S -x {mark}; }} 2>/dev/null; ";
         var script = marking + Script + (answers ? "" : " >&2") + (tied ? "" : " </dev/null");
-        var info = OperatingSystem.IsWindows()
-            ? OnWindows(command, logFile, tied)
-            : new("/bin/sh", ["-c", script, "testbed-node", logFile, .. command]) { RedirectStandardOutput = answers };
+        string[] shell = ["/bin/sh", "-c", script, "testbed-node", logFile, .. command];
+
+        // A fault's command is not tied, and keeps the terminal because it may ask for a password.
+        var unix = tied ? OwnSession.StartInfo(shell) : new ProcessStartInfo(shell[0], shell[1..]);
+        unix.RedirectStandardOutput = answers;
+        var info = OperatingSystem.IsWindows() ? OnWindows(command, logFile, tied) : unix;
         (info.RedirectStandardInput, info.WorkingDirectory) = (tied, Path.GetDirectoryName(logFile) ?? "/");
         info.Environment.TryAdd(DiagnosticsVariable, "0");
         if (cluster is not null)

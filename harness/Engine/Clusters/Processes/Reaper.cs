@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Testbed.Clients.Exec;
 
 namespace Testbed.Harness.Clusters.Processes;
 
@@ -61,14 +62,11 @@ internal sealed class Reaper : IDisposable
             return null;
         }
 
-        // Use setsid if available, so that the reaper survives a kill of the harness's whole process group.
-        string[] words =
-        [
-            .. new[] { "/usr/bin/setsid", "/bin/setsid" }.Where(File.Exists).Take(1),
-            "/bin/sh", "-c", Script, "testbed-reaper", dataDirectory, ownDirectory, marks,
-        ];
-        var shell = Process.Start(new ProcessStartInfo(words[0], words[1..]) { RedirectStandardInput = true })!;
-        return new Reaper(shell);
+        // The reaper must survive a kill of the harness's whole process group.
+        var info = OwnSession.StartInfo(
+            ["/bin/sh", "-c", Script, "testbed-reaper", dataDirectory, ownDirectory, marks]);
+        info.RedirectStandardInput = true;
+        return new Reaper(Process.Start(info)!);
     }
 
     /// <summary>Sends the reaper the list of live processes, which replaces the previous list.</summary>
