@@ -36,6 +36,9 @@ internal sealed class StoreCall(KvOperation operation, Deadline deadline)
 
     public bool ReadsReplica { get; } = operation is { IsRead: true, ReadsReplica: true };
 
+    /// <inheritdoc cref="KvOperation.IsWorkload"/>
+    public bool IsWorkload { get; } = operation.IsWorkload;
+
     /// <summary>
     /// True if the write may have reached the server. Set just before the write is passed to the client library.
     /// </summary>

@@ -39,13 +39,25 @@ internal sealed partial class MySqlDialect : SqlDialect
 
     public override string IsStandby => ReadOnly;
 
+    // ProxySQL's usual rules and MaxScale send any other SELECT to a replica. This locks no row of a subquery.
+    public override string AtPrimary => " FOR UPDATE";
+
     public override string WhereWritable => $"WHERE {Writable} AND";
 
     public override string CommitWrites => $"SELECT {Writable}; COMMIT";
 
     public override string CreateTable =>
-        $"SELECT {Writable}; "
-        + "CREATE TABLE IF NOT EXISTS testbed_kv (k VARBINARY(3072) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE = InnoDB";
+        "CREATE TABLE IF NOT EXISTS testbed_kv (k VARBINARY(3072) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE = InnoDB";
+
+    public override string Columns => """
+        SELECT LOWER(CAST(column_name AS CHAR)), CAST(column_type AS CHAR), CASE WHEN column_name IN (
+          SELECT MIN(column_name) FROM information_schema.statistics
+          WHERE table_schema = DATABASE() AND table_name = 'testbed_kv' AND non_unique = 0
+          GROUP BY index_name HAVING COUNT(*) = 1) THEN 'unique' END
+        FROM information_schema.columns
+        WHERE table_schema = DATABASE() AND table_name = 'testbed_kv' AND extra NOT LIKE '%INVISIBLE%'
+        ORDER BY ordinal_position
+        """;
 
     public override string Put => Upsert + "VALUES(v)";
 
@@ -61,6 +73,9 @@ internal sealed partial class MySqlDialect : SqlDialect
     public override StoreFault FaultOf(Exception exception) => MySqlFaults.Of(exception);
 
     public override string? WhyAborted(DbException error) => MySqlFaults.WhyAborted(error);
+
+    public override bool Fits(IReadOnlyList<SqlColumn> columns) =>
+        columns is [("k", _, true), ("v", _, false)] && columns.All(column => BytesType().IsMatch(column.Type));
 
     public override bool IsMissingTable(DbException error) => error is MySqlException { Number: MySqlFaults.NoTable };
 
@@ -91,8 +106,10 @@ internal sealed partial class MySqlDialect : SqlDialect
 
         // Without autocommit, an acknowledged write might never be committed.
         assignments.Add("autocommit = 1");
-        var setUp = $"SET {string.Join(", ", assignments)}; SELECT @@binlog_format, CONCAT(@@global.server_id)";
-        var log = await session.RunAsync(setUp, [], cancel);
+
+        // After two statements in one request, a proxy may keep all of the session's reads at the primary.
+        await session.RunAsync($"SET {string.Join(", ", assignments)}", [], cancel);
+        var log = await session.RunAsync($"SELECT @@binlog_format, CONCAT(@@global.server_id){AtPrimary}", [], cancel);
         if (log.Rows is [["STATEMENT", string id]])
         {
             // In this format read-only replicas execute our statements too, and a failure would stop replication.
@@ -181,4 +198,8 @@ internal sealed partial class MySqlDialect : SqlDialect
 
     [GeneratedRegex(@"\A( *(?<name>\w+) *= *(?<value>-?[\w.]+|'[^'\\]*') *,)+\z")]
     private static partial Regex Assignments();
+
+    // BINARY would pad its values, and the types for text compare them by a collation.
+    [GeneratedRegex(@"\A(varbinary|(tiny|medium|long)?blob)", RegexOptions.IgnoreCase)]
+    private static partial Regex BytesType();
 }

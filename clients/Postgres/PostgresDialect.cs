@@ -26,12 +26,23 @@ internal sealed class PostgresDialect : SqlDialect
 
     public override bool IsMultiPrimary => false;
 
+    // Pgpool-II sends a query to the primary if it calls a volatile function. This one is, but current_setting is not.
     public override string IsStandby => "pg_is_in_recovery()";
+
+    public override string IsReadOnly => "current_setting('transaction_read_only') = 'on'";
 
     public override string WhyReadOnly =>
         "CASE current_setting('transaction_read_only') WHEN 'on' THEN 'default_transaction_read_only is on' END";
 
     public override string CreateTable => "CREATE TABLE IF NOT EXISTS testbed_kv (k bytea PRIMARY KEY, v bytea NOT NULL)";
+
+    public override string Columns => """
+        SELECT attname::text, format_type(atttypid, atttypmod), CASE WHEN EXISTS (SELECT 1 FROM pg_index
+          WHERE indrelid = attrelid AND indisunique AND indnkeyatts = 1 AND indkey[0] = attnum) THEN 'unique' END
+        FROM pg_attribute JOIN pg_class ON pg_class.oid = attrelid
+        WHERE attrelid = to_regclass('testbed_kv') AND relkind IN ('r', 'p') AND attnum > 0 AND NOT attisdropped
+        ORDER BY attnum
+        """;
 
     public override string Put => Insert + "UPDATE SET v = excluded.v";
 
@@ -51,6 +62,10 @@ internal sealed class PostgresDialect : SqlDialect
 
     public override string? WhyAborted(DbException error) =>
         error is PostgresException known ? PostgresFaults.WhyAborted(known) : null;
+
+    // An insert gives further columns their defaults.
+    public override bool Fits(IReadOnlyList<SqlColumn> columns) =>
+        columns is [("k", "bytea", true), ("v", "bytea", false), ..];
 
     public override bool IsMissingTable(DbException error) => error.SqlState == PostgresErrorCodes.UndefinedTable;
 

@@ -5,8 +5,9 @@ using Testbed.Operations;
 namespace Testbed.Clients.Sql;
 
 /// <summary>
-/// A client that stores its keys in one table of a SQL database. Only replica reads go to standbys, because a standby
-/// cannot guarantee that a read sees every commit.
+/// A client that stores its keys in one table of a SQL database. It sends only replica reads to standbys, because a
+/// standby cannot guarantee that a read sees every commit. But a workload's reads are plain queries, so that a proxy
+/// routes them as it would an application's.
 /// </summary>
 internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
 {
@@ -14,12 +15,12 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
     private const string RepeatableRead = "REPEATABLE READ";
     private const string Serializable = "SERIALIZABLE";
     private const string Select = "SELECT v FROM testbed_kv WHERE k = ?";
+    private const string Scan = "SELECT k, v FROM testbed_kv WHERE k >= ? ORDER BY k LIMIT ?";
 
     private readonly SqlLogin[] _logins;
     private readonly SqlDialect _dialect;
     private readonly string _level;
-    private readonly string _get;
-    private readonly string _scan;
+    private readonly string _getAtPrimary;
     private readonly string _delete;
     private readonly string _swap;
     private volatile StoreFault? _fatal;
@@ -29,8 +30,7 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
     {
         _dialect = dialect;
         _level = LevelOf(options);
-        _get = $"SELECT {dialect.IsStandby}, ({Select})";
-        _scan = $"SELECT {dialect.IsStandby}, k, v FROM testbed_kv WHERE k >= ? ORDER BY k LIMIT ?";
+        _getAtPrimary = $"SELECT {dialect.IsStandby}, ({Select}){dialect.AtPrimary}";
         _delete = $"DELETE FROM testbed_kv {dialect.WhereWritable} k = ?";
         _swap = $"UPDATE testbed_kv SET v = ? {dialect.WhereWritable} k = ? AND v = ?";
         _logins = [.. options.Nodes.Select(node => new SqlLogin(dialect, node, options))];
@@ -57,7 +57,9 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
 
     protected override async Task<bool> PrepareAsync(SqlSession session)
     {
-        await session.PrepareAsync(_get, [Array.Empty<byte>()]);
+        // Otherwise the session's first read would have to ask.
+        await session.IsStandbyAsync(CancellationToken.None);
+        await session.PrepareAsync(Select, [Array.Empty<byte>()]);
         await session.PrepareAsync(_dialect.Put, [Array.Empty<byte>(), Array.Empty<byte>()]);
         return true;
     }
@@ -67,18 +69,12 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
         try
         {
             // Read the table, because a Galera node without a quorum still responds to other queries.
-            var result = await session.RunAsync(_get, [Array.Empty<byte>()], cancel);
+            var result = await session.RunAsync(_getAtPrimary, [Array.Empty<byte>()], cancel);
             return result.IsFromStandby ? Standby : null;
         }
         catch (DbException error) when (_dialect.IsMissingTable(error))
         {
-            if (await IsStandbyAsync(session, cancel))
-            {
-                return Standby;
-            }
-
-            await session.RunAsync(_dialect.CreateTable, [], cancel);
-            return null;
+            return await session.IsStandbyAsync(cancel) ? Standby : await CreateTableAsync(session, cancel);
         }
     }
 
@@ -91,6 +87,8 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
         }
 
         var fault = Standby;
+        var primary = _logins[node].Primary;
+        var begunAt = primary.Now;
         try
         {
             ClientAnswer? answer = call.Kind switch
@@ -104,12 +102,22 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
             };
             if (answer is { } found)
             {
+                if (!call.IsRead && found.Outcome == Outcome.Ok)
+                {
+                    session.ConfirmPrimary(begunAt);
+                }
+
                 return (found with { Node = node }, null);
             }
         }
         catch (DbException error)
         {
             fault = FaultOf(error);
+        }
+
+        if (fault.IsStandby)
+        {
+            primary.Doubt();
         }
 
         if (fault.IsFatal)
@@ -127,32 +135,51 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
         Array.ForEach(_logins, login => login.Dispose());
     }
 
+    private async Task<StoreFault?> CreateTableAsync(SqlSession session, CancellationToken cancel)
+    {
+        try
+        {
+            await session.RunAsync(_dialect.CreateTable, [], cancel);
+            return null;
+        }
+        catch (DbException error) when (FaultOf(error) is { Mistake: { } mistake } fault)
+        {
+            return fault with { Mistake = $"{mistake}, or have an administrator run: {_dialect.CreateTable}" };
+        }
+    }
+
     /// <summary>Reads a key. Returns null if the node is a standby that must not serve the read.</summary>
     private async Task<ClientAnswer?> GetAsync(SqlSession session, StoreCall call, CancellationToken cancel)
     {
-        var result = await session.RunAsync(_get, [call.Key], cancel);
-        if (result.IsFromStandby && !call.ReadsReplica)
+        if (call.IsWorkload || call.ReadsReplica)
         {
-            return null;
+            var found = await ReadAsync(session, call, Select, [call.Key], cancel);
+            return found is { Rows: var rows } ? AnswerOf(rows.FirstOrDefault()?[0]) : null;
         }
 
-        var value = result.Rows[0][1] as byte[];
-        return new ClientAnswer(value is null ? Outcome.NotFound : Outcome.Ok) { Value = value };
+        // The final read must not mistake a late standby behind a proxy for lost writes.
+        var result = await session.RunAsync(_getAtPrimary, [call.Key], cancel);
+        return result.IsFromStandby ? null : AnswerOf(result.Rows[0][1]);
+
+        static ClientAnswer AnswerOf(object? column) =>
+            column is byte[] value ? new(Outcome.Ok) { Value = value } : new(Outcome.NotFound);
     }
 
     /// <summary>Reads a range of keys. Returns null if the node is a standby that must not serve the read.</summary>
-    private async Task<ClientAnswer?> ScanAsync(SqlSession session, StoreCall call, CancellationToken cancel)
+    private static async Task<ClientAnswer?> ScanAsync(SqlSession session, StoreCall call, CancellationToken cancel)
     {
-        var result = await session.RunAsync(_scan, [call.Key, call.ScanLimit], cancel);
-        var isStandby = result.Rows.Count > 0 ? result.IsFromStandby : await IsStandbyAsync(session, cancel);
-        if (isStandby && !call.ReadsReplica)
+        if (await ReadAsync(session, call, Scan, [call.Key, call.ScanLimit], cancel) is not { } result)
         {
             return null;
         }
 
-        var entries = result.Rows.ConvertAll(row => new KvEntry((byte[])row[1], (byte[])row[2]));
+        var entries = result.Rows.ConvertAll(row => new KvEntry((byte[])row[0], (byte[])row[1]));
         return new ClientAnswer(Outcome.Ok) { Entries = entries };
     }
+
+    private static async Task<SqlResult?> ReadAsync(
+        SqlSession session, StoreCall call, string sql, object[] values, CancellationToken cancel) => call.ReadsReplica
+        ? await session.RunAsync(sql, values, cancel) : await session.ReadAtPrimaryAsync(sql, values, cancel);
 
     private async Task<ClientAnswer> WriteAsync(SqlSession session, StoreCall call, CancellationToken cancel)
     {
@@ -212,9 +239,6 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
             return new ClientAnswer(Outcome.Aborted, reason);
         }
     }
-
-    private async Task<bool> IsStandbyAsync(SqlSession session, CancellationToken cancel) =>
-        (await session.RunAsync("SELECT " + _dialect.IsStandby, [], cancel)).IsFromStandby;
 
     /// <summary>
     /// Returns the configured isolation level. The default is the SQL level that corresponds to the isolation guarantee

@@ -3,6 +3,12 @@ using Testbed.Operations;
 
 namespace Testbed.Clients.Sql;
 
+/// <param name="IsKey">True if the column alone is the primary key, or has a unique index.</param>
+internal sealed record SqlColumn(string Name, string Type, bool IsKey)
+{
+    public override string ToString() => IsKey ? $"{Name} {Type} unique" : $"{Name} {Type}";
+}
+
 /// <summary>
 /// The parts of <see cref="SqlClient"/> that depend on the database and its driver. Statements mark each parameter with
 /// a question mark.
@@ -18,6 +24,14 @@ internal abstract class SqlDialect
     /// <summary>An expression that is true on a node that rejects writes.</summary>
     public abstract string IsStandby { get; }
 
+    /// <summary>
+    /// The end of a query for <see cref="IsStandby"/> that makes a proxy send it to the primary, like a write.
+    /// </summary>
+    public virtual string AtPrimary => "";
+
+    /// <summary>An expression like <see cref="IsStandby"/> that a proxy routes like any read.</summary>
+    public virtual string IsReadOnly => IsStandby;
+
     /// <summary>An expression that explains why a node that is no standby rejects writes, or is NULL.</summary>
     public virtual string WhyReadOnly => "NULL";
 
@@ -31,6 +45,12 @@ internal abstract class SqlDialect
     public virtual string CommitWrites => "COMMIT";
 
     public abstract string CreateTable { get; }
+
+    /// <summary>
+    /// A query for the columns of an existing table, in their order: the name, the type, and the word "unique" if the
+    /// column alone is a key. It returns no rows if there is no table.
+    /// </summary>
+    public abstract string Columns { get; }
 
     /// <summary>The statement that inserts a key and a value, or replaces the value.</summary>
     public abstract string Put { get; }
@@ -61,6 +81,9 @@ internal abstract class SqlDialect
 
     /// <summary>Returns the number of further connections that the server would grant this user.</summary>
     public abstract Task<long> FreeConnectionsAsync(SqlSession session, CancellationToken cancel);
+
+    /// <summary>Returns true if the client can use a table with these columns.</summary>
+    public abstract bool Fits(IReadOnlyList<SqlColumn> columns);
 
     public abstract bool IsMissingTable(DbException error);
 

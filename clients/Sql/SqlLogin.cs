@@ -24,11 +24,14 @@ internal sealed class SqlLogin : IDisposable
                 $"the client setting '{PrepareSetting}' must be 'true' or 'false'; got '{text}'");
         }
 
+        Primary = new PrimaryWatch(options.RoundTrip, options.Time);
         Security = new ClientSecurity(options, canNegotiate: true);
         _source = dialect.CreateSource(node, options, Security);
     }
 
     public ClientSecurity Security { get; }
+
+    public PrimaryWatch Primary { get; }
 
     /// <summary>True if a login has shown that the node is a pooler.</summary>
     public bool IsPooler { get; private set; }
@@ -38,7 +41,7 @@ internal sealed class SqlLogin : IDisposable
 
     public async Task<SqlSession> OpenAsync(CancellationToken cancel)
     {
-        var session = new SqlSession(_dialect, await _source.OpenConnectionAsync(cancel));
+        var session = new SqlSession(_dialect, await _source.OpenConnectionAsync(cancel), Primary);
         try
         {
             var limit = ConnectionPolicy.LoginTravel(_options.RoundTrip)
@@ -46,7 +49,9 @@ internal sealed class SqlLogin : IDisposable
             session.TimeoutSeconds = (int)limit.TotalSeconds;
             var keepsStatements = await _dialect.SetUpAsync(session, _options, cancel);
             session.Prepares = _prepares ?? keepsStatements;
-            IsPooler = !keepsStatements;
+
+            // Pgpool-II gives itself away only in the sessions whose reads it sends to a standby.
+            IsPooler |= !keepsStatements;
             session.TimeoutSeconds = 0;
             _hasSucceeded = true;
             return session;

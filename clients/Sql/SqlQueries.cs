@@ -9,6 +9,17 @@ internal sealed class SqlQueries : INodeQueries
 {
     private const int RowOverheadBytes = 64;
 
+    /// <summary>
+    /// The number of sessions with which the survey looks for a proxy that splits reads from writes. Pgpool-II draws a
+    /// server for each session, so this misses one standby of equal weight once in 65,536 surveys.
+    /// </summary>
+    private const int SplitTrials = 16;
+
+    private static readonly TimeSpan SplitTrialsTimeout = TimeSpan.FromSeconds(3);
+
+    private static readonly Caveat SplitReads =
+        new(Weakness.UnsafeReads, "a proxy sends reads to a replica, so they can be stale");
+
     /// <summary>A login that takes this much longer than the network needs is waiting in a pooler's queue.</summary>
     private static readonly TimeSpan QueuedAfter = TimeSpan.FromSeconds(2);
 
@@ -16,6 +27,7 @@ internal sealed class SqlQueries : INodeQueries
     private readonly SqlLogin _login;
     private readonly TimeProvider _time;
     private readonly ProbePool<SqlSession> _pool;
+    private bool? _splitsReads;
 
     public SqlQueries(SqlDialect dialect, ExternalClientOptions options)
     {
@@ -34,6 +46,13 @@ internal sealed class SqlQueries : INodeQueries
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
     {
         var survey = await _pool.UseAsync(session => _dialect.SurveyAsync(session, cancel), cancel);
+        if (survey.WriteGroup is not null)
+        {
+            await CheckTableAsync(cancel);
+            _splitsReads ??= survey.Members != 1 && await SplitsReadsAsync(cancel);
+            survey = _splitsReads.Value ? survey with { Caveats = [.. survey.Caveats, SplitReads] } : survey;
+        }
+
         return survey with { IsEncrypted = _login.Security.HasSeenCertificate, IsPooler = _login.IsPooler };
     }
 
@@ -82,6 +101,66 @@ internal sealed class SqlQueries : INodeQueries
 
     private static string LineOf(object[] row) =>
         string.Join(' ', row.Select(value => Convert.ToString(value, CultureInfo.InvariantCulture)));
+
+    /// <summary>Throws <see cref="StoreFaultException"/> if somebody has made the table with other columns.</summary>
+    private async Task CheckTableAsync(CancellationToken cancel)
+    {
+        var columns = await _pool.UseAsync(ColumnsAsync, cancel);
+        if (columns.Count > 0 && !_dialect.Fits(columns))
+        {
+            throw new StoreFaultException(new StoreFault("the table has other columns")
+            {
+                Mistake = $"its table testbed_kv has the columns ({string.Join(", ", columns)}), which the client "
+                    + $"cannot use; replace the table with: {_dialect.CreateTable}",
+            });
+        }
+
+        async Task<List<SqlColumn>> ColumnsAsync(SqlSession session)
+        {
+            try
+            {
+                var result = await session.RunAsync(_dialect.Columns, [], cancel);
+                return result.Rows.ConvertAll(row => new SqlColumn($"{row[0]}", $"{row[1]}", row[2] is "unique"));
+            }
+            catch (DbException e) when (e.SqlState is not null)
+            {
+                // Another database that speaks the same protocol may lack the catalog.
+                return [];
+            }
+        }
+    }
+
+    /// <summary>Returns true if a session is found whose reads go to a replica and its writes to a primary.</summary>
+    private async Task<bool> SplitsReadsAsync(CancellationToken cancel)
+    {
+        using var limit = new TimeLimit(SplitTrialsTimeout, _time, cancel);
+        try
+        {
+            for (var trial = 0; trial < SplitTrials; trial++)
+            {
+                var session = await _login.OpenAsync(limit.Token);
+                try
+                {
+                    var read = await session.RunAsync($"SELECT {_dialect.IsReadOnly}", [], limit.Token);
+                    if (read.IsFromStandby && await session.AwaitAsync(session.RoleAsync(), limit.Token) is null)
+                    {
+                        return true;
+                    }
+                }
+                finally
+                {
+                    session.Close();
+                }
+            }
+        }
+        catch (Exception e) when (e is DbException or OperationCanceledException)
+        {
+            // The server is distant, or has no connection to spare.
+            cancel.ThrowIfCancellationRequested();
+        }
+
+        return false;
+    }
 
     /// <summary>
     /// Returns how many sessions a pooler serves at once, up to the given number. It does not report its limit.

@@ -15,10 +15,13 @@ internal readonly record struct SqlResult(int Changed, List<object[]> Rows)
 /// running on the server, and the session returns to the pool when it ends. Cancelling it would end PostgreSQL's wait
 /// for a standby, and report an unreplicated commit as a success (SyncRepWaitForLSN in syncrep.c).
 /// </summary>
-internal sealed class SqlSession(SqlDialect dialect, DbConnection connection) : PooledConnection
+internal sealed class SqlSession(SqlDialect dialect, DbConnection connection, PrimaryWatch primary) : PooledConnection
 {
     private readonly Dictionary<string, DbCommand> _commands = [];
     private Task _statement = Task.CompletedTask;
+
+    // The start of the latest statement that reached a primary. Null if none has.
+    private long? _confirmedAt;
 
     public DbConnection Connection => connection;
 
@@ -39,6 +42,36 @@ internal sealed class SqlSession(SqlDialect dialect, DbConnection connection) : 
 
     public Task<SqlResult> RunAsync(string sql, object[] values, CancellationToken cancel) =>
         AwaitAsync(ExecuteAsync(sql, values), cancel);
+
+    /// <summary>
+    /// Runs a query that only a primary may serve, without changing its text. Returns null if the node is a standby.
+    /// </summary>
+    public async Task<SqlResult?> ReadAtPrimaryAsync(string sql, object[] values, CancellationToken cancel)
+    {
+        if (!primary.Trusts(_confirmedAt) && await IsStandbyAsync(cancel))
+        {
+            return null;
+        }
+
+        var result = await RunAsync(sql, values, cancel);
+        if (primary.TakeTurnToAsk())
+        {
+            // The read does not wait for the answer, but the session's return to the pool does.
+            _statement = RoleAsync();
+        }
+
+        return result;
+    }
+
+    public async Task<bool> IsStandbyAsync(CancellationToken cancel) =>
+        await AwaitAsync(RoleAsync(), cancel) is { IsStandby: true };
+
+    /// <summary>Records that a statement which began at the given time has reached a primary.</summary>
+    public void ConfirmPrimary(long begunAt)
+    {
+        _confirmedAt = begunAt;
+        primary.Confirm(begunAt);
+    }
 
     /// <summary>Waits for a statement that was just started on the connection.</summary>
     public Task<T> AwaitAsync<T>(Task<T> statement, CancellationToken cancel)
@@ -68,12 +101,16 @@ internal sealed class SqlSession(SqlDialect dialect, DbConnection connection) : 
 
     protected override async Task<StoreFault?> AskRoleAsync()
     {
-        var role = await RunAsync($"SELECT {dialect.IsStandby}, {dialect.WhyReadOnly}", [], CancellationToken.None);
+        var askedAt = primary.Now;
+        var question = $"SELECT {dialect.IsStandby}, {dialect.WhyReadOnly}{dialect.AtPrimary}";
+        var role = await RunAsync(question, [], CancellationToken.None);
         if (role.IsFromStandby)
         {
+            primary.Doubt();
             return SqlClient.Standby;
         }
 
+        ConfirmPrimary(askedAt);
         return role.Rows[0][1] is not string why ? null : new StoreFault("the node is read-only")
         {
             IsReadOnly = true, Words = why, Mistake = $"is read-only, because {why}; use a writable database",

@@ -69,6 +69,12 @@ public abstract class KvOperation
     /// </summary>
     public bool ReadsReplica { get; set; }
 
+    /// <summary>
+    /// True if the request stands for an application's, so that a proxy may send it to a replica. False for the reads
+    /// that verify a run, which must reach the primary.
+    /// </summary>
+    public bool IsWorkload { get; set; }
+
     /// <summary>Set by a client that cannot tell whether a replica read was served locally or forwarded.</summary>
     public bool MayBeForwarded { get; set; }
 

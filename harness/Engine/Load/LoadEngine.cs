@@ -192,6 +192,7 @@ internal sealed class LoadEngine
         var isWorkload = _phase is not ListPhase;
         (slot.Session, slot.PinnedNode) = !isWorkload || _options.PinnedNodes == 0 ? default((int?, int?))
             : ((slot.Number * _options.Parts) + _options.Part, (slot.Number + _options.Part) % _options.PinnedNodes);
+        slot.IsWorkload = isWorkload;
         slot.ReadsReplica = isWorkload && _options.ReadsReplicas;
         slot.Key = _keys.Name(operation.Key, slot.KeyBuffer, out slot.KeyHash);
         Counters.Attempted++;

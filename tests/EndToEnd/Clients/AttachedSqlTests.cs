@@ -1,13 +1,17 @@
+using System.Diagnostics;
+using System.Globalization;
 using System.Text.Json;
 using Testbed.Benchmarks.Support;
 using Testbed.Checker;
 using Testbed.Client;
 using Testbed.Clients;
+using Testbed.Clients.Postgres;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Results;
+using Testbed.Tests.EndToEnd.Compose;
 using Testbed.Tests.EndToEnd.Harness;
 using Testbed.Tests.EndToEnd.Nodes;
 
@@ -20,6 +24,7 @@ public sealed class AttachedSqlTests : IDisposable
     private const string Ann = "user=ann password=her-secret database=app";
 
     private static readonly string Pooler = Installed.Find("pgbouncer") ?? "/usr/sbin/pgbouncer";
+    private static readonly string Splitter = Installed.Find("pgpool") ?? "/usr/sbin/pgpool";
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly byte[] Key = "k"u8.ToArray();
 
@@ -72,6 +77,46 @@ public sealed class AttachedSqlTests : IDisposable
     }
 
     [Fact]
+    public async Task Stale_reads_behind_a_proxy_that_splits_reads_are_found_and_break_no_promise()
+    {
+        Installed.Require(File.Exists(Splitter), "pgpool2 is not installed");
+        await using var cluster = await StartAsync("postgres", """ "levels": { "os": [] } """);
+        await RefusesOtherTablesAsync(cluster.Addresses[0], "", "k text PRIMARY KEY, v bytea", "k bytea, v bytea");
+        await AdministerAsync(cluster.Addresses[0], "SET synchronous_commit = remote_apply", new PostgresDialect().CreateTable);
+        await AdministerAsync(cluster.Addresses[1], "SELECT pg_wal_replay_pause()");
+        var addresses = StartedNode.FreeAddresses(2);
+        File.WriteAllText(In("pcp.conf"), "");
+        File.WriteAllLines(In("pgpool.conf"),
+        [
+            "backend_clustering_mode='streaming_replication'", "load_balance_mode=on", "num_init_children=24",
+            "listen_addresses='127.0.0.1'", $"port={PortOf(addresses[0])}", "pool_passwd=''", "sr_check_period=0",
+            "pcp_listen_addresses='127.0.0.1'", $"pcp_port={PortOf(addresses[1])}", "sr_check_user='postgres'",
+            "socket_dir='.'", "unix_socket_directories='.'", "pcp_socket_dir='.'", "logdir='.'",
+            $"pid_file_name='{In("pgpool.pid")}'",
+            .. cluster.Addresses.SelectMany((node, i) => (string[])
+                [$"backend_hostname{i}='127.0.0.1'", $"backend_port{i}={PortOf(node)}", $"backend_weight{i}={i}"]),
+        ]);
+        using var splitter = new RealStore(Splitter, "-n", "-f", In("pgpool.conf"), "-F", In("pcp.conf"));
+        using var results = new ResultsDirectory();
+        try
+        {
+            var (exitCode, output, error) =
+                await HarnessProcess.RunAsync([.. Command(addresses[0], "", results.Root), "--workload", "a", "--rate", "100"]);
+
+            Assert.True(exitCode == 0, output + error);
+            var summary = results.Run.ReadSummary()!;
+            Assert.True(summary.Verdict == VerdictKind.Found, output);
+            Assert.True(IsPromised(summary, Promise.NoLostWrites));
+            Assert.Contains(summary.Notes, note => note.Contains("a proxy sends reads", StringComparison.Ordinal));
+        }
+        finally
+        {
+            // A kill would leave its child processes and its shared memory behind.
+            await Tool.MustAsync(Splitter, ["-f", In("pgpool.conf"), "-m", "immediate", "stop"]);
+        }
+    }
+
+    [Fact]
     public async Task MariaDB_works_with_TLS_an_ordinary_user_a_replica_and_a_failover()
     {
         // With statements in the binary log, the read-only replica also executes our check for a read-only node.
@@ -97,8 +142,11 @@ public sealed class AttachedSqlTests : IDisposable
         // The default user is exempt from read_only.
         await RunAsync($"{replica},{primary}", "database=app", "--workload", "cas", "--rate", "100", "--pin-clients");
         await NoWriteHappensAtAsync(replica, primary);
+        await ReadsArePlainButLeaveADemotedPrimaryAsync(primary);
         await AdministerAsync(replica, "STOP SLAVE", "SET GLOBAL read_only = 0");
         await FollowsFailoverAsync(primary, replica, "database=app prepare=false", "SET GLOBAL read_only = 1");
+        await RefusesOtherTablesAsync(replica, "database=app", "k VARCHAR(255) PRIMARY KEY, v BLOB",
+            "k VARBINARY(255) PRIMARY KEY, v TEXT", "k VARBINARY(255), v BLOB, n INT, PRIMARY KEY (k, n)");
     }
 
     private static string PortOf(string address) => address.Split(':')[1];
@@ -182,6 +230,41 @@ public sealed class AttachedSqlTests : IDisposable
 
         // A replica logs only its own writes.
         Assert.Equal("", await AdministerAsync(replica, "SELECT @@gtid_binlog_pos"));
+    }
+
+    /// <summary>A client that only reads has no failing write from which it could learn of the demotion.</summary>
+    private async Task ReadsArePlainButLeaveADemotedPrimaryAsync(string primary)
+    {
+        await AdministerAsync(primary, "SET GLOBAL log_output = 'TABLE', GLOBAL general_log = 1");
+        await RunAsync(primary, "database=app", "--workload", "c", "--rate", "100");
+        var plainReads = await AdministerAsync(primary, "SET GLOBAL general_log = 0",
+            "SELECT count(*) FROM mysql.general_log WHERE argument RLIKE '^SELECT v FROM testbed_kv WHERE k = '");
+        Assert.InRange(int.Parse(plainReads, CultureInfo.InvariantCulture), 50, int.MaxValue);
+
+        await using var client = _kind.Connect(Options(primary, "database=app"));
+        Assert.Equal(Outcome.Ok, (await client.ScanAsync(Key, 1, Timeout)).Outcome);
+        await AdministerAsync(primary, "SET GLOBAL read_only = 1");
+        var demoted = Stopwatch.StartNew();
+        for (var isOverdue = false; (await client.ScanAsync(Key, 1, TimeSpan.FromSeconds(1))).Outcome == Outcome.Ok;)
+        {
+            Assert.False(isOverdue, "the client still reads at the demoted node");
+            isOverdue = demoted.Elapsed > TimeSpan.FromSeconds(1);
+        }
+
+        await AdministerAsync(primary, "SET GLOBAL read_only = 0");
+    }
+
+    private async Task RefusesOtherTablesAsync(string node, string settings, params string[] definitions)
+    {
+        using var queries = _kind.OpenQueries!(Options(node, settings));
+        foreach (var columns in definitions)
+        {
+            await queries.QueryAsync($"DROP TABLE IF EXISTS testbed_kv; CREATE TABLE testbed_kv ({columns})", Cancel);
+            var refusal = await Assert.ThrowsAsync<StoreFaultException>(() => queries.SurveyAsync(Cancel));
+            Assert.Contains("replace the table with: CREATE TABLE", refusal.Fault.Mistake, StringComparison.Ordinal);
+        }
+
+        await queries.QueryAsync("DROP TABLE testbed_kv", Cancel);
     }
 
     /// <summary>Moves an address to another node, while the connections to the demoted node stay open.</summary>
