@@ -48,7 +48,8 @@ internal static class AnomalyCharts
         };
         string title = $"{Units.Percent(total.StaleShare)} of the reads were stale: "
             + $"p50 {Units.Nanos(total.AgeP50Ns)}, p99 {Units.Nanos(total.AgeP99Ns)}, max {Units.Nanos(total.AgeMaxNs)}";
-        return [new Chart("staleness", title, RunWords.Line(findings.Run.Manifest), [ages, Shares(summary)])];
+        Panel[] panels = frame.WithFaultNames([ages, Shares(summary)]);
+        return [new Chart("staleness", title, RunWords.Line(findings.Run.Manifest), panels)];
     }
 
     /// <summary>Charts the highest shares of stale reads by phase and node, or by phase if nodes are unknown.</summary>

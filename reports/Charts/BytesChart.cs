@@ -27,8 +27,8 @@ internal static class BytesChart
             .. from side in sides
                let payload = Payload(side.Runs)
                where payload is not null
-               select $"{side.Label} stores {Units.Times(payload)} the logical bytes "
-                   + $"(theory {Units.Times(side.Runs[0].Run.Summary.Bytes.TheoryStoredPerLogical)})",
+               select $"{side.Label} stores {Units.Times(payload)} the size of its values "
+                   + $"({Units.Times(side.Runs[0].Run.Summary.Bytes.TheoryStoredPerLogical)} by design)",
         ];
         return parts.Length == 0 ? "No stored bytes were measured"
             : ChartNames.Sentence(string.Join("; ", parts));
@@ -43,7 +43,7 @@ internal static class BytesChart
         {
             int first = bars.Count;
             string whose = sides.Count > 1 ? label + ": " : "";
-            bars.Add(($"{whose}payload", Payload(runs), Tone.Blue));
+            bars.Add(($"{whose}values", Payload(runs), Tone.Blue));
             bars.Add(($"{whose}total", Mean(runs, run => run.Summary.Bytes.TotalPerLogical), Tone.Sky));
             if (Payload(runs) is not null && runs[0].Run.Summary.Bytes.TheoryStoredPerLogical is double line)
             {
@@ -54,10 +54,10 @@ internal static class BytesChart
             }
         }
 
-        return Bars("Stored bytes per logical byte, at the end", "stored / logical", bars, Units.Times,
+        return Bars("Bytes stored per byte of values, at the end", "stored / values", bars, Units.Times,
             theory, largest) with
         {
-            Legend = [new LegendEntry("theory", Tone.Vermilion, LegendShape.Dashed)],
+            Legend = [new LegendEntry("by design", Tone.Vermilion, LegendShape.Dashed)],
             Empty = bars.TrueForAll(b => b.Item2 is null) ? StoredWords.Sentence(sides[0].Runs[0].Run.Summary) : null,
         };
     }

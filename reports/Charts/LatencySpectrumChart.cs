@@ -116,8 +116,9 @@ internal static class LatencySpectrumChart
     {
         ILookup<bool, string> isDisturbed = new[] { PhaseNames.Steady, PhaseNames.Fault, PhaseNames.Degraded }
             .Where(_ => findings.Faults.Count > 0).ToLookup(findings.IsDisturbed);
+        string[] phases = [.. findings.Phases.Where(PhaseNames.IsMeasured).Where(findings.IsDisturbed)];
         string disturbed = findings.Disturbed.Count == 0 ? "" : "; the machine was disturbed"
-            + (isDisturbed[true].Any() ? " in " + string.Join(", ", isDisturbed[true]) : "");
+            + (findings.Faults.Count > 0 && phases.Length > 0 ? " in " + string.Join(", ", phases) : "");
         string[] parts =
             [.. findings.Total.Take(2).Select(total => OperationWords.Plural(total.Operation) + " "
             + string.Join(", ", isDisturbed[false]
@@ -126,6 +127,6 @@ internal static class LatencySpectrumChart
                 .DefaultIfEmpty(P99(total))))];
         return parts.Length == 0 ? "No operation was measured" : "p99 latency: " + string.Join("; ", parts) + disturbed;
 
-        static string P99(OperationSummary charts) => Units.Micros(LatencyPoint.P99.Of(charts));
+        static string P99(OperationSummary charts) => Units.P99InWords(LatencyPoint.P99.Of(charts));
     }
 }

@@ -36,7 +36,7 @@ internal static class ResourcesChart
 
         // Omit metrics that no node reported, such as ones added in a later release, unless all panels are empty.
         Panel[] known = [.. panels.Where(p => p.Empty is null)];
-        panels = [lane, .. known.Length > 0 ? known : panels];
+        panels = [lane, .. frame.WithFaultNames(known.Length > 0 ? known : panels)];
         return new Chart(
             "resources", Finding(findings, nodes), RunWords.Line(findings.Run.Manifest), panels);
     }
@@ -54,6 +54,11 @@ internal static class ResourcesChart
         if (memory is long largest)
         {
             parts.Add($"largest working set {Units.Bytes(largest)}");
+        }
+
+        if (NodeMetric.Rss.Over(findings.Run.Summary.Nodes) is double resident)
+        {
+            parts.Add($"{NodeMetric.Rss.Header} {Units.Bytes(resident)} (resident, with mapped files)");
         }
 
         return parts.Count == 0 ? "Node resource usage" : string.Join(", ", parts);

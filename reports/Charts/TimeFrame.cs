@@ -53,7 +53,7 @@ internal sealed class TimeFrame
     public IEnumerable<Mark> Disturbances(double bottom, double top) => findings.Disturbed.Select(span =>
         new BoxMark(span.Start, span.End, bottom, top, Disturbed.Tone) { Opacity = 0.2, Name = Disturbed.Label });
 
-    /// <summary>Returns the marks drawn behind the data: fault shading, fault labels and phase boundaries.</summary>
+    /// <summary>Returns the marks drawn behind the data: fault shading and phase boundaries.</summary>
     public IReadOnlyList<Mark> Background()
     {
         List<Mark> marks = [];
@@ -71,8 +71,19 @@ internal sealed class TimeFrame
                 .Select(phase => new RuleMark(false, phase.Start, Tone.Muted) { Dashed = false, Opacity = 0.5 }));
         }
 
-        marks.AddRange(Names());
         return marks;
+    }
+
+    /// <summary>Names the faults in the first panel with data. The shading carries them through the others.</summary>
+    public Panel[] WithFaultNames(IEnumerable<Panel> panels)
+    {
+        Panel[] all = [.. panels];
+        if (Array.FindIndex(all, panel => panel.Empty is null) is >= 0 and int first)
+        {
+            all[first] = all[first] with { Marks = [.. all[first].Marks, .. Names()] };
+        }
+
+        return all;
     }
 
     /// <summary>Builds a panel with rows for the phases, faults, missed plans and disturbances.</summary>
@@ -107,7 +118,7 @@ internal sealed class TimeFrame
         {
             marks.AddRange(findings.Outages.OrderByDescending(outage => outage.LengthNs).Take(MaxOutageBars)
                 .SelectMany(outage => Bar(outage, -rows)));
-            legend.Add(Unserved);
+            legend.Add(findings.Stalls.Count == 0 ? Unserved : Unserved with { Label = "outage or stall" });
             rows++;
         }
 

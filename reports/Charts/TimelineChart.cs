@@ -25,7 +25,7 @@ internal static class TimelineChart
     public static Chart Build(Findings findings)
     {
         TimeFrame frame = new(findings);
-        List<Panel> panels = [frame.Lane(), .. AnomalyCharts.Panels(findings, frame)];
+        List<Panel> panels = [.. AnomalyCharts.Panels(findings, frame)];
         if (BudgetPanel.Of(findings, frame) is { } budget)
         {
             panels.Add(budget);
@@ -47,7 +47,9 @@ internal static class TimelineChart
         panels.AddRange(PausePanel.Of(findings, frame));
         panels.AddRange(MachinePanel.Of(findings, frame));
         panels.Add(Failures(frame, findings));
-        return new Chart("timeline", Finding(findings), RunWords.Line(findings.Run.Manifest), panels);
+        return new Chart(
+            "timeline", Finding(findings), RunWords.Line(findings.Run.Manifest),
+            [frame.Lane(), .. frame.WithFaultNames(panels)]);
     }
 
     public static string Finding(Findings findings)
@@ -63,7 +65,8 @@ internal static class TimelineChart
             + (findings.Run.Summary.AbortRate is double aborted ? $", {Units.Percent(aborted)} aborted" : "");
         string disturbed = findings.Disturbed.Count == 0 ? ""
             : $"; the machine was disturbed for {Units.Seconds(findings.Disturbed.Sum(span => span.End - span.Start))}";
-        string lost = findings.LostWrites > 0 ? $"; lost writes: {LossText.Count(findings)}" : "";
+        bool hasLoss = findings.LostWrites > 0 || findings.PossiblyLostWrites > 0;
+        string lost = hasLoss ? $"; lost writes: {LossText.Count(findings)}" : "";
         if (findings.Deepest is not DownSpan down)
         {
             string calm = findings.Faults.Count == 0 ? "no fault was applied" : "no node was taken down";
@@ -72,9 +75,14 @@ internal static class TimelineChart
 
         string nodes = down.Nodes == 1 ? $"one node {Downtime.Word(findings.DeepestFaults)}"
             : $"{down.Nodes} nodes {Downtime.Word(findings.DeepestFaults)}";
+        if (OutageText.Total(findings.Outages) is { } outages)
+        {
+            return $"{rate}; {nodes} for part of the run; {outages}{lost}{disturbed}";
+        }
+
         string stalls = findings.AreFaultsDisturbed ? "" : string.Join(", ", FaultSentences.Stalls(findings));
         return stalls.Length == 0 ? $"{rate}, {nodes} for part of the run{lost}{disturbed}"
-            : $"{rate}; {nodes} for part of the run; longest stall since faults began: {stalls}{lost}{disturbed}";
+            : $"{rate}; {nodes} for part of the run; longest time without a response at a fault: {stalls}{lost}{disturbed}";
     }
 
     private static Panel Goodput(

@@ -10,35 +10,42 @@ internal static class OutageBlocks
     public static Section Of(Findings findings, int maxSentences)
     {
         IReadOnlyList<FaultRow> faults = findings.Run.Faults;
-        IEnumerable<string> sentences = Longest(findings, maxSentences)
-            .Select(outage => OutageText.Sentence(outage, findings.Clock.Nanos(0), faults));
         Table rows = Table.Of(Longest(findings, MaxRows)).Text("start (UTC)", OutageText.TimeOfDay)
             .Number("at", o => Units.Seconds(findings.Clock.Seconds(o.StartNs)))
             .Number("length", OutageText.Length)
-            .Text("unavailable", o => OutageText.Affected(o) + OutageText.Shorter(o))
+            .Text("affected", o => $"{OutageText.Affected(o)} {OutageText.State(o)}{OutageText.Shorter(o)}")
             .Text("not answering", o => string.Join(", ", o.Nodes))
             .Text("after", o => OutageText.Causes(o, faults))
             .Number("failed or unknown", o => Units.Count(o.Failed))
             .Number("lost writes seen", OutageText.Losses)
             .Number("stale reads after", o => o.StaleReads == 0 ? "" : Units.Count(o.StaleReads));
-        return new Section("Outages",
-            new LabelledList(new Labelled("outages", [.. sentences, .. Remarks(findings, maxSentences)]))
+        return new Section(findings.Stalls.Count == 0 ? "Outages" : "Outages and stalls",
+            new LabelledList(new Labelled("outages", [.. Sentences(findings, maxSentences), .. Remarks(findings)]))
             {
                 In = Media.Brief,
             },
             rows with { In = Media.Page },
-            new Paragraphs([.. Remarks(findings, MaxRows)]) { In = Media.Page },
+            new Paragraphs([.. Omitted(findings, MaxRows), .. Remarks(findings)]) { In = Media.Page },
             Latencies(findings.Run.Summary.OutsideOutages ?? []));
     }
 
-    private static IEnumerable<Outage> Longest(Findings findings, int max) =>
-        findings.Outages.OrderByDescending(outage => outage.LengthNs).Take(max).OrderBy(outage => outage.StartNs);
+    public static IEnumerable<string> Sentences(Findings findings, int max) => Longest(findings, max)
+        .Select(outage => OutageText.Sentence(outage, findings.Clock.Nanos(0), findings.Run.Faults))
+        .Concat(Omitted(findings, max));
 
-    private static IEnumerable<string> Remarks(Findings findings, int max)
+    /// <summary>Returns the longest outages in order. Stalls fill the remaining places.</summary>
+    private static IEnumerable<Outage> Longest(Findings findings, int max) => findings.Outages
+        .OrderBy(outage => outage.IsStall).ThenByDescending(outage => outage.LengthNs).Take(max)
+        .OrderBy(outage => outage.StartNs);
+
+    private static string[] Omitted(Findings findings, int max) =>
+        findings.Outages.Count > max ? [$"and {Units.Count(findings.Outages.Count - max)} more in summary.json"] : [];
+
+    public static IEnumerable<string> Remarks(Findings findings)
     {
-        if (findings.Outages.Count > max)
+        if (findings.Stalls.Count > 0 && findings.Run.Summary.Limits.Count > 0)
         {
-            yield return $"and {Units.Count(findings.Outages.Count - max, "shorter one")} in summary.json";
+            yield return "a limit on downtime counts stalls too";
         }
 
         if (findings.Outages.Any(OutageText.IsUncertain))
@@ -55,7 +62,8 @@ internal static class OutageBlocks
                 + "counts only the time in which none did";
         }
 
-        if (findings.Outages.Count > 0 && findings.LostWrites > 0 && findings.Run.Summary.ExitCode == 0)
+        bool hasLoss = findings.LostWrites > 0 || findings.PossiblyLostWrites > 0;
+        if (findings.Outages.Count > 0 && hasLoss && findings.Run.Summary.ExitCode == 0)
         {
             yield return "lost writes did not fail this run; --limit \"lost <= 0%\" would make them fail it";
         }
@@ -67,9 +75,9 @@ internal static class OutageBlocks
         }
     }
 
-    private static Table Latencies(IReadOnlyList<CalmLatency> all)
+    public static Table Latencies(IReadOnlyList<CalmLatency> all)
     {
-        return Table.Of(all.GroupBy(row => row.Operation)).Text("outside outages", rows => rows.Key)
+        return Table.Of(all.GroupBy(row => row.Operation)).Text("latency around outages", rows => rows.Key)
             .Each(all.Select(row => row.When).Distinct(), (table, when) => table
                 .Number("p50 " + when, rows => Cell(rows, when, row => row.P50Us))
                 .Number("p99 " + when, rows => Cell(rows, when, row => row.P99Us)));

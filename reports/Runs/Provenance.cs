@@ -65,12 +65,13 @@ internal static class Provenance
         + "mark windows in which operations were scheduled and none succeeded.",
         "Shaded intervals run from when a fault was actually applied to when it was healed.",
         "An outage lasts from the first request without a prompt answer until the next success, whatever the timeout. "
-        + "A stall, or failover time, is the length of a fault's outage, or below 100 ms the longest wait at the fault. "
+        + "If requests only waited and none failed, it is called a stall. "
+        + "The time without a response at a fault is the length of its outage, or below 100 ms the longest wait of a request that met it. "
         + "\"Noticed\" and \"full service\" (five stable seconds) are measured from the fault, with a resolution of 100 ms.",
         "Lost writes are a lower bound: a loss cannot be detected if the write was overwritten before being read.",
         .. runs.All(r => r.Run.Manifest.SystemFacts.HidesStored) ? Array.Empty<string>() :
         [
-            "Stored payload counts only values (or their coded elements), as the theoretical ratio does; the total adds keys and "
+            "Stored values count only values (or their coded elements), as the ratio by design does; the total adds keys and "
                 + "metadata.",
         ],
         "The percentile axis spaces 90, 99 and 99.9 evenly; a curve ends where it runs out of samples.",

@@ -7,14 +7,7 @@ internal static class RunDocument
 {
     /// <summary>Limits the number of faults and rebuilds described. The result files list all of them.</summary>
     private const int MaxSentences = 6;
-    private const int MaxShortSentences = 3;
     private const int MaxFaultRows = 100;
-
-    private static readonly LatencyPoint[] Percentiles =
-        [LatencyPoint.P50, LatencyPoint.P90, LatencyPoint.P99, LatencyPoint.P999];
-
-    /// <summary>The percentiles that fit into 80 columns.</summary>
-    private static readonly LatencyPoint[] ShortPercentiles = [LatencyPoint.P50, LatencyPoint.P99, LatencyPoint.P999];
 
     public static Document Of(RunData run, bool withCharts = true)
     {
@@ -24,7 +17,9 @@ internal static class RunDocument
 
         // Without successful operations, every promise holds trivially.
         bool isProof = summary.Causes.All(cause => cause.Kind != CauseKind.NeverSucceeded);
-        Section promises = PromiseBlocks.Promises([.. summary.Promises.Where(each => isProof || each.Held != true)]);
+        Section promises = PromiseBlocks.Promises(
+            [.. summary.Promises.Where(each => isProof || each.Held != true)
+                .Select(each => LossText.Qualified(each, findings))]);
         bool arePromisesNews =
             summary.Promises.Any(each => each is { Held: false } or { IsPromised: true, Held: null });
         string?[] subtitle = [RunWords.Version(m), RunWords.Conditions(m), $"seed {m.Seed}", m.StartedUtc];
@@ -62,7 +57,7 @@ internal static class RunDocument
             Blocks =
             [
                 .. first,
-                Operations(findings, Percentiles),
+                OperationBlocks.Of(findings),
                 PromiseBlocks.Staleness(summary.Staleness),
                 new Section("Cache", new LabelledList(Cache(run, MaxSentences))),
                 Faults(findings),
@@ -87,30 +82,6 @@ internal static class RunDocument
         };
     }
 
-    /// <summary>Builds a one-screen summary of a successful run: verdict, latencies and impact of faults.</summary>
-    public static Document Short(RunData run)
-    {
-        Findings findings = new(run);
-        string[] faults = [.. FaultLines(findings, MaxShortSentences), .. FaultSentences.Costs(findings)];
-        return Of(run, withCharts: false) with
-        {
-            Blocks =
-            [
-                Setting(findings),
-                OutageBlocks.Of(findings, MaxShortSentences),
-                new Section("Thresholds", Limits(run.Summary)),
-                Operations(findings, ShortPercentiles),
-                new LabelledList(
-                    Cache(run, MaxShortSentences),
-                    new Labelled("faults", faults),
-                    new Labelled("note", run.Summary.Notes),
-                    SummaryTerms.Of(findings),
-                    ReportPath(run),
-                    new Labelled("more", "summary.txt in the run's directory, or --verbose")),
-            ],
-        };
-    }
-
     public static IReadOnlyList<Chart> Charts(Findings findings) =>
     [
         TimelineChart.Build(findings), .. AnomalyCharts.Staleness(findings), LatencySpectrumChart.Build(findings),
@@ -118,21 +89,21 @@ internal static class RunDocument
         .. findings.Run.Manifest.Nodes == 0 ? Array.Empty<Chart>() : [ResourcesChart.Build(findings)],
     ];
 
-    private static Paragraphs Setting(Findings findings)
+    internal static Paragraphs Setting(Findings findings, bool explains = true)
     {
         Manifest manifest = findings.Run.Manifest;
         string labels = string.Concat(manifest.Labels.Select(label => "; label " + label));
-        string setting = RunWords.Setting(manifest, explains: true) + labels;
+        string setting = RunWords.Setting(manifest, explains) + labels;
         return new Paragraphs([setting, Rate(findings)]) { In = Media.Brief };
     }
 
-    private static Labelled Cache(RunData run, int max) => new("cache", run.Summary.Cache is not { } cache ? [] :
+    internal static Labelled Cache(RunData run, int max) => new("cache", run.Summary.Cache is not { } cache ? [] :
     [
         CacheText.Total(cache),
         .. Few(cache.Recoveries, recovery => CacheText.Recovery(recovery, run.Faults), "summary.json", max),
     ]);
 
-    private static Labelled ReportPath(RunData run) =>
+    internal static Labelled ReportPath(RunData run) =>
         new("report", Has(run, "report/index.html") ? [In(run, "report/index.html")] : []);
 
     private static string In(RunData run, string file) => Path.Combine([run.DirectoryPath, .. file.Split('/')]);
@@ -165,7 +136,7 @@ internal static class RunDocument
             new Listing($"last lines of {each.Nodes[0]}", string.Join('\n', each.LastLines))),
     ]);
 
-    private static Table Limits(Summary summary) => Table.Of(summary.Limits).Text("threshold", l => l.Limit)
+    internal static Table Limits(Summary summary) => Table.Of(summary.Limits).Text("threshold", l => l.Limit)
         .Verdict("result", l => l.IsMet switch { true => "met", false => "MISSED", null => "not judged" },
             l => l.IsMet switch { true => Tone.Green, false => Tone.Vermilion, null => Tone.Muted })
         .Text("found", l => l.Found);
@@ -207,17 +178,16 @@ internal static class RunDocument
             $"of {Units.Count(summary.Check.AcknowledgedWrites)} acknowledged"
             + (summary.Check.UnreadWrites is not > 0 ? ""
                 : $", {Units.Count(summary.Check.UnreadWrites.Value)} never read"));
-        if (findings.Deepest is DownSpan down)
-        {
-            yield return ($"longest {(findings.Writes.IsEmpty ? "read" : "write")} stall",
-                Units.Nanos(findings.WriteStallNs ?? findings.ReadStallNs),
-                $"since faults began; {down.Nodes} of {m.Nodes} nodes {Downtime.Word(findings.DeepestFaults)}"
-                + FaultSentences.Doubt(findings.AreFaultsDisturbed));
-        }
-        else if (findings.Outages.MaxBy(outage => outage.LengthNs) is { } longest)
+        if ((findings.Downs.Count > 0 ? findings.Downs : findings.Stalls).MaxBy(each => each.LengthNs) is { } longest)
         {
             yield return ("longest " + OutageText.Noun(longest), Units.Nanos(longest.LengthNs),
                 $"from {OutageText.TimeOfDay(longest)} UTC");
+        }
+        else if (findings.Deepest is not null)
+        {
+            yield return ("no response for", Units.Nanos(new[] { findings.ReadStallNs, findings.WriteStallNs }.Max()),
+                "of the few requests that met a fault: " + string.Join(", ", FaultSentences.Stalls(findings))
+                + FaultSentences.Doubt(findings.AreFaultsDisturbed));
         }
 
         if (summary.KeyAvailability is { } keys)
@@ -251,50 +221,6 @@ internal static class RunDocument
         }
     }
 
-    private static Section Operations(Findings findings, LatencyPoint[] percentiles)
-    {
-        string[] phases = [.. findings.Phases.Where(PhaseNames.IsMeasured)];
-        OperationSummary[] byPhase = [.. LoadPhaseText.Rows(findings), .. findings.Phases.SelectMany(findings.Ordered)];
-        return new Section("Operations",
-            new Paragraphs(findings.Total.Count == 0 ? ["No operation was measured."] : []),
-            Outcomes(Table.Of(findings.Total), percentiles),
-            Table.Of(phases.Length > 1 ? findings.Total : []).Text("p99 by phase", o => o.Operation)
-                .Each(phases, (table, phase) => table.Number(
-                    PhaseHeader(phase) + (findings.IsDisturbed(phase) ? "*" : ""), total => Units.Micros(
-                        findings.Of(phase, total.Operation) is { } o ? LatencyPoint.P99.Of(o) : null))),
-            new Paragraphs(phases.Length > 1 && phases.Any(findings.IsDisturbed)
-                ? ["* disturbed: these latencies may be caused by the machine, not by the store or a fault"] : []),
-            new LabelledList(
-                new Labelled("network", PoolText.RoundTrip(findings.Run.Summary)),
-                new Labelled("pool wait", PoolText.Wait(findings.Run.Summary)),
-                LoadPhaseText.Line(findings)),
-            Section.Appendix("Details by phase", Outcomes(Table.Of(byPhase).Text("phase", o => o.Phase), percentiles)));
-    }
-
-    private static string PhaseHeader(string phase) => phase switch
-    {
-        PhaseNames.Steady => "no fault yet",
-        PhaseNames.Fault => "fault begins",
-        PhaseNames.Degraded => "fault lasts",
-        PhaseNames.Recovery => "recovering",
-        _ => phase,
-    };
-
-    private static Table Outcomes(Table<OperationSummary> rows, LatencyPoint[] percentiles) => rows
-        .Text("operation", o => o.Operation)
-        .Number("ok", o => Units.Count(o.Ok)).Number("not found", o => Rare(o.NotFound))
-        .Number("aborted", o => Rare(o.Aborted))
-        .Number("failed", o => Units.Count(o.Failed)).Number("unknown", o => Units.Count(o.Unknown))
-        .Number("corrupt", o => Rare(o.Corrupt)).Number("shed", o => Rare(o.Shed))
-        .Number("goodput", o => Units.Rate(o.GoodputPerSecond), Media.Page)
-        .Number("mean ok", o => o.LatencyMeanUs is null ? "" : Units.Micros(o.LatencyMeanUs))
-        .Each(percentiles, (table, point) => table.Number(point.Name, o => Units.Micros(point.Of(o))))
-        .Number("max ok", o => Units.Micros(o.LatencyMaxUs))
-        .Number("p99 since sending", o => Units.Micros(o.ServiceP99Us), Media.Page)
-        .Number("decoded from parity", o => Rare(o.Degraded), Media.Page);
-
-    private static string Rare(long count) => count == 0 ? "" : Units.Count(count);
-
     private static Section Faults(Findings findings)
     {
         bool hidesCatchUp = findings.Run.Manifest.SystemFacts.HidesCatchUp;
@@ -325,7 +251,7 @@ internal static class RunDocument
                 .Text("evidence", f => f.Evidence).Text("evidence of healing", f => f.HealEvidence));
     }
 
-    private static IEnumerable<string> FaultLines(Findings findings, int max)
+    internal static IEnumerable<string> FaultLines(Findings findings, int max)
     {
         RunData run = findings.Run;
         HashSet<string> actions =
@@ -344,7 +270,7 @@ internal static class RunDocument
         }
     }
 
-    private static IEnumerable<string> Few<T>(
+    internal static IEnumerable<string> Few<T>(
         IReadOnlyList<T> all, Func<T, string> sentence, string file, int max = MaxSentences) =>
         all.Take(max).Select(sentence).Concat(all.Count > max ? [$"and {all.Count - max} more in {file}"] : []);
 
@@ -394,7 +320,7 @@ internal static class RunDocument
     private static string Sentence(Footprint store) => $"ready after {Units.Nanos(store.StartNs)}"
         + (store.LoadedRssBytes is { } memory ? $", {Units.Bytes(memory)} of memory after loading" : "")
         + (store.PreconditionPerSecond is { } rate ? $", preconditioned at {Units.Rate(rate)}" : "")
-        + (store.DataSizes is [.., var last] ? $", {Units.Bytes(last.Bytes)} of files at the end" : "");
+        + (store.DataSizes is [.., var last] ? $", {Units.Bytes(last.Bytes)} on disk at the end" : "");
 
     private static string Sentence(SyncMetrics syncs) =>
         (syncs.PerWrite is double each ? $"{Units.Three(each)} per acknowledged write, " : "")

@@ -59,7 +59,8 @@ internal sealed record RunHeadline(string Answer, string? Reason)
             }
 
             News verdict = new(NewsRank.NotTested, $"The run is {summary.Verdict.Headline()}: {reason}");
-            IEnumerable<News> all = news.Where(each => each.Rank == NewsRank.WrongAnswer).Append(verdict).Union(further);
+            IEnumerable<News> all =
+                news.Where(each => each.Rank == NewsRank.WrongAnswer).Append(verdict).Union(further);
             return new RunHeadline(Join(all.Select(each => each.Text)), null);
         }
 

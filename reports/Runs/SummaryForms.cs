@@ -24,13 +24,9 @@ public static class SummaryForms
         };
     }
 
-    /// <summary>
-    /// Renders the summary for a terminal. A successful run gets the short form, so that the verdict does not scroll
-    /// off the screen.
-    /// </summary>
-    public static string ForScreen(RunData run, int width) => Standing.Of(run.Summary).Look == Look.Good
-        ? PlainWriter.Write(RunDocument.Short(run), Math.Max(60, width))
-        : Render(run, SummaryForm.Text, width);
+    /// <summary>Renders the summary for a terminal: on one screen, unless the reader needs the evidence.</summary>
+    public static string ForScreen(RunData run, int width) => ScreenSummary.Suffices(run.Summary)
+        ? ScreenSummary.Of(run, Math.Max(60, width)) : Render(run, SummaryForm.Text, width);
 
     /// <summary>Writes a run's JUnit report. Throws <see cref="ResultsException"/> on failure.</summary>
     public static void WriteJUnit(RunData run, string path) => ResultsException.Guard(path, () =>

@@ -43,7 +43,7 @@ public static class SummaryLine
             if (findings.Total.Where(o => OperationNames.IsRead(o.Operation) == isRead)
                 .MaxBy(o => o.Offered) is { } max)
             {
-                yield return $"{max.Operation} p99 {Units.Micros(LatencyPoint.P99.Of(max))}";
+                yield return $"{max.Operation} p99 {Units.P99InWords(LatencyPoint.P99.Of(max))}";
             }
         }
 

@@ -91,14 +91,16 @@ internal static class FaultSentences
     }
 
     /// <summary>Describes the impact of faults on clients: success counts, stalls and recovery time.</summary>
-    public static IEnumerable<string> Costs(Findings findings)
+    /// <param name="isBrief">True to omit what the list of outages says already.</param>
+    public static IEnumerable<string> Costs(Findings findings, bool isBrief = false)
     {
         if (findings.WhileDown is { Operations.Count: > 0 } down)
         {
             string nodes = down.Nodes == 1 ? "1 node was" : $"{down.Nodes} nodes were";
+            string end = EndOf(down, findings);
             yield return $"while {nodes} {Downtime.Word(findings.DeepestFaults)} "
-                + $"({Culprits(findings)}{Units.Seconds((down.UntilNs - down.FromNs) / 1e9)}): "
-                + string.Join("; ", down.Operations.Select(each => WhileDown(each, findings.Run.Summary)))
+                + $"({Culprits(findings)}the {Units.Seconds((down.UntilNs - down.FromNs) / 1e9)} until {end}): "
+                + string.Join("; ", down.Operations.Select(each => WhileDown(each, findings.Run.Summary, end)))
                 + Doubt(findings.IsDisturbed(
                     findings.Clock.Seconds(down.FromNs), findings.Clock.Seconds(down.UntilNs)));
         }
@@ -109,9 +111,11 @@ internal static class FaultSentences
         }
 
         string stalls = string.Join(", ", Stalls(findings));
-        if (stalls.Length > 0)
+        bool isListed = findings.Outages.Any(outage => outage.FaultIds.Count > 0);
+        if (stalls.Length > 0 && !(isBrief && isListed))
         {
-            yield return "longest time without a response at a fault: " + stalls + Doubt(findings.AreFaultsDisturbed);
+            yield return "longest time without a response at a fault: " + stalls + Doubt(findings.AreFaultsDisturbed)
+                + (isListed ? "; the list of outages times reads and writes together" : "");
         }
 
         FaultMetrics[] faults =
@@ -122,18 +126,31 @@ internal static class FaultSentences
         }
     }
 
-    private static string WhileDown(SpanMetrics metrics, Summary summary)
+    /// <summary>Names the event that ends the interval. A node that restarts is still down after that event.</summary>
+    private static string EndOf(WhileDownMetrics down, Findings findings)
+    {
+        FaultSpan[] healed = [.. findings.DeepestFaults
+            .Where(fault => fault.Healed && findings.Clock.Nanos(fault.Back) <= down.UntilNs)];
+        if (healed.Length == 0)
+        {
+            return "the measurement ended";
+        }
+
+        return FaultKinds.Find(healed[0].Kind)?.EndsNode == true ? "a restart began" : "healing began";
+    }
+
+    private static string WhileDown(SpanMetrics metrics, Summary summary, string end)
     {
         long succeeded = metrics.Ok + metrics.OkLater;
         string text = $"{Units.Count(succeeded)} of {Units.Count(metrics.Offered)} "
             + OperationWords.Plural(metrics.Operation) + (summary.AbortRate is null ? " succeeded" : " were answered");
         if (metrics.OkLater > 0)
         {
-            text += $", {Units.Count(metrics.OkLater)} of them only after that time";
+            text += $", {Units.Count(metrics.OkLater)} of them only after {end}";
         }
 
-        return summary.WhileDown is null ? text
-            : $"{text} (p99 {Units.Micros(metrics.OfferedP99Us ?? double.PositiveInfinity)})";
+        return summary.WhileDown is not null && metrics.OfferedP99Us is double p99
+            ? $"{text} (p99 {Units.Micros(p99)})" : text;
     }
 
     /// <summary>Names the faults that took the most nodes down, unless the run had only those kills.</summary>

@@ -1,3 +1,4 @@
+using Testbed.Checker;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -10,6 +11,7 @@ internal static class LossText
     {
         null => findings.Run.Summary.Check.AllowsMisses ? "allowed" : "not known",
         long lost when findings.Run.Summary.Check.IsLossExact => Units.Count(lost),
+        0 when findings.PossiblyLostWrites > 0 => "possibly " + Units.Count(findings.PossiblyLostWrites),
         0 => "none seen",
         long lost => "at least " + Units.Count(lost),
     };
@@ -37,10 +39,20 @@ internal static class LossText
                 ? $", but only {Units.Count(read.AnsweredKeys)} of "
                     + $"{Units.Count(read.AnsweredKeys + read.UnansweredKeys)} keys could be read back"
                 : "";
-        string lost = findings.LostWrites == 0 && !summary.Check.IsLossExact
-            ? "no loss seen among" : $"lost {Count(findings)} of";
+        string lost = $"lost {Count(findings)} of";
+        if (findings.LostWrites == 0 && !summary.Check.IsLossExact)
+        {
+            lost = findings.PossiblyLostWrites > 0 ? "no certain loss among" : "no loss seen among";
+        }
+
         return string.Join("; ", Doubts(summary).Prepend($"{lost} {acknowledged}{beside}"));
     }
+
+    /// <summary>Adds the possibly lost writes to a finding that would otherwise say that none were lost.</summary>
+    public static PromiseFinding Qualified(PromiseFinding finding, Findings findings) =>
+        finding is { Promise: Promise.NoLostWrites, Held: true } && findings.PossiblyLostWrites > 0
+            ? finding with { Found = $"no loss is certain, but {Units.Count(findings.PossiblyLostWrites)} possibly lost" }
+            : finding;
 
     /// <summary>Explains why a run on a data set cannot rule out lost writes.</summary>
     public static string Contested(long keys) =>

@@ -12,11 +12,10 @@ public static class OutageText
     /// <param name="originNanos">The start of the measurement.</param>
     public static string Sentence(Outage outage, long originNanos, IReadOnlyList<FaultRow> faults)
     {
-        string state = outage.IsStall ? "stalled" : "unavailable";
         List<string> clauses =
         [
             $"{TimeOfDay(outage)} UTC ({Moment(outage, originNanos)}): "
-                + $"{Affected(outage)} {state} for {Length(outage)}{Shorter(outage)}",
+                + $"{Affected(outage)} {State(outage)} for {Length(outage)}{Shorter(outage)}",
         ];
         if (outage.FaultIds.Count > 0)
         {
@@ -43,13 +42,15 @@ public static class OutageText
         bool hasLoss = outage.LostWrites > 0 || outage.LostHereOrLater > 0;
         if (!hasLoss && outage.StaleReads > 0)
         {
-            clauses.Add($"{Units.Count(outage.StaleReads, "stale read")} followed, so writes were possibly lost here or earlier");
+            clauses.Add($"{Units.Count(outage.StaleReads, "stale read")} followed, which lost writes could explain");
         }
 
         return string.Join("; ", clauses);
     }
 
     public static string Noun(Outage outage) => outage.IsStall ? "stall" : "outage";
+
+    internal static string State(Outage outage) => outage.IsStall ? "stalled" : "unavailable";
 
     /// <summary>Returns text such as "2 outages, the longest 1.60 s; 1 stall of 200 ms", or null for none.</summary>
     internal static string? Total(IReadOnlyList<Outage> outages)
@@ -65,6 +66,11 @@ public static class OutageText
     internal static string Losses(Outage outage)
     {
         string certain = outage.LostWrites is long lost ? Units.Count(lost) : "not known";
+        if (outage is { LostWrites: 0, LostHereOrLater: 0, StaleReads: > 0 })
+        {
+            return "none for certain";
+        }
+
         return outage.LostHereOrLater == 0 ? certain
             : $"{certain}, and {Units.Count(outage.LostHereOrLater)} here or at another time";
     }

@@ -37,6 +37,10 @@ public static class Units
     public static string Micros(double? micros) =>
         micros is double.PositiveInfinity ? NoAnswer : micros is double us ? Duration(us * 1e3) : None;
 
+    /// <summary>Formats a p99 for a sentence, which has no list of terms to explain <see cref="NoAnswer"/>.</summary>
+    internal static string P99InWords(double micros) =>
+        double.IsFinite(micros) ? Micros(micros) : "undefined (over 1 % failed)";
+
     /// <summary>Formats a duration given in nanoseconds, such as "85.0 us" or "1.23 ms".</summary>
     public static string Nanos(long? nanos) => nanos is long ns ? Duration(ns) : None;
 

@@ -143,12 +143,12 @@ public sealed record NodeMetric(string Name, Func<NodeRow, double?> Of, MetricUn
         Cpu,
         Rss,
         new("working_set_bytes", r => r.WorkingSetBytes ?? r.RssBytes, MetricUnit.Bytes)
-            { Panel = "Working set" },
+            { Panel = "Working set (memory without reclaimable file pages)" },
         Sent,
         Received,
         DiskWritten,
         new("store_payload_bytes", r => r.StorePayloadBytes, MetricUnit.Bytes)
-            { Panel = "Stored payload", Source = MetricSource.Store },
+            { Panel = "Stored values", Source = MetricSource.Store },
         new("slots_ready", r => r.SlotsReady, MetricUnit.Count)
             { Panel = "Key ranges that the node has ready", Things = "slots", IsOfRebuilds = true },
     ];

@@ -1,18 +1,59 @@
+using System.Text.RegularExpressions;
 using Testbed.Reports;
 using Testbed.Results;
+using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Reports;
 
 public sealed class ScreenSummaryTests
 {
+    private const long Second = 1_000_000_000;
+
     [Fact]
     public Task A_run_that_went_well_fits_a_screen()
     {
         var text = SummaryForms.ForScreen(new FakeRun().Build(), 100);
 
-        Assert.InRange(text.Count(c => c == '\n'), 10, 25);
+        Assert.InRange(text.Count(c => c == '\n'), 10, 27);
         return Verify(text);
     }
+
+    /// <summary>The README kills two nodes of ECC, tests a database without faults, and kills its primary.</summary>
+    public static MatrixTheoryData<int, int> ReadmeRuns => new([2, 0, 1], [80, 100]);
+
+    [Theory]
+    [MemberData(nameof(ReadmeRuns))]
+    public void The_commands_of_the_readme_need_at_most_30_lines(int kills, int width)
+    {
+        var run = new FakeRun { Kills = kills, Gap = kills == 1 }.Build();
+        var summary = run.Summary with
+        {
+            Load = new LoadMetrics(1_000, Second / 2), RoundTripNs = kills == 2 ? null : 204_000,
+            Notes =
+            [
+                "the nodes are JIT-compiled, which is slower at first; the installation guide says how to get faster ones",
+                "--clean-up deleted the run's 1,000 keys with the prefix 'c8e6dbbf64:'",
+            ],
+        };
+        using var directory = new ScratchDirectory();
+        Document.WriteFile(Directory.CreateDirectory(directory.In("report")).FullName, "index.html", "");
+        run = run with
+        {
+            Summary = kills == 1 ? WithLossyFailover(summary) : summary, DirectoryPath = directory.FullPath,
+        };
+
+        var text = SummaryForms.ForScreen(run, width);
+
+        Assert.True(text.Count(c => c == '\n') <= 30, text);
+        Assert.Contains("index.html", text, StringComparison.Ordinal);
+        Assert.Contains("--clean-up deleted", text, StringComparison.Ordinal);
+        Assert.Equal(kills > 0, Regex.IsMatch(text, @"\nphase +steady +fault +degraded +recovery +recovered\ngoodput "));
+    }
+
+    [Fact]
+    public void The_time_that_a_node_was_down_says_where_it_ends() => Assert.Contains(
+        "while 1 node was down (the 10.0 s until a restart began)",
+        SummaryForms.Render(new FakeRun { Kills = 1 }.Build()), StringComparison.Ordinal);
 
     [Fact]
     public void A_run_that_went_wrong_is_shown_in_full()
@@ -31,4 +72,22 @@ public sealed class ScreenSummaryTests
 
         Assert.Contains(panel.Marks, mark => mark is BoxMark { X1: 2, Y2: 42 });
     }
+
+    private static Summary WithLossyFailover(Summary summary) => summary with
+    {
+        Verdict = VerdictKind.Found,
+        VerdictReason = "lost at least 12 acknowledged writes; PostgreSQL does not promise linearizability; "
+            + "800 of 3,000 updates failed or are unknown (27 %)",
+        Check = summary.Check with { LostWrites = 12, SuspectWrites = 3 },
+        Outages =
+        [
+            new Outage(17 * Second, 25 * Second, 7 * Second, 8 * Second)
+            {
+                HasEnded = true, Failed = 800, FaultIds = [1], Nodes = ["n1"], LostWrites = 12,
+            },
+        ],
+        OutsideOutages =
+            [new(CalmLatency.Before, "read", 9_000, 400, 1_100), new(CalmLatency.After, "read", 9_000, 400, 1_200)],
+        Notes = [.. summary.Notes.Skip(1), "790 errors: connection refused", "10 errors: no answer before the deadline"],
+    };
 }

@@ -29,6 +29,9 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
 
     public Func<KvOperation, int> Millis { get; set; } = _ => 1;
 
+    /// <summary>Replaces the way in which operations travel and are answered.</summary>
+    public Func<KvOperation, Task>? Serve { get; set; }
+
     /// <summary>Carries out transactions.</summary>
     public Func<KvOperation, Outcome>? Transact { get; set; }
 
@@ -60,7 +63,7 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
 
     public override INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null) => host;
 
-    public void Submit(KvOperation operation) => _ = AnswerAsync(operation);
+    public void Submit(KvOperation operation) => _ = (Serve ?? AnswerAsync)(operation);
 
     public IReadOnlyDictionary<string, long> Counters() => Data.Counters();
 

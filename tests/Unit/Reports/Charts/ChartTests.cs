@@ -94,17 +94,17 @@ public class ChartTests
     }
 
     [Fact]
-    public void Every_panel_over_time_names_the_faults()
+    public void Every_panel_over_time_shades_the_faults_and_the_first_two_name_them()
     {
         Findings findings = new(new FakeRun { Kills = 2 }.Build());
-        Panel[] panels =
-        [
-            .. TimelineChart.Build(findings).Panels.Concat(ResourcesChart.Build(findings).Panels)
-                .Where(p => p.Empty is null),
-        ];
-        Assert.InRange(panels.Length, 8, 20);
-        Assert.All(panels, p => Assert.All(["kill n1", "kill n3"], name => Assert.Contains(
-            p.Marks.OfType<TextMark>(), t => t.Text.Contains(name, StringComparison.Ordinal))));
+        foreach (Chart chart in (Chart[])[TimelineChart.Build(findings), ResourcesChart.Build(findings)])
+        {
+            Panel[] panels = [.. chart.Panels.Where(p => p.Empty is null)];
+            Assert.InRange(panels.Length, 4, 10);
+            Assert.All(panels, p => Assert.Contains(p.Marks, mark => mark is BoxMark { Tone: Tone.Vermilion }));
+            Assert.All(["kill n1", "kill n3"], name => Assert.Equal(panels[..2], panels.Where(
+                p => p.Marks.OfType<TextMark>().Any(t => t.Text.Contains(name, StringComparison.Ordinal)))));
+        }
     }
 
     [Fact]
@@ -151,7 +151,7 @@ public class ChartTests
         Chart chart = ResourcesChart.Build(new Findings(run with { Nodes = rows }));
 
         LineMark all = chart.Panels.Single(
-            p => p.Title == "Stored payload").Marks.OfType<LineMark>().First();
+            p => p.Title == "Stored values").Marks.OfType<LineMark>().First();
         Assert.All(all.Ys, y => Assert.Equal(18, y, 6));
         all = chart.Panels.Single(p => p.Title == "Network sent").Marks.OfType<LineMark>().First();
         Assert.All(all.Ys, y => Assert.InRange(y, 5, 6));
@@ -199,7 +199,7 @@ public class ChartTests
         Findings findings = new(run with { Faults = [brief, run.Faults[1] with { Kind = "partition" }] });
 
         Assert.StartsWith(
-            "while 1 node was away (partition n3, 10.0 s)", FaultSentences.Costs(findings).First(), StringComparison.Ordinal);
+            "while 1 node was away (partition n3, the 10.0 s until healing began)", FaultSentences.Costs(findings).First(), StringComparison.Ordinal);
     }
 
     [Fact]
