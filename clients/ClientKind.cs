@@ -29,6 +29,11 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
             Scheme = UrlScheme.Etcd, YcsbBindings = [], Programs = ["etcd"], Primary = null,
             PlaceOf = setting => setting(EtcdKeys.PrefixSetting) is { } prefix ? $"the prefix '{prefix}'" : "the key space",
             Self = EtcdStatus("member_id"), Groups = [EtcdStatus("cluster_id")], ClientsFollowMembers = true,
+            Writer =
+            [
+                EtcdStatus("leader") with { Matches = @"""leader"":\s*""(?<id>(?<name>[1-9]\d*))" },
+                new(null, @"""lead"":""(?<id>(?<name>[1-9a-f]\w*))", Http: "/debug/vars"),
+            ],
         },
     };
 
@@ -50,6 +55,12 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
                 new("INFO replication", @"master_replid:(\w+)"),
             ],
             DataDirectory = new("CONFIG GET dir", "^(/.*)"),
+            Writer =
+            [
+                new("CLUSTER NODES", @"^(?<id>\w+) (?<name>[^@ ]+)\S* (myself,)?master - .*connected \d"),
+                new("INFO", @"^run_id:(?<process>(?<name>\w\w\w\w\w\w)\w*)[\s\S]*^tcp_port:(?<name>\d+)[\s\S]*"
+                    + @"^uptime_in_seconds:(?<uptime>\d+)[\s\S]*^role:master"),
+            ],
         },
     };
 
@@ -67,6 +78,7 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
             Scheme = UrlScheme.Nats, YcsbBindings = [], Programs = ["nats-server"], Primary = null,
             PlaceOf = _ => "the bucket 'testbed'",
             Self = NatsGreeting("server_id"), Groups = [NatsGreeting("cluster")], ClientsFollowMembers = true,
+            Writer = [],
         },
     };
 
@@ -78,13 +90,28 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
         Self = new("SELECT extract(epoch FROM pg_postmaster_start_time())::text", "(.+)"),
         Groups = [new("SELECT system_identifier FROM pg_control_system()", "(.+)")],
         DataDirectory = new("SHOW data_directory", "^(/.*)"),
+        Writer =
+        [
+            new("SELECT coalesce(host(inet_server_addr()), 'local'), current_setting('port'), "
+                + "extract(epoch FROM pg_postmaster_start_time())::text, "
+                + "extract(epoch FROM clock_timestamp() - pg_postmaster_start_time())::text WHERE NOT pg_is_in_recovery()",
+                @"^(?<id>(?<name>\S+) (?<name>\d+)) (?<process>\S+) (?<uptime>\S+)"),
+        ],
     });
 
     public static ClientKind MySql { get; } = OfSql("mysql", new MySqlDialect(), new()
     {
         Scheme = UrlScheme.MySql, YcsbBindings = ["db", "mysql"], Programs = ["mysqld", "mariadbd"],
         PlaceOf = setting => PlaceIn("table", setting, "test"),
-        Primary = new("SHOW VARIABLES LIKE 'read_only'", "OFF"),
+
+        // A replica need not be read-only. MariaDB counts its threads that apply a primary's log, even if that is down.
+        Primary = new("SHOW VARIABLES LIKE 'read_only'; SHOW GLOBAL STATUS LIKE 'Slaves_running'",
+            @"\Aread_only OFF(?!\s+Slaves_running [1-9])"),
+        Writer =
+        [
+            new($"SELECT @@hostname, @@port, @@server_id FROM DUAL WHERE NOT {MySqlDialect.ReadOnly}",
+                @"^(?<id>(?<name>\S+) (?<name>\d+) \d+)"),
+        ],
         Self = new("SELECT @@hostname, @@port, @@server_id", "(.+)"),
         Groups = [new("SHOW STATUS LIKE 'wsrep_cluster_state_uuid'", @"uuid (\S+)") { Writers = WriterLayout.All }],
         DataDirectory = new("SELECT @@datadir", "^(/.*)"),
@@ -105,6 +132,7 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
             Self = new("{ hello: 1 }", "\"processId\" : ([^,]+)"),
             Groups = [new("{ hello: 1 }", @"""hosts"" : \[([^\]]+)")], ClientsFollowMembers = true,
             DataDirectory = new("{ getCmdLineOpts: 1 }", "\"dbPath\" : \"(/[^\"]*)"),
+            Writer = [new("{ hello: 1 }", @"""primary"" : ""(?<id>(?<name>[^""]+))")],
         },
     };
 

@@ -32,6 +32,13 @@ internal sealed record KnownServer
     public bool ClientsFollowMembers { get; init; }
 
     /// <summary>
+    /// The first of these that matches finds the servers that take writes. The group <c>name</c> captures the parts of
+    /// a name for people, and <c>id</c> a value that survives a restart. If that may be equal for two servers,
+    /// <c>process</c> and <c>uptime</c> (in seconds) distinguish a promoted replica from a restarted primary.
+    /// </summary>
+    public required ServerRequest[] Writer { get; init; }
+
+    /// <summary>
     /// Names the part of the server that the client writes to, given a function that looks up a client setting.
     /// </summary>
     public required Func<Func<string, string?>, string> PlaceOf { get; init; }

@@ -39,6 +39,9 @@ internal sealed record NodeSurvey(string? WriteGroup, IReadOnlyList<Caveat> Cave
     /// <summary>The number of the store's members that the node knows of, including itself. Null if unknown.</summary>
     public int? Members { get; init; }
 
+    /// <summary>The number of other members that receive this primary's writes right now. Null if unknown.</summary>
+    public int? Following { get; init; }
+
     /// <summary>The number of members of which a majority keeps the store working. Null if it has no votes.</summary>
     public int? Voters { get; init; }
 

@@ -13,7 +13,7 @@ internal sealed partial class MySqlDialect : SqlDialect
     private const string SessionSetting = "session";
 
     // Each variable is a number or a word, depending on the server's version. Aurora's readers set only the second.
-    private const string ReadOnly =
+    public const string ReadOnly =
         "(CONCAT(@@read_only) NOT IN ('0', 'OFF') OR CONCAT(@@innodb_read_only) NOT IN ('0', 'OFF'))";
 
     // The session's max_user_connections is the account's limit, or 0. A user without PROCESS sees only its own

@@ -89,6 +89,7 @@ internal static class MySqlSurvey
             return new NodeSurvey(Value("wsrep_cluster_state_uuid"), caveats)
             {
                 Level = level, Members = Number("wsrep_cluster_size"), Voters = Number("wsrep_cluster_size"),
+                Following = Number("wsrep_cluster_size") - 1,
             };
         }
 
@@ -115,6 +116,7 @@ internal static class MySqlSurvey
         {
             Level = level,
             Members = 1 + replicas,
+            Following = replicas,
             Doubt = replicas is not null ? null
                 : "the replication could not be determined, because the user has neither REPLICATION SLAVE nor PROCESS; "
                 + "with asynchronous replicas, a failover may lose writes",

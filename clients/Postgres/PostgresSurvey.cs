@@ -44,7 +44,10 @@ internal static class PostgresSurvey
             caveats.Add(new(Weakness.LosesWrites, cause + ", a failover may lose writes"));
         }
 
-        return new NodeSurvey(started, caveats) { Level = level, Members = 1 + (int)standbys };
+        return new NodeSurvey(started, caveats)
+        {
+            Level = level, Members = 1 + (int)standbys, Following = (int)standbys,
+        };
     }
 
     private static string? WhyAsynchronous(object commit, object names, bool areAsync) => (commit, names) switch

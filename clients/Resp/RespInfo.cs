@@ -12,6 +12,10 @@ internal sealed class RespInfo(string text)
 
     public bool IsCluster => Number("cluster_enabled") == 1;
 
+    /// <summary>Omits replicas that are still copying the data. Null in a Redis Cluster.</summary>
+    private int? OnlineReplicas => IsCluster || Number("connected_slaves") is null ? null
+        : _fields.Values.Count(value => value.Contains("state=online", StringComparison.Ordinal));
+
     /// <summary>Reads the durability and the members of a primary. Hosted services often deny these commands.</summary>
     public static async Task<NodeSurvey> DescribeAsync(NodeSurvey survey, INodeQueries node, CancellationToken cancel)
     {
@@ -33,7 +37,7 @@ internal sealed class RespInfo(string text)
             };
         }
 
-        return survey with { Level = level, Members = (int?)members };
+        return survey with { Level = level, Members = (int?)members, Following = info.OnlineReplicas };
 
         async Task<string> TryAsync(string query)
         {

@@ -72,9 +72,9 @@ internal static class CliHost
     public static async Task<int> RunAsync(CliContext context, CancellationToken cancel)
     {
         PasswordFilter.Begin();
-        foreach (var argument in context.Argv)
+        foreach (var (index, argument) in context.Argv.Index())
         {
-            PasswordFilter.LearnFrom(argument);
+            PasswordFilter.LearnFrom(argument, ShellPasswords.IsCommand(context.Argv, index));
         }
 
         context = context with { Out = new FilteredWriter(context.Out), Error = new FilteredWriter(context.Error) };

@@ -82,6 +82,23 @@ internal static class ProgramRun
         }
     }
 
+    /// <summary>Runs a command line in the user's shell.</summary>
+    public static Task<ProgramResult> InShellAsync(string command, string directory, CancellationToken cancel)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            var shell = Environment.GetEnvironmentVariable("SHELL") is { } own && File.Exists(own) ? own : "/bin/sh";
+            return RunAsync([shell, "-c", command], directory, null, cancel, mayLeaveHelpers: true);
+        }
+
+        // cmd.exe does not understand the way in which .NET quotes a list of arguments.
+        return RunAsync(["cmd.exe"], directory, null, cancel, mayLeaveHelpers: true, start: info =>
+        {
+            info.Arguments = $"/d /s /c \"{command}\"";
+            return Process.Start(info);
+        });
+    }
+
     /// <summary>
     /// Applies changes to an environment. A null value removes the variable; with <c>NAME*</c> it removes all variables
     /// with that prefix.

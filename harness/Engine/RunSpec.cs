@@ -78,6 +78,15 @@ public sealed partial record RunSpec
     }
 
     /// <summary>
+    /// The number of failovers to measure, one after another. The default workload is then <c>set</c>, and
+    /// <see cref="Duration"/> only limits the run.
+    /// </summary>
+    public int? Failovers { get => Find(Flags.Failovers); init => Values = Checked(Flags.Failovers, value); }
+
+    /// <summary>A shell command that causes each failover. By default the primary is killed.</summary>
+    public string? Trigger { get => Get(Flags.Trigger); init => Values = Checked(Flags.Trigger, value); }
+
+    /// <summary>
     /// The guarantees to check, such as <c>read-your-writes</c> or <c>staleness &lt;= 500ms</c>. Defaults to the
     /// guarantees that the store declares.
     /// </summary>

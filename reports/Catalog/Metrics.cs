@@ -95,6 +95,8 @@ internal static class Metrics
             with { IsOfFaults = true, StallNanos = fault => fault.ReadStallNs },
         Lower("write_stall_us", "longest write stall", f => f.WriteStallNs / 1e3, Units.Micros)
             with { IsOfFaults = true, StallNanos = fault => fault.WriteStallNs },
+        Limited(new("outage", "the longest outage, or the longest time for which writes were down at a failover",
+            ThresholdUnit.Time, (run, _) => PhaseValues.WorstOutage(run)) { HasPhases = false, IsOfIncidents = true }),
         Down(thing: null, _ => true, down => down.EitherNs),
         Down("read", OperationNames.IsRead, down => down.ReadNs),
         Down("write", OperationNames.IsWrite, down => down.WriteNs),

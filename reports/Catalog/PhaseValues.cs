@@ -53,6 +53,20 @@ internal static class PhaseValues
                 ? new MetricValue(nanos(down), thing is null ? "downtime" : $"downtime of {thing}s")
                 : MetricValue.Without("downtime measurement (the run is from an earlier release)");
 
+    public static MetricValue WorstOutage(Summary run)
+    {
+        if (run.Outages is not { } outages)
+        {
+            return MetricValue.Without("downtime measurement (the run is from an earlier release)");
+        }
+
+        long longest = outages.Select(outage => outage.LengthNs).Append(run.Failovers?.WorstWritesDownNs ?? 0).Max();
+        return new MetricValue(longest, "the longest outage")
+        {
+            AtLeast = outages.All(outage => outage.HasEnded) ? null : "an outage lasted until the end of the run",
+        };
+    }
+
     public static MetricValue Part(
         Summary run, string phase, string what, Func<OperationSummary, long> count)
     {

@@ -79,6 +79,9 @@ public static class Downtime
             : null;
     }
 
+    /// <inheritdoc cref="Findings.LostWrites"/>
+    public static long? LostWrites(Summary summary) => Findings.LostWritesOf(summary);
+
     /// <summary>Adds the lost writes to a summary's outages, if the run could count them.</summary>
     public static IReadOnlyList<Outage> WithLosses(Summary summary, HistoryCheck check)
     {

@@ -64,6 +64,13 @@ internal sealed class Findings
 
     public IReadOnlyList<Outage> Stalls => [.. Outages.Where(outage => outage.IsStall)];
 
+    /// <summary>The results of <c>--failovers</c>, or null if the run did not have that option.</summary>
+    public FailoverMetrics? Series => Run.Summary.Failovers is { Planned: > 0 } series ? series : null;
+
+    /// <summary>The outages that the table of failovers does not show.</summary>
+    public IReadOnlyList<Outage> OtherOutages =>
+        [.. Outages.Where((_, i) => Series?.Completed.Any(failover => failover.Outages.Contains(i)) != true)];
+
     public ReportClock Clock { get; }
     public IReadOnlyList<FaultSpan> Faults { get; }
 

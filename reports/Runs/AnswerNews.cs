@@ -13,7 +13,7 @@ internal static class AnswerNews
         long lost = findings.LostWrites ?? 0;
         if (lost > 0)
         {
-            string place = Place(findings, lost);
+            string place = FailoverNews.PlaceOfLosses(findings) ?? Place(findings, lost);
             string text = (check.IsLossExact ? "" : "At least ") + Writes(lost, "acknowledged write") + " lost" + place;
             yield return new News(NewsRank.WrongAnswer, text) { IsInReason = IsLossInReason(summary) && place == "" };
         }
@@ -29,7 +29,8 @@ internal static class AnswerNews
             yield return wrong;
         }
 
-        if (findings.Downs.Count > 0 && !check.AllowsMisses && findings.LostWrites is null)
+        bool wasDown = findings.Downs.Count > 0 || findings.Series is { Completed.Count: > 0 };
+        if (wasDown && !check.AllowsMisses && findings.LostWrites is null)
         {
             yield return new News(NewsRank.NotTested, "It is not known whether writes were lost");
         }
@@ -37,7 +38,7 @@ internal static class AnswerNews
         // Beside wrong answers or a declared loss, this sentence would read as a denial.
         bool isClean = check.Result == VerdictKind.Valid.Word() && summary.Verdict != VerdictKind.Invalid
             && summary.DeclaredLost is null && findings.PossiblyLostWrites == 0;
-        if (findings.Downs.Count > 0 && findings.LostWrites == 0 && isClean)
+        if (wasDown && findings.LostWrites == 0 && isClean)
         {
             string text = check.IsLossExact ? "No acknowledged write was lost" : "No lost write was seen";
             yield return new News(NewsRank.Aftermath, text);

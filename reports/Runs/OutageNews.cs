@@ -8,22 +8,24 @@ internal static class OutageNews
 {
     public static IEnumerable<News> Of(Findings findings)
     {
-        if (findings.Downs is [_, ..] downs)
+        string others = findings.OtherOutages.Count < findings.Outages.Count ? "apart from the failovers, " : "";
+        if (findings.Downs.Intersect(findings.OtherOutages).ToList() is [_, ..] downs)
         {
             string down = downs.All(outage => outage.IsPartial) ? "partly down" : "down";
             string subject = OnlyKind(downs) is { } kind ? $"{kind} were {down}" : down;
-            yield return new News(NewsRank.Outage, ChartNames.Sentence($"{subject} {Lengths(downs)}"));
+            yield return new News(NewsRank.Outage, ChartNames.Sentence($"{others}{subject} {Lengths(downs)}"));
         }
 
-        if (findings.Stalls is [_, ..] stalls)
+        if (findings.Stalls.Intersect(findings.OtherOutages).ToList() is [_, ..] stalls)
         {
             string some = stalls.All(stall => stall.IsPartial) ? "some " : "";
             string verb = findings.Downs.Count > 0 ? "also stalled" : "stalled";
-            string text = $"{some}{OnlyKind(stalls) ?? "requests"} {verb} {Lengths(stalls)}";
+            string text = $"{others}{some}{OnlyKind(stalls) ?? "requests"} {verb} {Lengths(stalls)}";
             yield return new News(NewsRank.Stall, ChartNames.Sentence(text));
         }
 
-        if (findings.Downs.Count > 0 && Latency(findings.Run.Summary.OutsideOutages ?? []) is { } latency)
+        if (findings is { Downs.Count: > 0, Series: null }
+            && Latency(findings.Run.Summary.OutsideOutages ?? []) is { } latency)
         {
             yield return new News(NewsRank.Aftermath, latency);
         }

@@ -56,6 +56,8 @@ internal static class RunDocument
             Remarks = [.. remarks.OfType<string>()],
             Blocks =
             [
+                FailoverBlocks.Of(findings, MaxFaultRows),
+                .. (withCharts ? FailoverChart.Build(findings) : []).Select(chart => new ChartBlock(chart)),
                 .. first,
                 OperationBlocks.Of(findings),
                 PromiseBlocks.Staleness(summary.Staleness),

@@ -33,11 +33,13 @@ internal sealed record RunHeadline(string Answer, string? Reason)
     /// <summary>The sources of news. Sentences of the same rank keep the order of their sources.</summary>
     private static readonly Func<Findings, IEnumerable<News>>[] Sources =
     [
+        FailoverNews.OfSeries,
         AnswerNews.Of,
         Causes,
         MissedLimits,
         ContainerNews.Target,
         OutageNews.Of,
+        FailoverNews.OfKills,
         ContainerNews.Effects,
         Failures,
     ];
@@ -127,7 +129,8 @@ internal sealed record RunHeadline(string Answer, string? Reason)
 
     private static IEnumerable<News> Failures(Findings findings)
     {
-        if (FailedShare(findings) is { } share)
+        // Operations fail at any failover, and their share depends only on the pauses in between.
+        if (findings.Series is null && FailedShare(findings) is { } share)
         {
             yield return new News(NewsRank.Outage, share) { IsInReason = true };
         }

@@ -63,7 +63,9 @@ internal static class FaultSentences
     /// </summary>
     public static IEnumerable<string> Around(Findings findings)
     {
-        if (LeaderKills.WithoutSuccessor(findings.Run).FirstOrDefault() is { } kill)
+        // Since 0.8.0 the summary lists the failovers, and the headline says this.
+        if (findings.Run.Summary.Failovers is null
+            && LeaderKills.WithoutSuccessor(findings.Run).FirstOrDefault() is { } kill)
         {
             yield return $"no failover: no successor was seen in the {Units.Nanos(kill.HealRequestedNs - kill.AppliedNs)} "
                 + $"for which the leader {kill.Node} was down; to wait longer, raise --failover-wait";

@@ -105,6 +105,18 @@ public sealed class RunRecorder : IDisposable
         }
     }
 
+    /// <summary>Returns the current numbers of writes that were answered, and that were not.</summary>
+    public (long Ok, long Failed) CountWrites()
+    {
+        var types = Array.FindAll(
+            Enum.GetValues<OperationType>(), type => OperationNames.IsWrite(OperationNames.Of(type)));
+        lock (_gate)
+        {
+            Drain(_nowNanos());
+            return (types.Sum(type => _successes[(int)type]), types.Sum(type => _failures[(int)type]));
+        }
+    }
+
     /// <summary>
     /// Returns the operation types that failed at least <c>minFailures</c> times and never succeeded.
     /// </summary>

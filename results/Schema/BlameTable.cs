@@ -45,6 +45,7 @@ public static class BlameTable
         [CauseKind.ClusterDidNotStart] = new(Blame.Store) { ExplainedBy = Outage },
         [CauseKind.RecordsNotLoaded] = new(Blame.Store) { ExplainedBy = Outage },
         [CauseKind.UpgradeUnfinished] = new(Blame.Store) { ExplainedBy = Outage },
+        [CauseKind.NoFailover] = new(Blame.Store) { ExplainedBy = Outage },
         [CauseKind.KeysUnanswered] = new(Blame.Store) { ExplainedBy = Outage },
         [CauseKind.NeverSucceeded] = new(Blame.Store) { ExplainedBy = Outage },
 

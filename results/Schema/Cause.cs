@@ -115,6 +115,9 @@ public enum CauseKind
 
     /// <summary>The run was stopped because an attached store was full, or nearly so.</summary>
     StoreFull,
+
+    /// <summary>Fewer failovers took place than <c>--failovers</c> asked for.</summary>
+    NoFailover,
 }
 
 /// <summary>One cause of a run's verdict. Programs may rely on every field except <paramref name="Detail"/>.</summary>

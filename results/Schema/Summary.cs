@@ -182,6 +182,10 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SyncMetrics? Syncs { get; init; }
 
+    /// <summary>Null if no primary was killed and no failover was asked for, and in runs before 0.8.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FailoverMetrics? Failovers { get; init; }
+
     /// <summary>The result of the rolling upgrade, or null if there was none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UpgradeMetrics? Upgrade { get; init; }

@@ -24,7 +24,8 @@ public static class VerdictTable
             CauseKind.NodeKilled, CauseKind.ClientFailed, CauseKind.GeneratorFailed, CauseKind.FaultHadNoEffect,
             CauseKind.FaultNotAsPlanned, CauseKind.UpgradeUnfinished, CauseKind.CheckersDisagree,
             CauseKind.FilesIncomplete, CauseKind.LoadLate, CauseKind.LoadShed, CauseKind.ClientLimited,
-            CauseKind.NotRecorded),
+            CauseKind.NotRecorded,
+            CauseKind.NoFailover),
 
         // This row comes first because an unresponsive store explains why operations never succeeded.
         new(VerdictKind.Unknown, UndecidedExitCode, CauseKind.KeysUnanswered),

@@ -26,9 +26,12 @@ internal static class RerunCommand
                 ("--dry-run", "Shows the plan without running it."),
             ],
         };
-        return Does(command.With(Flags.All), context, (_, run, differences, cancel) => RunCommand.MakeAsync(
-            differences is null ? run : run.With(run.Spec.WithNotes([differences, .. run.Spec.Notes])),
-            context, null, cancel));
+        return Does(command.With(Flags.All), context, async (_, run, differences, cancel) =>
+        {
+            await ConfirmTriggerAsync(run, context, cancel);
+            run = differences is null ? run : run.With(run.Spec.WithNotes([differences, .. run.Spec.Notes]));
+            return await RunCommand.MakeAsync(run, context, null, cancel);
+        });
     }
 
     /// <summary>
@@ -55,5 +58,16 @@ internal static class RerunCommand
                 return await action(directory, run, earlier.Differences, cancel);
             });
         });
+    }
+
+    /// <summary>A run's directory may come from somebody else, so its shell command needs consent.</summary>
+    private static async Task ConfirmTriggerAsync(RunRequest run, CliContext context, CancellationToken cancel)
+    {
+        if (run.Spec.OriginOf(Flags.Trigger) is { Kind: OriginKind.EarlierRun } && !run.Spec.Get(Flags.DryRun))
+        {
+            await Confirmation.RequireAsync(
+                context, run.Spec, "the run would execute this stored command in your shell",
+                ["trigger: " + run.Faults.Trigger], cancel);
+        }
     }
 }

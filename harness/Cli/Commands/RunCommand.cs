@@ -33,6 +33,7 @@ internal static class RunCommand
                 ("--workload b", "YCSB workload a to f, or a property file."),
                 ("--rate N|max", "Operations per second, or as many as possible."),
                 ("--duration 30s", "Length of the measurement."),
+                ("--failovers N", "Measures N failovers of the primary."),
                 ("--kill N", "Kills N nodes, and restarts them."),
                 ("--fault FAULT", "Injects a fault; see the third example."),
                 ("--limit \"read.p99 < 20ms\"", "Exits with code 1 if this is not met."),
@@ -69,6 +70,6 @@ internal static class RunCommand
         RunRequest run, CliContext context, string? note, CancellationToken cancel) => context.MakeAsync(
         run, () => DryRun.ShowAsync(run, context, cancel),
         view => context.Run(
-            run.With(run.Context with { Argv = [.. context.Argv.Select(Passwords.Hide)] }), view, cancel),
+            run.With(run.Context with { Argv = [.. ShellPasswords.HideAll(context.Argv)] }), view, cancel),
         note);
 }

@@ -39,11 +39,17 @@ internal static class PlanText
             yield return ("load", Text($"first {run.Load.Precondition:N0} operations as fast as possible"));
         }
 
-        yield return ("phases", string.Join(", ",
-            PlannedPhases.Of(run.Schedule, run.Load.WarmupNanos, run.Load.DurationNanos, run.Faults.UpgradeAtNanos)
-                .Select(phase => $"{phase.Name} from {Seconds(phase.FromNanos)}")
-                .Append("end at " + Seconds(run.Load.DurationNanos))));
-        foreach (var fault in run.Schedule.Faults)
+        // The times of failovers cannot be planned, so a note describes them.
+        var isScheduled = run.Faults.Failovers == 0;
+        if (isScheduled)
+        {
+            yield return ("phases", string.Join(", ",
+                PlannedPhases.Of(run.Schedule, run.Load.WarmupNanos, run.Load.DurationNanos, run.Faults.UpgradeAtNanos)
+                    .Select(phase => $"{phase.Name} from {Seconds(phase.FromNanos)}")
+                    .Append("end at " + Seconds(run.Load.DurationNanos))));
+        }
+
+        foreach (var fault in isScheduled ? run.Schedule.Faults : [])
         {
             if (fault.Trigger is not null || fault.Kind.IsAction || fault.FailoverWaitNanos > 0)
             {
@@ -57,7 +63,7 @@ internal static class PlanText
                 + (fault.IfPossible ? ", if possible" : ""));
         }
 
-        if (run.Request.Spec.IsExplicit(Flags.FailoverWait) && run.Faults.FailoverWaitNanos > 0)
+        if (isScheduled && run.Request.Spec.IsExplicit(Flags.FailoverWait) && run.Faults.FailoverWaitNanos > 0)
         {
             var awaited = run.Store.MayFailOver ? "a successor or a recovery" : "a recovery";
             yield return ("faults", $"the schedule waits up to {DurationText.Format(run.Faults.FailoverWaitNanos)} for {awaited}");

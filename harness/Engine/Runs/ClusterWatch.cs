@@ -3,6 +3,8 @@ using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Budgets;
 using Testbed.Harness.Runs.Chaos;
+using Testbed.Harness.Runs.Failovers;
+using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Upgrades;
 using Testbed.Harness.Slices;
 using Testbed.Injectors;
@@ -31,6 +33,7 @@ internal sealed class ClusterWatch : IDisposable
     private readonly TimeLimit _catchUpEnd;
     private readonly CancellationTokenSource _samplingEnd = new();
     private Task _sampling = Task.CompletedTask;
+    private int _shards = 1;
 
     public ClusterWatch(
         RunPlan run, ICluster cluster, RunRecording recording, OutageWatch outages, IRunView view)
@@ -61,6 +64,7 @@ internal sealed class ClusterWatch : IDisposable
         _budget = new BudgetWatch(run.Store, () => cluster.LastStatuses, () => Tracker.Records);
         Sampler = new NodeSampler(cluster, clock, rows =>
         {
+            CountShards(rows);
             _budget.Add(rows);
             outages.Add(rows);
             recording.Add(rows);
@@ -70,7 +74,11 @@ internal sealed class ClusterWatch : IDisposable
             run.Store.MaxDown, run.Store.Level == Durability.Memory,
             id => CatchUp.CaughtUpNanos(id) is not null);
         Faults = new PhaseFaults(plan, cluster, () => clock.NowNanos, Tracker, guard, Healed, clock.Time);
-        if (run.WaitsForFailovers)
+        if (run.Faults.Failovers > 0)
+        {
+            Failovers = new FailoverSeries(run, cluster, Tracker, recording, view);
+        }
+        else if (run.WaitsForFailovers)
         {
             Hold = new ScheduleHold(
                 run.Faults.FailoverWaitNanos, () => clock.NowNanos, clock.Time, recorder.CountSuccesses, HasRecovered)
@@ -97,8 +105,12 @@ internal sealed class ClusterWatch : IDisposable
     /// <summary>Implements <c>--failover-wait</c>. Null if the schedule's times are fixed.</summary>
     public ScheduleHold? Hold { get; }
 
-    /// <summary>The most time that <see cref="Hold"/> can add to the measurement.</summary>
-    public long MaxHeldNanos => Hold?.MaxNanos(_run.Schedule) ?? 0;
+    /// <summary>The failovers that run instead of a schedule, or null if there are none.</summary>
+    public FailoverSeries? Failovers { get; }
+
+    /// <summary>The most time that waits can add to the measurement.</summary>
+    public long MaxHeldNanos => Failovers is null ? Hold?.MaxNanos(_run.Schedule) ?? 0
+        : FailoverPlan.LimitNanos(_run.Request) - _run.Load.DurationNanos;
 
     private long HeldNanos => Hold?.HeldNanos ?? 0;
 
@@ -137,6 +149,7 @@ internal sealed class ClusterWatch : IDisposable
             Usage = [.. Enumerable.Range(0, _run.Store.Nodes).Select(Sampler.Of)],
             Budget = _budget.Finish(),
             Upgrade = Upgrade?.Metrics,
+            Failovers = Failovers?.Attempts ?? [],
         };
     }
 
@@ -149,7 +162,8 @@ internal sealed class ClusterWatch : IDisposable
     private TimeSpan SampleInterval()
     {
         // Frequent samples catch the brief spikes that a threshold on a peak limits, and the nodes behind an outage.
-        if (Hold is { IsHolding: true } || Upgrade is not null || _watchesPeaks || _outages.IsSuspected)
+        var isUnscheduled = Upgrade is not null || Failovers is not null;
+        if (Hold is { IsHolding: true } || isUnscheduled || _watchesPeaks || _outages.IsSuspected)
         {
             return SamplePace.Frequent;
         }
@@ -179,13 +193,22 @@ internal sealed class ClusterWatch : IDisposable
     private bool HasRecovered(int fault) =>
         CatchUp.CaughtUpNanos(fault) is { } caughtUp
         && Sampler.Last.All(row => row.TNs > caughtUp + SamplePace.Frequent.TotalNanoseconds)
-        && (_run.System.Facts.IsSharded || Sampler.Last.Count(row => row.Role == "leader") <= 1);
+        && (_run.System.Facts.IsSharded || Sampler.Last.Count(row => row.Role == "leader") <= _shards);
 
     private bool HasSuccessor()
     {
         var away = Tracker.Records.Where(record => record is { State: FaultState.Applied, Fault.Kind.TakesAway: true })
             .SelectMany(record => record.Away(_run.Store.Nodes));
-        return Sampler.Last.Where((row, node) => row.Role == "leader" && !away.Contains(node)).Any();
+        return Sampler.Last.Where((row, node) => row.Role == "leader" && !away.Contains(node)).Count() >= _shards;
+    }
+
+    /// <summary>Counts the leaders before the first fault. Another shard's leader is no successor.</summary>
+    private void CountShards(IReadOnlyList<NodeRow> rows)
+    {
+        if (Tracker.Records.Count == 0 && rows.All(row => row.Role.Length > 0))
+        {
+            _shards = Math.Max(1, rows.Count(row => row.Role == "leader"));
+        }
     }
 
     private void Healed(int fault, int node) => CatchUp.Begin(fault, node, _catchUpEnd.Token);
@@ -201,7 +224,7 @@ internal sealed class ClusterWatch : IDisposable
         {
             Seconds = (now - origin) / 1e9,
             TotalSeconds = _run.Load.UntilInterrupted ? double.PositiveInfinity
-                : (_run.Load.DurationNanos + HeldNanos) / 1e9,
+                : (Failovers?.ExpectedNanos ?? _run.Load.DurationNanos + HeldNanos) / 1e9,
             WarmupSeconds = _run.Load.WarmupNanos / 1e9,
             Phase = live.Phase,
             OkPerSecond = live.GoodputPerSecond,

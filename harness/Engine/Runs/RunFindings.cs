@@ -149,6 +149,9 @@ internal sealed record RunFindings
     /// <summary>The metrics of the rolling upgrade, or null if there was none.</summary>
     public UpgradeMetrics? Upgrade { get; init; }
 
+    /// <summary>The attempts of <c>--failovers</c>, still without their outages and losses.</summary>
+    public IReadOnlyList<Failover> Failovers { get; init; } = [];
+
     public ReadBackMetrics? ReadBack =>
         FinalRead is { } final ? new(final.Ok + final.NotFound, final.Unfinished) { FromNs = final.StartNanos } : null;
 

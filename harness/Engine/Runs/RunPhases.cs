@@ -310,6 +310,11 @@ internal sealed class RunPhases(
 
         RecordEarlyEnd(executor, report, await room, await futility);
         Void(CauseKind.UpgradeUnfinished, watch.Upgrade?.Unfinished);
+        if (watch.Failovers?.Shortfall is { } shortfall)
+        {
+            Found = Found.With(shortfall.Kind, shortfall.Detail);
+        }
+
         view.Phase(PhaseNames.Drain);
         await LeaveOtherRunsAsync(cancel);
         if (!await HealAsync(executor, healing))
@@ -397,7 +402,7 @@ internal sealed class RunPhases(
     private async Task<bool> HealAsync(FaultExecutor executor, CancellationToken healing)
     {
         healing.ThrowIfCancellationRequested();
-        var healed = executor.HealAllAsync(healing);
+        var healed = watch.Failovers?.HealAsync(healing) ?? executor.HealAllAsync(healing);
         if (!await _clock.Time.EndsWithinAsync(FaultDeadline, healed, healing))
         {
             return Void(CauseKind.FaultNotAsPlanned, "timed out waiting for the faults to be healed");
@@ -409,7 +414,7 @@ internal sealed class RunPhases(
 
     private async Task EndHeldLoadAsync(Task faults, Task running, CancellationTokenSource end)
     {
-        if (watch.Hold is not null && await Task.WhenAny(faults, running) == faults)
+        if ((watch.Hold is not null || watch.Failovers is not null) && await Task.WhenAny(faults, running) == faults)
         {
             await end.CancelAsync();
         }
@@ -425,7 +430,9 @@ internal sealed class RunPhases(
             BeginCounting();
         }
 
-        await (watch.Upgrade?.RunAsync(_measuredFrom, MeasuredUntil, cancel) ?? executor.RunAsync(cancel));
+        await (watch.Upgrade?.RunAsync(_measuredFrom, MeasuredUntil, cancel)
+            ?? watch.Failovers?.RunAsync(_measuredFrom, MeasuredUntil, cancel)
+            ?? executor.RunAsync(cancel));
     }
 
     private void BeginCounting()

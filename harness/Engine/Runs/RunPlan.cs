@@ -51,7 +51,8 @@ internal sealed record RunPlan : SurveyedRun
             }
 
             var asked = Faults.Request;
-            return Word("kill", asked.Kill) + Word("pause", asked.Pause) + Word("faults", asked.Faults.Count);
+            return Word("kill", asked.Kill) + Word("pause", asked.Pause) + Word("faults", asked.Faults.Count)
+                + Word("failovers", Faults.Failovers);
         }
     }
 

@@ -43,10 +43,15 @@ internal sealed class RunRequest(RunSpec spec, RunContext context)
     /// The facts about the store if the request itself determines which nodes faults can hit: the harness starts them,
     /// or the user's fault commands refer to them. Otherwise null, and <see cref="StoreSurvey"/> must ask the store.
     /// </summary>
-    public StoreFacts? KnownStore => !Store.IsAttached || System.FaultCommands.Count > 0 ? new StoreFacts(Store) : null;
+    public StoreFacts? KnownStore =>
+        !Store.IsAttached || (System.FaultCommands.Count > 0 && !MayHideNodes) ? new StoreFacts(Store) : null;
 
     /// <summary>True if the faults cannot be planned until the store has been surveyed.</summary>
     public bool AwaitsSurvey => Faults.AreAsked && KnownStore is null;
+
+    /// <summary>True if the faults depend on roles or members that only the running store can report.</summary>
+    private bool MayHideNodes => Faults.Failovers > 0 || (Store.Nodes == 1 && !Faults.AllowOutage
+        && System.FaultCommands.Any(fault => fault.Value.MayBeSwitchover(fault.Key)));
 
     /// <summary>
     /// Returns the request for a modified spec in this run's context. Derived values stay in the spec.
@@ -76,7 +81,8 @@ internal sealed class RunRequest(RunSpec spec, RunContext context)
     {
         if ((found ?? KnownStore) is { } store)
         {
-            return FaultPlanCompiler.Compile(Faults.Request, FaultRules.LimitsOf(this, store), Seed);
+            return Faults.Failovers > 0 ? FailoverPlan.Compile(this, store)
+                : FaultPlanCompiler.Compile(Faults.Request, FaultRules.LimitsOf(this, store), Seed);
         }
 
         return Faults.AreAsked

@@ -68,7 +68,7 @@ internal record SurveyedRun(RunRequest Request, StoreFacts Store)
         NodeProgram = Place.NodeProgram,
         Seed = Seed,
         Time = Time,
-        Faults = [.. (plan?.Faults ?? []).Select(fault => fault.Kind).Distinct()],
+        Faults = [.. (plan?.Faults ?? []).Select(fault => fault.Kind).Except([FailoverPlan.Trigger])],
         Events = [.. (plan?.Faults ?? []).Select(fault => fault.Trigger?.Kind).OfType<EventKind>().Distinct()],
         NodeCpus = Place.NodeCpus,
         NodeMemoryBytes = Place.NodeMemoryBytes,

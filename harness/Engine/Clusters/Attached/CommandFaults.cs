@@ -22,6 +22,13 @@ internal sealed record CommandSeen(string Command, TimeSpan Took, bool IsInForce
         : IsInForce ? "the probe detected the fault" : "the probe no longer detected the fault";
 }
 
+/// <summary>Evidence that a command made another server take the writes.</summary>
+internal sealed record SwitchoverSeen(string Command, TimeSpan Took, string Primary, string Successor) : FaultEvidence
+{
+    protected override FormattableString Words =>
+        $"{Successor} took over from {Primary} {Took.TotalMilliseconds:F0} ms after {Command}";
+}
+
 /// <summary>
 /// Injects faults into an attached cluster by running commands from the store description. A successful exit code is
 /// not enough: a probe must confirm each command's effect. Disposing undoes any active faults.
@@ -98,6 +105,10 @@ internal sealed class CommandFaults : IAsyncDisposable
                 : $"the evidence probe of {fault.Kind} already succeeded on {name} before the fault");
         }
 
+        var primaries = section.MayBeSwitchover(fault.Kind.Name) ? new PrimaryProbe(_system, _options.AttachTo) : null;
+        var knowsPrimary = primaries is not null && await primaries.RememberAsync(cancel);
+        string? successor = null;
+
         // Register the undo first, because even a failed command may have had an effect.
         var stored = StoredUndo(fault, node);
         _undo.Add(CommandUndo.Add(UndoDirectory, stored, () => RunAsync(section.Undo, node), _options.Warn), fault.Id);
@@ -105,17 +116,29 @@ internal sealed class CommandFaults : IAsyncDisposable
         {
             // Probe while the command runs, because a restart command may only return once the node is back.
             var running = RunAsync(section.Inject, node);
-            var took = await SeenAsync(section, node, isInForce: true, running, EffectTimeout, cancel);
+            var took = await SeenAsync(section, node, isInForce: true, running, EffectTimeout, cancel, HasMovedAsync);
             await running;
+            if (successor is not null)
+            {
+                return new SwitchoverSeen(Text(section.Inject, node), took!.Value, primaries!.FormerNames, successor);
+            }
+
+            var unmoved = knowsPrimary ? ", and no other server took the writes" : "";
             return took is { } time ? new CommandSeen(Text(section.Inject, node), time, true, section.Evidence is null)
                 : throw new NodeControlException(Invariant($"{EffectTimeout.TotalSeconds} s after {Text(section.Inject, node)}, ")
-                    + (section.Evidence is null ? $"{name} was still ready; if that is expected, add an 'evidence' probe to the fault"
+                    + (section.Evidence is null ? $"{name} was still ready{unmoved}; if that is expected, add an 'evidence' probe to the fault"
                         : $"the evidence probe still failed on {name}"));
         }
         catch (NodeControlException)
         {
             await _undo.TryUndoAsync(fault.Id);
             throw;
+        }
+
+        async Task<bool> HasMovedAsync()
+        {
+            successor = knowsPrimary ? await primaries!.SuccessorAsync(cancel) : null;
+            return successor is not null;
         }
     }
 
@@ -179,7 +202,8 @@ internal sealed class CommandFaults : IAsyncDisposable
     /// command finishes.
     /// </summary>
     private async Task<TimeSpan?> SeenAsync(
-        FaultSection section, int node, bool isInForce, Task command, TimeSpan timeout, CancellationToken cancel)
+        FaultSection section, int node, bool isInForce, Task command, TimeSpan timeout, CancellationToken cancel,
+        Func<Task<bool>>? hasOtherEvidence = null)
     {
         var begun = _options.Time.GetTimestamp();
         var (ended, wasSilent) = (begun, false);
@@ -189,7 +213,8 @@ internal sealed class CommandFaults : IAsyncDisposable
             // A busy node may miss one probe, so it takes two timeouts in a row to confirm a fault. Timeouts do not
             // count if the fault has its own probe.
             var shows = await ShowsAsync(section, node, limit, cancel);
-            if (shows == isInForce || (isInForce && shows is null && wasSilent && section.Evidence is null))
+            if (shows == isInForce || (isInForce && shows is null && wasSilent && section.Evidence is null)
+                || (hasOtherEvidence is not null && await hasOtherEvidence()))
             {
                 return _options.Time.GetElapsedTime(begun);
             }

@@ -56,7 +56,9 @@ internal sealed record StoreFacts : StoreSetup
         {
             if (Containers is null)
             {
-                return System.Tolerates(Layout);
+                // A single address with several members behind it is a proxy, or the primary of replicas.
+                var hasOthers = Nodes == 1 && Attached?.Members > 1;
+                return hasOthers ? 1 : System.Tolerates(Layout);
             }
 
             // Any two nodes of a sharded store may be the only ones of a shard.

@@ -23,6 +23,13 @@ internal static class StoreSurvey
 
         var store = request.System.UsesBundledNode
             ? await Attachment.FindAsync(request, cancel) : await ExternalAttachment.FindAsync(request, cancel);
+
+        // This gives MySQL and its replicas the roles that its description lacks. Galera has voters instead.
+        if (store is { Nodes: > 1, Attached.Tolerance: null })
+        {
+            store = store with { System = ServerInquiry.WithRoles(store.System) };
+        }
+
         return new SurveyedRun(request, store);
     }
 

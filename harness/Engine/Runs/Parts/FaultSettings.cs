@@ -22,8 +22,14 @@ internal sealed class FaultSettings(RunSpec spec)
     /// <summary>The level of <c>--chaos</c>, or null if there are no random faults.</summary>
     public ChaosLevel? Chaos => ChaosLevel.All.FirstOrDefault(level => level.Name == spec.Get(Flags.Chaos));
 
+    /// <summary>The number of failovers to cause, or 0 if the faults follow a schedule.</summary>
+    public int Failovers => spec.Find(Flags.Failovers) ?? (Trigger is null ? 0 : 1);
+
+    /// <summary>The shell command that causes each failover, or null to kill the primary.</summary>
+    public string? Trigger => spec.Get(Flags.Trigger);
+
     /// <summary>True if the run has faults, including random ones that have not been drawn yet.</summary>
-    public bool AreAsked => !Request.IsEmpty || Chaos is not null;
+    public bool AreAsked => !Request.IsEmpty || Chaos is not null || Failovers > 0;
 
     /// <summary>The limit of each wait for a successor or a recovery, or 0 if the schedule does not wait.</summary>
     public long FailoverWaitNanos => AreAsked ? spec.Get(Flags.FailoverWait) : 0;

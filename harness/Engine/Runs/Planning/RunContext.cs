@@ -59,6 +59,9 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
     /// <summary>Returns the available memory and the free disk space for a directory.</summary>
     public Func<string, MachineCapacity> RoomOf { get; init; } = MachineCapacity.Now;
 
+    /// <summary>Runs a command in the user's shell, given the command and its working directory.</summary>
+    public Func<string, string, CancellationToken, Task<ProgramResult>> Shell { get; init; } = ProgramRun.InShellAsync;
+
     /// <summary>Additional node arguments, for tests only.</summary>
     public IReadOnlyList<string> TestArguments { get; init; } = [];
 

@@ -89,6 +89,15 @@ internal static class RunPlanner
     private static List<string> NotesOf(SurveyedRun run, WorkloadSpec workload)
     {
         List<string> notes = [.. run.Store.NodeNotes, .. run.Request.Spec.Notes];
+        if (run.Faults.Failovers > 0)
+        {
+            notes.Add(FailoverPlan.Describe(run.Request, run.Store));
+        }
+        else if (SlowFailover.WhyNoWait(run.Request, run.Store) is { } why)
+        {
+            notes.Add(why);
+        }
+
         if (run.Store.Distance is { } distance)
         {
             notes.Add($"the round trip to the store is {Units.Micros(distance.RoundTrip.TotalMicroseconds)}");

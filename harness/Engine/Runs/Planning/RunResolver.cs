@@ -49,6 +49,7 @@ internal static class RunResolver
         RunRules.CheckUpgrade(run);
         RunRules.CheckPlace(run);
         RunRules.CheckPlant(run);
+        run = FailoverPlan.WithDefaults(run);
         if (!spec.IsExplicit(Flags.Records) && WorkloadFile.Shipped(run.Data.WorkloadName) is null)
         {
             // The workload file's record count overrides a command's default.
@@ -60,6 +61,7 @@ internal static class RunResolver
         RunRules.CheckLoad(run, workload);
         DataSetRules.Check(run);
         RunRules.CheckLyingNode(run);
+        FailoverPlan.Check(run, workload);
         FaultRules.CheckSyntax(run);
         return run.AwaitsSurvey ? run : FaultRules.Resolve(run, found: null);
     }
@@ -105,6 +107,9 @@ internal static class RunResolver
         var isThroughApi = isOnKubernetes && run.Load.Generators == 0 && !run.Place.Kube.IsDirect(run.Place.NodeAccess);
         var isFast = run.Load.Shape is LoadShape.Open { Peak: > LowRate };
         Default(Flags.Rate, LowRate, workload.ScanProportion > 0 || (isFast && isThroughApi));
+
+        // A run of failovers may take many minutes, and each of its writes adds a record.
+        Default(Flags.Rate, LowRate, run.Faults.Failovers > 0);
         Default(Flags.Rate, double.PositiveInfinity, workload.HasTransactions);
         Default(Flags.Clients, TransactionClients, workload.HasTransactions);
 

@@ -20,6 +20,23 @@ internal static class SlowFailover
         return run.With(run.Spec.Derive(Flags.FailoverWait, limit).WithNotes([.. run.Spec.Notes, note]));
     }
 
+    /// <summary>Returns a note if the user's <c>--failover-wait</c> cannot wait for a successor, or null.</summary>
+    public static string? WhyNoWait(RunRequest run, StoreFacts store)
+    {
+        if (!run.Context.IsSingle || !run.Spec.IsMeant(Flags.FailoverWait) || run.Spec.Get(Flags.FailoverWait) == 0)
+        {
+            return null;
+        }
+
+        if (!run.Faults.AreAsked)
+        {
+            return "--failover-wait has no effect, because the run has no faults; add --failovers N";
+        }
+
+        var lack = store.System.Facts.HasLeader ? "no node that could take over" : "no known primary";
+        return store.MayFailOver ? null : $"--failover-wait waits only for recoveries, because {store.Name} has {lack}";
+    }
+
     private static bool MayKillLeaderForDefaultTime(FaultRequest faults, StoreFacts store) =>
         faults is { Kill: > 0, RestartAtNanos: null, NoRestart: false, Pause: 0, Faults: [], KillRole: not "follower" }
         && faults.Kill <= store.MaxDown && store.MayFailOver;

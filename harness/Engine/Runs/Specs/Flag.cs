@@ -32,6 +32,9 @@ internal abstract record Flag(string Name, string Help)
 
     public abstract ValueForm Form { get; }
 
+    /// <summary>True if the value is a shell command, whose passwords stand in other places.</summary>
+    public bool IsCommand => Name == ShellPasswords.Option;
+
     public IEnumerable<string> Names => Alias is null ? [Name] : [Name, Alias];
 
     public IEnumerable<string> Variables => Variable is not null ? [Variable] : Names
@@ -51,7 +54,7 @@ internal abstract record Flag(string Name, string Help)
     /// <param name="directory">The base directory for relative paths.</param>
     public object Read(string text, string directory, string? name = null)
     {
-        PasswordFilter.LearnFrom(text);
+        PasswordFilter.LearnFrom(text, IsCommand);
         try
         {
             return Form.ReadBoxed(text, directory);
@@ -84,7 +87,10 @@ internal sealed record FlagText(Flag Flag, string Text, Origin Origin, string? N
 internal sealed record FlagValue(Flag Flag, object Value, Origin Origin)
 {
     /// <summary>The value formatted as arguments, one for each occurrence of the option, without passwords.</summary>
-    public IReadOnlyList<string> Texts => [.. Flag.Form.WriteBoxed(Value).Select(Passwords.Hide)];
+    public IReadOnlyList<string> Texts =>
+        [.. Flag.Form.WriteBoxed(Value).Select(Hide)];
+
+    private Func<string, string> Hide => Flag.IsCommand ? ShellPasswords.Hide : Passwords.Hide;
 
     /// <summary>Appends a later value of the same repeatable option to this one.</summary>
     public FlagValue Join(FlagValue later) => new(

@@ -259,9 +259,19 @@ internal static class Flags
         + "stores only) or an action from the store description. TARGET is a node number, any, all, leader, follower, or same "
         + "(the node that triggered the event). EVENT is " + EventKinds.Forms + "; repeatable.", []);
 
+    public static readonly Flag<int> Failovers = Add(OfFaults, "--failovers", Forms.Number(0, 1_000),
+        "Kills the primary N times. Each time, waits for a successor, restarts the old primary, and waits until it has "
+        + "rejoined. The defaults become --workload set and --rate 200, and --duration only limits the run.");
+
+    public static readonly Flag<string?> Trigger = Maybe(OfFaults, Systems.External.ShellPasswords.Option,
+        Forms.Of("COMMAND", text => text.Trim().Length > 0 ? text : throw Forms.Wrong(text, "is not a command")),
+        "Shell command that causes each failover in place of the kill, such as \"patronictl switchover --force\". "
+        + "Implies --failovers 1.");
+
     public static readonly Flag<long> FailoverWait = Add(OfFaults, "--failover-wait", Forms.Duration(zeroAllowed: true),
         "Keeps a leader down until it has a successor, and delays later faults until the cluster has recovered. Each "
-        + "wait lasts at most this long, and extends the run.");
+        + "wait lasts at most this long, and extends the run.",
+        text: "with --failovers, 2m for a running store, and otherwise 30s");
 
     public static readonly Flag<bool> AllowOutage = Add(OfFaults, "--allow-outage", Forms.Switch,
         "Permits more unavailable nodes than the cluster tolerates.");
@@ -349,7 +359,7 @@ internal static class Flags
     public static Flag[] OfSummary => [Json, Markdown, JUnit];
 
     /// <summary>The options that no series of runs has.</summary>
-    public static Flag[] OfSingleRun => [UntilInterrupted, .. In(OfUpgrade), .. OfSummary];
+    public static Flag[] OfSingleRun => [UntilInterrupted, Failovers, Trigger, .. In(OfUpgrade), .. OfSummary];
 
     public static Flag[] In(params string[] sections) => [.. s_all.Where(f => sections.Contains(f.Section))];
 

@@ -35,7 +35,7 @@ internal static class RunEnvironment
 
     private static bool IsSecret(string name, string value, RunRequest options) => Secrets.IsSecretName(name)
         || (Placeholders.Variable + name).StartsWith(Placeholders.Secret, StringComparison.Ordinal)
-        || value.Split('\n').Any(line => Passwords.Hide(line) != line)
+        || value.Split('\n').Any(line => Passwords.Hide(line) != line || ShellPasswords.In(line).Any())
         || options.System.File?.Secrets.AreIn(value) == true;
 
     private static bool Matters(string name, RunRequest options) =>

@@ -61,7 +61,7 @@ internal static class ReplicaCheck
 
         var gaps = all.ConvertAll(
             node => GapOf(samples[node], statuses.ElementAtOrDefault(node), leader?.IsMember(node)));
-        var settle = run.Faults.Request.IsEmpty && run.Faults.UpgradeTo is null ? SettleNanos : SettleAfterFaultsNanos;
+        var settle = !run.Faults.AreAsked && run.Faults.UpgradeTo is null ? SettleNanos : SettleAfterFaultsNanos;
         settle = Math.Max(settle, run.Store.Promises.MaxStalenessNanos ?? 0);
         List<NodeProbe> probes =
             system.UsesBundledNode ? [.. cluster.Addresses.Select(node => new NodeProbe(node, load.Certificates))] : [];

@@ -100,6 +100,7 @@ internal static class RunSummary
         };
         return ThresholdCheck.Judge(summary with
         {
+            Failovers = RunFailovers.Of(run, summary, found, directory, disk),
             Judgements = [.. RunJudgements.Of(summary, found.PlannedFaults, run.Store.Nodes)
                 .Select(judgement => judgement with { Because = run.System.Redact(judgement.Because) })],
             Outages = Downtime.WithLosses(summary, check),
@@ -108,6 +109,7 @@ internal static class RunSummary
         }, run.Thresholds.All);
 
         bool TakesAway(FaultRow row) => run.System.File?.Actions.ContainsKey(row.Kind) != true
+            && run.Faults.Trigger is null
             && run.System.FaultCommands.GetValueOrDefault(row.Kind)?.Away != false;
     }
 

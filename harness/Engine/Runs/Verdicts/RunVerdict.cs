@@ -36,7 +36,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             .. found.Reactions.Where(reaction => reaction.IsStop).Select(stop => stop.ToCause()),
             .. OfEnd(found, check, promises),
             .. OfFiles(found, metrics),
-            .. FaultEffects.Missing(found.FinalRead is null ? found.Faults : found.PlannedFaults),
+            .. OfMissingFaults(run, found),
             .. FaultEffects.Unmet(metrics.Attempted == 0 ? [] : found.Faults, metrics.LastMeasuredEndNs),
             .. FaultEffects.Unhealed(found.Faults),
             .. OfLoad(run, found.Cpus, metrics),
@@ -133,6 +133,13 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
                 "--fail-fast stopped the run, but the full history check found no violation, "
                 + "so one of the two checkers has a bug; " + FailFast.Describe(violation, found.MeasuredFromNanos));
         }
+    }
+
+    private static IEnumerable<Cause> OfMissingFaults(RunPlan run, RunFindings found)
+    {
+        // A series of failovers has already said why it stopped.
+        var expected = found.FinalRead is null ? found.Faults : found.PlannedFaults;
+        return run.Faults.Failovers > 0 ? [] : FaultEffects.Missing(expected);
     }
 
     private static IEnumerable<Cause> OfFiles(RunFindings found, RunMetrics metrics) =>

@@ -33,6 +33,8 @@ internal sealed record ShrinkOptions
     /// <param name="run">The options for repeating the original run.</param>
     public static ShrinkOptions Of(RunDirectory directory, RunRequest run)
     {
+        UsageException.ThrowIf(run.Faults.Failovers > 0,
+            "a run of failovers has no schedule to shrink; to try fewer, use 'harness rerun' with --failovers 1");
         var summary = directory.ReadSummary()
             ?? throw new UsageException($"{directory.RunId} has no summary because the run did not finish");
         var symptom = Symptom.Of(summary) ?? throw new UsageException(

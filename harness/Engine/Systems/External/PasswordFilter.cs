@@ -17,7 +17,7 @@ internal sealed class PasswordFilter : OutputFilter
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, string> _placeholders = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _arguments = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _arguments = new(StringComparer.Ordinal);
     private readonly HashSet<string> _ordinaryTexts = [Environment.CurrentDirectory];
     private Func<string, string>? _rewrite;
 
@@ -25,20 +25,8 @@ internal sealed class PasswordFilter : OutputFilter
     public static void Begin() => Current = new PasswordFilter();
 
     /// <summary>Learns the passwords in an argument or in the value of an option.</summary>
-    public static void LearnFrom(string argument) => (Current as PasswordFilter)?.Change(filter =>
-    {
-        var hidden = Passwords.Hide(argument);
-        filter._ordinaryTexts.Add(hidden);
-        if (hidden != argument)
-        {
-            filter._arguments.Add(argument);
-        }
-
-        foreach (var password in Passwords.In(argument))
-        {
-            filter._placeholders.TryAdd(password, $"{{{Passwords.Placeholder}}}");
-        }
-    });
+    public static void LearnFrom(string argument, bool isCommand = false) =>
+        (Current as PasswordFilter)?.Change(filter => filter.Add(argument, isCommand));
 
     /// <summary>Learns secrets, each with the text that replaces it.</summary>
     public static void Learn(IEnumerable<KeyValuePair<string, string>> placeholders) =>
@@ -61,6 +49,21 @@ internal sealed class PasswordFilter : OutputFilter
         return rewrite(text);
     }
 
+    private void Add(string argument, bool isCommand)
+    {
+        var hidden = isCommand ? ShellPasswords.Hide(argument) : Passwords.Hide(argument);
+        _ordinaryTexts.Add(hidden);
+        if (hidden != argument)
+        {
+            _arguments[argument] = hidden;
+        }
+
+        foreach (var password in isCommand ? ShellPasswords.In(argument) : Passwords.In(argument))
+        {
+            _placeholders.TryAdd(password, $"{{{Passwords.Placeholder}}}");
+        }
+    }
+
     private void Change(Action<PasswordFilter> change)
     {
         lock (_lock)
@@ -79,12 +82,12 @@ internal sealed class PasswordFilter : OutputFilter
 
         var anywhere = new Redactor(_placeholders.Where(each => IsDistinct(each.Key)));
         var afterName = new Redactor(_placeholders.Where(each => !IsDistinct(each.Key)), onlyAsPassword: true);
-        var arguments = _arguments.OrderByDescending(argument => argument.Length).ToList();
+        var arguments = _arguments.OrderByDescending(argument => argument.Key.Length).ToList();
         return text =>
         {
-            foreach (var argument in arguments.Where(argument => text.Contains(argument, StringComparison.Ordinal)))
+            foreach (var (argument, hidden) in arguments)
             {
-                text = text.Replace(argument, Passwords.Hide(argument), StringComparison.Ordinal);
+                text = text.Replace(argument, hidden, StringComparison.Ordinal);
             }
 
             return afterName.Redact(anywhere.Redact(text));

@@ -17,6 +17,11 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
 {
     public MemoryClient Data { get; } = new();
 
+    /// <summary>Replaces the rule that only n0 serves.</summary>
+    public Func<bool> Serves { get; set; } = () => host.IsServing(0);
+
+    public bool HasLeader { get; set; } = true;
+
     public bool IsLinearizable { get; set; } = true;
 
     /// <summary>Null: only what <see cref="IsLinearizable"/> says.</summary>
@@ -58,8 +63,8 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
     public override string Kind => "a dictionary";
 
     public override SystemFacts Facts => Promises is null
-        ? new() { Title = "Memory", IsLinearizable = IsLinearizable, HasLeader = true }
-        : new() { Title = "Memory", Promises = Promises, HasLeader = true };
+        ? new() { Title = "Memory", IsLinearizable = IsLinearizable, HasLeader = HasLeader }
+        : new() { Title = "Memory", Promises = Promises, HasLeader = HasLeader };
 
     public override INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null) => host;
 
@@ -72,11 +77,11 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
     private async Task AnswerAsync(KvOperation operation)
     {
         await Task.Delay(TimeSpan.FromMilliseconds(Millis(operation)), time);
-        if (host.IsServing(0) && Transact is not null)
+        if (Serves() && Transact is not null)
         {
             operation.CompleteAs(Transact(operation));
         }
-        else if (host.IsServing(0))
+        else if (Serves())
         {
             Data.Submit(operation);
         }

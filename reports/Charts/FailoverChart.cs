@@ -1,0 +1,99 @@
+using Testbed.Faults;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>Lays the failovers of <c>--failovers</c> over each other, aligned at their starts.</summary>
+internal static class FailoverChart
+{
+    private const int MaxPoints = 100;
+    private const int MaxRows = 40;
+    private const string Outages = "writes down";
+    private const string Takeovers = "successor seen";
+
+    public static IEnumerable<Chart> Build(Findings findings)
+    {
+        if (findings.Series is not { Attempts: [_, ..] attempts } || findings.Writes.IsEmpty)
+        {
+            yield break;
+        }
+
+        string cause = findings.Run.Faults.All(fault => fault.Kind == FaultKinds.Kill.Name) ? "kill" : "trigger";
+        double last = attempts.Max(each => OutagesOf(each, findings).Select(outage => outage.EndNs)
+            .Append(each.TakeoverNs ?? each.StartNs).Max() - each.StartNs) / 1e9;
+        double margin = Math.Clamp(last / 4, 1, 4);
+        Axis time = AxisScales.Linear($"seconds since the {cause}", -margin, last + margin, wanted: 10);
+        yield return new Chart(
+            "failovers", "Failovers", $"Each is aligned at its {cause}",
+            [Rates(attempts, findings, time), Bars([.. attempts.Take(MaxRows)], findings, time)]);
+    }
+
+    private static IEnumerable<Outage> OutagesOf(Failover failover, Findings findings) =>
+        failover.Outages.Select(i => findings.Outages[i]);
+
+    private static Panel Rates(IReadOnlyList<Failover> attempts, Findings findings, Axis time)
+    {
+        // A window holds few writes, so a long axis averages several.
+        int windows = (int)Math.Ceiling((time.Max - time.Min) * 1e9 / WindowSeries.WindowNs / MaxPoints);
+        (double Second, double Rate)[] all = [.. findings.Writes.Seconds.Zip(findings.Writes.DeliveredPerSecond)];
+        bool areNamed = attempts.Count <= Palette.Series.Count;
+        List<LineMark> lines = [.. attempts.Select(Line)];
+        return new Panel
+        {
+            Title = "Acknowledged writes",
+            X = time,
+            Y = AxisScales.FromZero("per second", lines.SelectMany(line => line.Ys).DefaultIfEmpty().Max()),
+            Height = 200,
+            Marks = [new RuleMark(false, 0, Tone.Muted), .. lines],
+            Legend = [.. lines.Select(line => new LegendEntry(line.Name!, line.Tone)).Distinct()],
+        };
+
+        LineMark Line(Failover failover, int i)
+        {
+            double start = findings.Clock.Seconds(failover.StartNs);
+            double next = i + 1 < attempts.Count ? findings.Clock.Seconds(attempts[i + 1].StartNs) : double.MaxValue;
+            double until = Math.Min(start + time.Max, next - (WindowSeries.WindowNs / 1e9));
+            var groups = all.Where(point => point.Second >= start + time.Min && point.Second < until)
+                .Chunk(windows).ToList();
+            return new LineMark(
+                [.. groups.Select(group => group.Average(point => point.Second) - start)],
+                [.. groups.Select(group => group.Average(point => point.Rate))], areNamed ? Palette.Of(i) : Tone.Blue)
+            {
+                Name = areNamed ? "failover " + Units.Count(failover.FaultId) : "one line for each failover",
+                Opacity = areNamed ? 0.9 : 0.4,
+            };
+        }
+    }
+
+    private static Panel Bars(IReadOnlyList<Failover> attempts, Findings findings, Axis time)
+    {
+        List<Mark> marks = [new RuleMark(false, 0, Tone.Muted)];
+        List<Tick> ticks = [];
+        foreach ((int i, Failover failover) in attempts.Index())
+        {
+            double y = attempts.Count - i;
+            ticks.Add(new Tick(y, Units.Count(failover.FaultId)));
+            marks.AddRange(OutagesOf(failover, findings).Select(outage =>
+                new BoxMark(Since(outage.StartNs), Since(outage.EndNs), y - 0.3, y + 0.3, Tone.Vermilion)
+                {
+                    Name = Outages, Hint = $"{Outages} for {Units.Nanos(outage.WriteNs)}", Opacity = 0.6,
+                }));
+            if (failover.TakeoverNs is long takeover)
+            {
+                marks.Add(new LineMark([Since(takeover)], [y], Tone.Ink) { DotRadius = 3.5, Name = Takeovers });
+            }
+
+            double Since(long nanos) => (nanos - failover.StartNs) / 1e9;
+        }
+
+        return new Panel
+        {
+            Title = "Outages",
+            X = time,
+            Y = new Axis("failover", 0.4, attempts.Count + 0.6, ticks) { Grid = false },
+            Height = Math.Max(70, 18 * attempts.Count),
+            Marks = marks,
+            Legend = [new(Outages, Tone.Vermilion, LegendShape.Box), new(Takeovers, Tone.Ink, LegendShape.Dot)],
+        };
+    }
+}

@@ -1,0 +1,63 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>Lists the failovers of <c>--failovers</c>.</summary>
+internal static class FailoverBlocks
+{
+    /// <summary>If there are too many for the table, it shows those with the most losses and longest outages.</summary>
+    public static Section Of(Findings findings, int maxRows)
+    {
+        IReadOnlyList<Failover> all = findings.Series?.Attempts ?? [];
+        IEnumerable<Failover> shown = all
+            .OrderByDescending(each => each.Outcome == FailoverOutcome.NobodyTookOver)
+            .ThenByDescending(each => (each.LostWrites, each.WritesDownNs))
+            .Take(maxRows).OrderBy(each => each.FaultId);
+        Table rows = Table.Of(shown).Text("failover", each => Units.Count(each.FaultId))
+            .Number("at", each => Units.Seconds(findings.Clock.Seconds(each.StartNs)), Media.Page)
+            .Text("from", each => each.Primary)
+            .Text("to", each => each.Outcome == FailoverOutcome.NobodyTookOver ? "nobody" : each.Successor ?? "")
+            .Number("seen after", each => After(each, each.TakeoverNs), Media.Page)
+            .Number("writes down", each => WritesDown(each, findings))
+            .Number("further outages", each => Further(each, findings))
+            .Number("lost writes", each => Lost(each, findings))
+            .Number("rejoined after", each => After(each, each.RejoinedNs));
+        string[] remarks = all.Count <= maxRows ? []
+            : [$"these are the worst {Units.Count(maxRows)} of {Units.Count(all.Count)}; failovers.csv has all"];
+        return new Section("Failovers", rows, new Paragraphs(remarks));
+    }
+
+    private static string After(Failover failover, long? nanos) =>
+        nanos is null ? "" : Units.Nanos(nanos - failover.StartNs);
+
+    private static string WritesDown(Failover failover, Findings findings)
+    {
+        string length = Units.Nanos(failover.WritesDownNs);
+        if (failover.Outages is not [int longest, ..])
+        {
+            return failover.WritesDownNs is null ? length : length + " (a wait)";
+        }
+
+        Outage outage = findings.Outages[longest];
+        if (!outage.HasEnded)
+        {
+            return "at least " + length;
+        }
+
+        return OutageText.IsUncertain(outage) ? "about " + length : length;
+    }
+
+    private static string Further(Failover failover, Findings findings)
+    {
+        long[] lengths = [.. failover.Outages.Skip(1).Select(i => findings.Outages[i].WriteNs)];
+        return lengths.Length == 0 ? "" : $"{Units.Count(lengths.Length)}, {Units.Nanos(lengths.Sum())}";
+    }
+
+    private static string Lost(Failover failover, Findings findings) => failover.LostWrites switch
+    {
+        null => "",
+        long lost when findings.Run.Summary.Check.IsLossExact => Units.Count(lost),
+        0 => "none seen",
+        long lost => "at least " + Units.Count(lost),
+    };
+}

@@ -1,0 +1,110 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>The headline's sentences about failovers.</summary>
+internal static class FailoverNews
+{
+    private const int MaxNames = 4;
+
+    private static readonly string[] Ordinals =
+        ["first", "second", "third", "fourth", "fifth", "sixth", "seventh", "eighth", "ninth", "tenth"];
+
+    /// <summary>Gives the result of <c>--failovers</c>. It precedes the lost writes, which refer to it.</summary>
+    public static IEnumerable<News> OfSeries(Findings findings)
+    {
+        if (findings.Series is not { Completed: [_, ..] completed } series)
+        {
+            yield break;
+        }
+
+        string subject = completed switch
+        {
+            [{ Outcome: FailoverOutcome.NoPrimary }, ..] =>
+                $"{Units.Count(completed.Count, "kill")} in a store without a known primary:",
+            [var only] => $"1 failover: {only.Successor} took over from {only.Primary}, and",
+            _ => Units.Count(completed.Count, "failover") + ":",
+        };
+        Outage[] outages = [.. completed.SelectMany(each => each.Outages.Take(1)).Select(i => findings.Outages[i])];
+        string some = outages.Length > 0 && outages.All(outage => outage.IsPartial) ? "some " : "";
+        string verb = outages.All(outage => outage.IsStall) ? "waited" : "were down";
+        string worst = Units.Nanos(series.WorstWritesDownNs);
+        string lengths = completed.Count == 1 ? worst
+            : $"{Units.Nanos(series.MedianWritesDownNs)} (median), and {worst} at worst";
+        string effect = series.WorstWritesDownNs is null ? "no write was affected" : $"{some}writes {verb} for {lengths}";
+        yield return new News(findings.LostWrites > 0 ? NewsRank.WrongAnswer : NewsRank.Outage, $"{subject} {effect}");
+    }
+
+    /// <summary>Names the successors of primaries that a schedule killed, or says that there was none.</summary>
+    public static IEnumerable<News> OfKills(Findings findings)
+    {
+        if (findings.Run.Summary.Failovers is not { Planned: 0, Attempts: var attempts } kills)
+        {
+            yield break;
+        }
+
+        if (kills.Completed is [_, ..] completed)
+        {
+            string successors = Names(completed.Select(each => each.Successor!));
+            yield return new News(NewsRank.Aftermath, completed is [var only]
+                ? $"Node {successors} took over from {only.Primary}"
+                : $"In {Units.Count(completed.Count, "failover")}, {successors} took over");
+        }
+
+        List<Failover> vain = [.. attempts.Except(kills.Completed)];
+        Manifest manifest = findings.Run.Manifest;
+        if (vain.Count > 0 && manifest.Nodes == 1)
+        {
+            yield return new News(NewsRank.Outage, "Nobody took over, since the run knew only one node");
+        }
+        else if (vain.Count > 0)
+        {
+            string times = attempts.Count == 1 ? "" : $" at {Units.Count(vain.Count)} of {Units.Count(attempts.Count, "kill")}";
+            string advice = findings.Run.Faults is [var kill] && manifest.MayTolerate(1)
+                ? $", which was restarted after {Units.Nanos(kill.HealRequestedNs - kill.AppliedNs)}; "
+                    + "to wait longer, raise --failover-wait"
+                : "";
+            yield return new News(NewsRank.NotTested,
+                $"Nobody took over{times} from the primary {Names(vain.Select(each => each.Primary))}{advice}");
+        }
+    }
+
+    /// <summary>Returns a clause that says which failovers lost the writes, or null if that is not known.</summary>
+    public static string? PlaceOfLosses(Findings findings)
+    {
+        if (findings.Series is not { Attempts: [{ LostWrites: not null }, ..] attempts })
+        {
+            return null;
+        }
+
+        List<(string Name, long Lost)> places = [.. attempts.Index().Where(each => each.Item.LostWrites > 0)
+            .Select(each => (NameOf(each.Index), each.Item.LostWrites!.Value))];
+        long outside = (findings.LostWrites ?? 0) - places.Sum(place => place.Lost);
+        if (outside > 0)
+        {
+            return $", {Units.Count(outside)} of them at no failover";
+        }
+
+        return places switch
+        {
+            _ when attempts.Count == 1 => "",
+            [var only] => $", {(only.Lost == 1 ? "" : "all ")}in {only.Name}",
+            [var one, var other] => $", {Units.Count(one.Lost)} in {one.Name} and {Units.Count(other.Lost)} in {other.Name}",
+            _ => $", in {Units.Count(places.Count)} of the failovers",
+        };
+    }
+
+    private static string NameOf(int index) =>
+        index < Ordinals.Length ? "the " + Ordinals[index] : "failover " + Units.Count(index + 1);
+
+    private static string Names(IEnumerable<string> all)
+    {
+        string[] names = [.. all.Distinct()];
+        if (names.Length > MaxNames)
+        {
+            return Units.Count(names.Length, "node");
+        }
+
+        return names is [var only] ? only : $"{string.Join(", ", names[..^1])} and {names[^1]}";
+    }
+}

@@ -1,0 +1,94 @@
+using Testbed.Checker;
+
+namespace Testbed.Results;
+
+/// <summary>Finds the successors of killed primaries, and relates outages and lost writes to failovers.</summary>
+public static class FailoverAnalysis
+{
+    /// <summary>Uses the sampled roles to find the kills that hit a primary, and who led afterwards.</summary>
+    /// <param name="samples">The rows of <c>nodes.csv</c>, in order.</param>
+    public static IReadOnlyList<Failover> OfKills(IEnumerable<FaultRow> kills, IReadOnlyList<NodeRow> samples)
+    {
+        var leaders = samples.Where(row => row.Role == "leader").ToList();
+        var usualCount = leaders.TakeWhile(row => row.TNs == leaders[0].TNs).Count();
+        List<Failover> found = [];
+        foreach (var kill in kills.Where(kill => kill.AppliedNs is not null).OrderBy(kill => kill.AppliedNs))
+        {
+            var start = kill.AppliedNs!.Value;
+            var before = samples.Where(row => row.TNs <= start && row.Role.Length > 0).GroupBy(row => row.Node)
+                .Select(rows => rows.Last()).Where(row => row.Role == "leader").OrderByDescending(row => row.TNs)
+                .Take(usualCount).Select(row => row.Node).ToList();
+            if (!before.Contains(kill.Node))
+            {
+                continue;
+            }
+
+            // The killed node's claim counts again only once it has been restarted.
+            var next = leaders.Find(row => row.Node == kill.Node
+                ? row.TNs > kill.HealedNs
+                : row.TNs > start && !before.Contains(row.Node));
+            var failover = new Failover(kill.Id, kill.Node, start, FailoverOutcome.NobodyTookOver);
+            if (next is not null && next.Node != kill.Node)
+            {
+                failover = failover with
+                {
+                    Outcome = FailoverOutcome.TookOver, Successor = next.Node, TakeoverNs = next.TNs,
+                };
+            }
+
+            found.Add(failover);
+        }
+
+        return found;
+    }
+
+    /// <summary>Gives a failover the outages that its fault caused, or that began before it was over.</summary>
+    public static Failover WithOutages(Failover failover, Summary run)
+    {
+        var own = (run.Outages ?? []).Index()
+            .Where(each => each.Item.WriteNs > 0 && BelongsTo(each.Item))
+            .OrderByDescending(each => each.Item.WriteNs).ToList();
+        var wait = run.Faults.FirstOrDefault(fault => fault.Id == failover.FaultId)?.WriteStallNs;
+        return failover with
+        {
+            Outages = [.. own.Select(each => each.Index)],
+            WritesDownNs = own.Count > 0 ? own[0].Item.WriteNs : wait,
+        };
+
+        bool BelongsTo(Outage outage) => outage.FaultIds.Contains(failover.FaultId)
+            || (outage.StartNs > failover.StartNs && outage.StartNs < failover.RejoinedNs);
+    }
+
+    /// <summary>
+    /// Attributes lost writes to failovers that followed each other with a pause in between. A failover loses the
+    /// newest writes, so a write belongs to the first failover that was not yet over at its last sign.
+    /// </summary>
+    public static IReadOnlyList<Failover> WithLosses(
+        IReadOnlyList<Failover> failovers, IReadOnlyDictionary<LossPeriod, long> losses)
+    {
+        var ends = failovers.Select(each => each.RejoinedNs ?? each.TakeoverNs ?? long.MaxValue).ToList();
+        var byFirstSuspect = losses.ToLookup(loss => ends.FindIndex(end => end > loss.Key.FromNanos));
+
+        // A successor that lacks the whole pause, such as an empty one, also lacks the writes before it.
+        var reachesBack = ends.Select((_, i) => i > 0
+            && byFirstSuspect[i].Any(loss => loss.Key.FromNanos - ends[i - 1] < Outage.CalmNanos)).ToList();
+        var counts = new long[failovers.Count];
+        for (var first = 0; first < failovers.Count; first++)
+        {
+            foreach (var (period, count) in byFirstSuspect[first].Where(loss => WasMissedAfter(loss.Key, first)))
+            {
+                var owner = first;
+                while (owner + 1 < failovers.Count && reachesBack[owner + 1] && WasMissedAfter(period, owner + 1))
+                {
+                    owner++;
+                }
+
+                counts[owner] += count;
+            }
+        }
+
+        return [.. failovers.Select((failover, i) => failover with { LostWrites = counts[i] })];
+
+        bool WasMissedAfter(LossPeriod period, int failover) => period.UntilNanos > failovers[failover].StartNs;
+    }
+}

@@ -1,0 +1,117 @@
+using Testbed.Harness;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Systems.External;
+using Testbed.Results;
+using Testbed.Tests.Unit.Results;
+
+namespace Testbed.Tests.Unit.Cli;
+
+public sealed class FailoverOptionTests : IDisposable
+{
+    private const string Hidden = "{env:TESTBED_PASSWORD}";
+
+    private readonly CliRun _cli = new();
+
+    public void Dispose() => _cli.Dispose();
+
+    [Fact]
+    public async Task Failovers_bring_a_workload_that_counts_lost_writes_and_a_limit()
+    {
+        Assert.Equal(0, await _cli.Run("run", "--failovers", "3"));
+
+        var run = _cli.Captured!;
+        Assert.Equal("set", run.Data.WorkloadName);
+        Assert.Equal(3, run.CompileFaults().Faults.Count);
+        Assert.EndsWith("at most 230s", FailoverPlan.Describe(run, run.KnownStore!), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--failovers 2 --kill 1")]
+    [InlineData("--failovers 2 --chaos mild")]
+    [InlineData("--failovers 2 --workload c")]
+    [InlineData("--failovers 2 --failover-wait 0s")]
+    [InlineData("--failovers 0 --trigger true")]
+    [InlineData("--failovers 2 --nodes postgres://app@localhost/app")]
+    [InlineData("--system ecc --trigger true")]
+    public async Task Failovers_that_cannot_be_measured_are_refused_in_one_line(string options)
+    {
+        Assert.Equal(ExitCodes.Usage, await _cli.Run(["run", .. options.Split(' ')]));
+        Assert.Single(_cli.ErrorLines);
+    }
+
+    [Fact]
+    public async Task A_single_node_gets_a_command_that_measures_a_restart()
+    {
+        Assert.Equal(ExitCodes.Usage, await _cli.Run("run", "--nodes", "1", "--failovers", "3"));
+
+        Assert.Equal(0, await _cli.Run(Assert.Single(_cli.ErrorLines).Split("run: harness ")[1].Split(' ')));
+        Assert.Equal(1, _cli.Captured!.Faults.Request.Kill);
+    }
+
+    [Theory]
+    [InlineData("--failover-wait 9s", "has no effect")]
+    [InlineData("--failover-wait 9s --kill 1 --system ecc", "waits only for recoveries")]
+    [InlineData("--failover-wait 9s --kill 1", null)]
+    public async Task A_wait_that_cannot_be_for_a_successor_says_so(string options, string? phrase)
+    {
+        await _cli.Run(["run", .. options.Split(' ')]);
+
+        var note = SlowFailover.WhyNoWait(_cli.Captured!, _cli.Captured!.KnownStore!);
+        Assert.True(phrase is null ? note is null : note!.Contains(phrase, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("rerun latest", false)]
+    [InlineData("rerun latest --yes", true)]
+    [InlineData("rerun latest --trigger mine", true)]
+    public async Task A_stored_trigger_is_shown_and_runs_only_with_consent(string line, bool runs)
+    {
+        var stored = RunDirectory.Create(
+            Path.Combine(_cli.DirectoryPath, "results", "runs"), DateTimeOffset.UnixEpoch, "raft", "set", "failovers1");
+        stored.Write(Sample.Manifest(stored.RunId) with
+        {
+            Spec = new Dictionary<string, IReadOnlyList<string>> { ["trigger"] = ["touch theirs"] },
+        });
+        stored.Write(Sample.Summary(stored.RunId, complete: true));
+
+        await _cli.Run(line.Split(' '));
+
+        Assert.Equal(runs, _cli.Captured is not null);
+        Assert.Equal(!runs, _cli.Error.Contains("touch theirs", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("redis-cli -p 6379 -a PW failover")]
+    [InlineData("docker exec db valkey-cli --pass 'PW' failover")]
+    [InlineData("PGPASSWORD=PW psql -h db -c 'select pg_promote()'")]
+    [InlineData("mariadb -h db -uroot -pPW -e 'stop slave'")]
+    [InlineData("mongosh -u root -p \"PW\" --eval 'rs.stepDown()'")]
+    [InlineData("mongosh mongodb://root:PW@db/admin --eval 'rs.stepDown()'")]
+    [InlineData("etcdctl --user=root:PW move-leader 1; sleep 1")]
+    [InlineData("curl -u 'admin:PW' -H 'Authorization: Bearer PW' localhost/switchover")]
+    [InlineData("tool --password=PW --api-key PW --force")]
+    [InlineData("PGPASSWORD=$SECRET psql -p 5432; redis-cli -a \"$SECRET\" -p 1 failover; docker ps -a -q")]
+    public async Task A_trigger_is_saved_without_its_passwords_and_otherwise_unchanged(string pattern)
+    {
+        var command = pattern.Replace("PW", "s3cret", StringComparison.Ordinal);
+        var saved = pattern.Replace("PW", Hidden, StringComparison.Ordinal);
+
+        Assert.Equal(0, await _cli.Run("run", "--trigger", command));
+
+        var run = _cli.Captured!;
+        Assert.Equal((command, saved, saved), (run.Faults.Trigger, run.Output.Argv[^1], run.Spec.Arguments.Last()));
+        Assert.Equal(saved, ShellPasswords.Hide(saved));
+    }
+
+    [Theory]
+    [InlineData("a", "1", 99, false)]
+    [InlineData("a", "2", 3, false)]
+    [InlineData("a", "2", 99, true)]
+    [InlineData("b", "2", 3, true)]
+    public void A_restarted_primary_is_not_its_own_successor(string id, string process, int uptime, bool isSuccessor)
+    {
+        var server = new WritingServer("name", id, process, uptime);
+
+        Assert.Equal(isSuccessor, server.Succeeds(new WritingServer("name", "a", "1", 50), TimeSpan.FromSeconds(5)));
+    }
+}

@@ -1,0 +1,244 @@
+using Testbed.Client;
+using Testbed.Harness;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Operations;
+using Testbed.Reports;
+using Testbed.Results;
+using Testbed.Tests.Unit.Clusters;
+using Testbed.Tests.Unit.Support;
+
+namespace Testbed.Tests.Unit.Runs;
+
+/// <summary>Whole runs in virtual time, on three nodes whose elections take two seconds.</summary>
+[Slow]
+public sealed class FailoverRunTests : IDisposable
+{
+    private const long Second = 1_000_000_000;
+
+    private readonly VirtualClock _time = new();
+    private readonly ScratchDirectory _results = new();
+    private readonly FakeHost _host;
+    private readonly MemoryStore _store;
+    private TimeSpan _election = TimeSpan.FromSeconds(2);
+    private Action _elected = () => { };
+    private Func<string, Task<ProgramResult>> _shell = _ => throw new InvalidOperationException("no trigger");
+    private int _leader;
+    private long? _lostAt;
+
+    public FailoverRunTests()
+    {
+        _host = new FakeHost(_time) { StartTime = TimeSpan.FromMilliseconds(300) };
+        _host.Says = node => new() { ["role"] = node == Leader() ? "leader" : "follower" };
+        _store = new MemoryStore(_host, _time) { Serves = () => Leader() is not null, IsLinearizable = false };
+    }
+
+    public void Dispose() => _results.Dispose();
+
+    [Fact]
+    public void Each_failover_has_a_successor_and_the_length_of_its_outage()
+    {
+        var run = Run("--failovers=3");
+
+        var failovers = run.Summary.Failovers!;
+        Assert.Equal((VerdictKind.Valid, 3), (run.Summary.Verdict, failovers.Planned));
+        Assert.Equal(["n0 n1", "n1 n2", "n2 n0"], failovers.Attempts.Select(each => $"{each.Primary} {each.Successor}"));
+        Assert.Equal(
+            run.Summary.Outages!.Select(each => (long?)each.WriteNs),
+            failovers.Attempts.Select(each => each.WritesDownNs));
+        Assert.All(failovers.Attempts, each => Assert.InRange(each.WritesDownNs!.Value / 1e9, 1.9, 2.1));
+        Assert.All(failovers.Attempts, each => Assert.True(each.RejoinedNs > each.TakeoverNs));
+        Assert.InRange(run.Summary.MeasuredNs / Second, 26, 40);
+        Assert.Equal(3, CsvRows.Read<FailoverRow>(RunDirectory.Open(run.DirectoryPath).FailoversPath).Count);
+        Assert.Matches(@"^VALID  3 failovers: writes were down for [\d.]+ s \(median\), and [\d.]+ s at worst\. No acknowledged write was lost\.", run.Text);
+        Assert.InRange(SummaryForms.ForScreen(run.Run, 80).Split('\n').Length, 10, 30);
+    }
+
+    [Theory]
+    [InlineData(12)]
+    [InlineData(int.MaxValue)]
+    public void Lost_writes_are_counted_exactly_at_the_failover_that_lost_them(int newest)
+    {
+        var lost = 0;
+        _elected = () =>
+        {
+            var keys = _store.Data.Submitted.Select(each => each.Key).Distinct().Where(_store.Data.Records.ContainsKey);
+            lost += keys.TakeLast(_leader == 2 ? newest : 0).ToList().Count(_store.Data.Records.Remove);
+        };
+
+        var run = Run("--failovers=3");
+
+        Assert.True(lost >= 12 && run.Summary.Check.IsLossExact);
+        Assert.Equal([0, lost, 0], run.Summary.Failovers!.Attempts.Select(each => each.LostWrites));
+        Assert.Contains($"at worst. {lost:N0} acknowledged writes were lost, all in the second.", run.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_series_without_a_successor_is_void_and_brings_the_primary_back()
+    {
+        _election = TimeSpan.FromHours(1);
+
+        var run = Run("--failovers=3", "--failover-wait=10s");
+
+        Assert.Equal(CauseKind.NoFailover, Assert.Single(VerdictTable.Deciding(run.Summary.Causes)).Kind);
+        Assert.StartsWith("VOID  no failover took place: nobody took over from n0 within 10s", run.Text, StringComparison.Ordinal);
+        Assert.Equal(4, _host.Launches.Count);
+        Assert.True(Assert.Single(run.Summary.Outages!).HasEnded);
+    }
+
+    [Fact]
+    public void No_second_node_is_killed_while_the_first_has_not_rejoined()
+    {
+        _host.Says = node => new()
+        {
+            ["role"] = node == Leader() || (node == 0 && _host.Launches.Count > 3) ? "leader" : "follower",
+        };
+
+        var run = Run("--failovers=2");
+
+        Assert.Equal((VerdictKind.Void, 4), (run.Summary.Verdict, _host.Launches.Count));
+        Assert.StartsWith("only 1 of 2 failovers took place: n0 did not rejoin", run.Summary.VerdictReason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_duration_limits_the_series()
+    {
+        var run = Run("--failovers=9", "--duration=20s");
+
+        Assert.Equal((VerdictKind.Void, 20 * Second), (run.Summary.Verdict, run.Summary.MeasuredNs));
+        Assert.All(run.Summary.Nodes, node => Assert.False(node.IsDown));
+    }
+
+    [Theory]
+    [InlineData("outage < 3s", 0)]
+    [InlineData("outage < 1s", 1)]
+    public void A_threshold_limits_the_worst_outage(string limit, int exitCode) =>
+        Assert.Equal(exitCode, Run("--failovers=2", "--limit=" + limit).Summary.ExitCode);
+
+    [Fact]
+    public void Without_a_primary_the_nodes_are_killed_in_turn()
+    {
+        (_store.HasLeader, _store.Serves) = (false, () => true);
+
+        var run = Run("--failovers=2");
+
+        Assert.Equal(VerdictKind.Valid, run.Summary.Verdict);
+        Assert.Equal(
+            [("n0", FailoverOutcome.NoPrimary), ("n1", FailoverOutcome.NoPrimary)],
+            run.Summary.Failovers!.Attempts.Select(each => (each.Primary, each.Outcome)));
+    }
+
+    [Fact]
+    public void A_trigger_replaces_the_kill()
+    {
+        _shell = async _ =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), _time);
+            _leader = (_leader + 1) % 3;
+            return new ProgramResult(0, "switched", "");
+        };
+
+        var run = Run("--failovers=2", "--trigger=switch");
+
+        Assert.Equal((VerdictKind.Valid, 3), (run.Summary.Verdict, _host.Launches.Count));
+        Assert.Equal(["n1", "n2"], run.Summary.Failovers!.Attempts.Select(each => each.Successor));
+    }
+
+    [Theory]
+    [InlineData(0, "succeeded, but nobody took over from n0 within 30s")]
+    [InlineData(7, "failed with exit code 7")]
+    public void A_failing_or_idle_trigger_is_void_and_its_output_is_shown_without_passwords(int code, string how)
+    {
+        _shell = command => Task.FromResult(new ProgramResult(code, "", "cannot run " + command));
+
+        var run = Run("--trigger=redis-cli -a hunter2 failover");
+
+        Assert.Equal(CauseKind.NoFailover, Assert.Single(VerdictTable.Deciding(run.Summary.Causes)).Kind);
+        Assert.Contains(how, run.Summary.VerdictReason, StringComparison.Ordinal);
+        Assert.Contains("cannot run redis-cli -a {env:TESTBED_PASSWORD} failover", run.Summary.VerdictReason, StringComparison.Ordinal);
+        Assert.All(
+            Directory.GetFiles(run.DirectoryPath, "*", SearchOption.AllDirectories),
+            file => Assert.DoesNotContain("hunter2", File.ReadAllText(file), StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("kill:leader@2s for 4s", "0s", "Node n1 took over from n0.")]
+    [InlineData("kill:leader@2s for 1s", "0s", "Nobody took over from the primary n0, which was restarted after 1.00 s")]
+    [InlineData("kill:leader@2s for 1s", "9s", "Node n1 took over from n0.")]
+    public void Any_kill_of_a_primary_says_in_the_first_line_who_took_over(string fault, string wait, string sentence)
+    {
+        var run = Run("--duration=8s", "--fault=" + fault, "--failover-wait=" + wait);
+
+        Assert.Contains(sentence, run.Text.Split('\n')[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_kill_of_a_follower_is_no_failover() =>
+        Assert.Null(Run("--duration=8s", "--fault=kill:n2@2s for 1s").Summary.Failovers);
+
+    private int? Leader()
+    {
+        if (_host.IsServing(_leader))
+        {
+            _lostAt = null;
+            return _leader;
+        }
+
+        _lostAt ??= _time.GetTimestamp();
+        if (_time.GetElapsedTime(_lostAt.Value) < _election)
+        {
+            return null;
+        }
+
+        (_leader, _lostAt) = ((_leader + 1) % 3, null);
+        _elected();
+        return _leader;
+    }
+
+    private FinishedRun Run(params string[] options)
+    {
+        var spec = RunSpec.Empty.With(Flags.Arrival, "constant").With(Flags.Strategy, _store);
+        foreach (var parts in options.Prepend("--nodes=3").Append("--rate=50").Append("--warmup=1s").Select(each => each.Split('=', 2)))
+        {
+            spec = spec.WithOption(parts[0], parts[1]);
+        }
+
+        var context = new RunContext(_results.FullPath, _results.FullPath, Seed: 7)
+        {
+            Time = _time, Shell = (command, _, _) => _shell(command),
+        };
+        var request = RunResolver.Resolve(spec, context).WithoutReport();
+        var run = _time.Run(() => RunExecutor.MakeAsync(request, new SilentView(), _ => _host, CancellationToken.None));
+        TestContext.Current.TestOutputHelper?.WriteLine(run.Text);
+        return run;
+    }
+
+    private sealed class SilentView : IRunView
+    {
+        public int Width => TableLayout.Unlimited;
+
+        public void Phase(string name)
+        {
+        }
+
+        public void Status(LiveStatus status)
+        {
+        }
+
+        public void FaultEvent(double seconds, string text)
+        {
+        }
+
+        public void Note(string text)
+        {
+        }
+
+        public void Done(string summary, string? path, string? line = null)
+        {
+        }
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
+}
