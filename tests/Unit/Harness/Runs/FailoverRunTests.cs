@@ -8,6 +8,7 @@ using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Clusters;
+using Testbed.Tests.Unit.Results;
 using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Runs;
