@@ -8,6 +8,9 @@ internal static class NodeNames
     public static NodeContainer? ContainerOf(RunData run, string node) =>
         run.Manifest.Containers?.FirstOrDefault(each => each.Node == node);
 
+    /// <summary>Returns the service of a node's container, or else the node's own name.</summary>
+    public static string Short(RunData run, string node) => ContainerOf(run, node)?.Service ?? node;
+
     /// <summary>Returns a name such as "n1 (db)".</summary>
     public static string Of(RunData run, string node) =>
         ContainerOf(run, node) is { } container ? $"{node} ({container.Service})" : node;

@@ -15,8 +15,9 @@ internal static class FailoverBlocks
             .Take(maxRows).OrderBy(each => each.FaultId);
         Table rows = Table.Of(shown).Text("failover", each => Units.Count(each.FaultId))
             .Number("at", each => Units.Seconds(findings.Clock.Seconds(each.StartNs)), Media.Page)
-            .Text("from", each => each.Primary)
-            .Text("to", each => each.Outcome == FailoverOutcome.NobodyTookOver ? "nobody" : each.Successor ?? "")
+            .Text("from", each => NodeNames.Short(findings.Run, each.Primary))
+            .Text("to", each => each.Outcome == FailoverOutcome.NobodyTookOver ? "nobody"
+                : NodeNames.Short(findings.Run, each.Successor ?? ""))
             .Number("seen after", each => After(each, each.TakeoverNs), Media.Page)
             .Number("writes down", each => WritesDown(each, findings))
             .Number("further outages", each => Further(each, findings))

@@ -22,7 +22,8 @@ internal static class FailoverNews
         {
             [{ Outcome: FailoverOutcome.NoPrimary }, ..] =>
                 $"{Units.Count(completed.Count, "kill")} in a store without a known primary:",
-            [var only] => $"1 failover: {only.Successor} took over from {only.Primary}, and",
+            [{ Outcome: FailoverOutcome.Restarted }, ..] => Units.Count(completed.Count, "restart") + ":",
+            [var only] => $"1 failover: {Takeover(only, findings.Run)}, and",
             _ => Units.Count(completed.Count, "failover") + ":",
         };
         Outage[] outages = [.. completed.SelectMany(each => each.Outages.Take(1)).Select(i => findings.Outages[i])];
@@ -45,9 +46,9 @@ internal static class FailoverNews
 
         if (kills.Completed is [_, ..] completed)
         {
-            string successors = Names(completed.Select(each => each.Successor!));
+            string successors = Names(completed.Select(each => each.Successor!), findings.Run);
             yield return new News(NewsRank.Aftermath, completed is [var only]
-                ? $"Node {successors} took over from {only.Primary}"
+                ? $"Node {Takeover(only, findings.Run)}"
                 : $"In {Units.Count(completed.Count, "failover")}, {successors} took over");
         }
 
@@ -65,7 +66,7 @@ internal static class FailoverNews
                     + "to wait longer, raise --failover-wait"
                 : "";
             yield return new News(NewsRank.NotTested,
-                $"Nobody took over{times} from the primary {Names(vain.Select(each => each.Primary))}{advice}");
+                $"Nobody took over{times} from the primary {Names(vain.Select(each => each.Primary), findings.Run)}{advice}");
         }
     }
 
@@ -97,9 +98,12 @@ internal static class FailoverNews
     private static string NameOf(int index) =>
         index < Ordinals.Length ? "the " + Ordinals[index] : "failover " + Units.Count(index + 1);
 
-    private static string Names(IEnumerable<string> all)
+    private static string Takeover(Failover failover, RunData run) =>
+        $"{NodeNames.Short(run, failover.Successor!)} took over from {NodeNames.Short(run, failover.Primary)}";
+
+    private static string Names(IEnumerable<string> nodes, RunData run)
     {
-        string[] names = [.. all.Distinct()];
+        string[] names = [.. nodes.Distinct().Select(node => NodeNames.Short(run, node))];
         if (names.Length > MaxNames)
         {
             return Units.Count(names.Length, "node");

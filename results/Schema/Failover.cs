@@ -13,6 +13,9 @@ public enum FailoverOutcome
 
     /// <summary>The store has no primary that the harness can see, and the other nodes accepted writes.</summary>
     NoPrimary,
+
+    /// <summary>The user's only node was killed and restarted at once.</summary>
+    Restarted,
 }
 
 /// <summary>The failovers of a run.</summary>

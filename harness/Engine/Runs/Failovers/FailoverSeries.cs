@@ -48,7 +48,10 @@ internal sealed class FailoverSeries(
             var (done, planned) = (new FailoverMetrics(0, _attempts).Completed.Count, run.Faults.Failovers);
             if (done == planned)
             {
-                return _failure is null ? null : new Cause(CauseKind.PartlyJudged, _failure);
+                var alone = _attempts[0].Outcome == FailoverOutcome.Restarted
+                    ? $"nobody took over, since {_witness.Shown(_attempts[0].Primary)} is the only node" : null;
+                var gaps = string.Join("; ", new[] { alone, _failure }.OfType<string>());
+                return gaps.Length == 0 ? null : new Cause(CauseKind.PartlyJudged, gaps);
             }
 
             var count = done == 0 ? "no failover took place"
@@ -118,7 +121,7 @@ internal sealed class FailoverSeries(
         // Shards take turns, as do the nodes of a store without a primary.
         var candidates = _witness.KnowsPrimary ? _witness.Leaders : [.. Enumerable.Range(0, cluster.Count)];
         var node = candidates[_attempts.Count % candidates.Count];
-        var name = LinkPlan.NodeName(node);
+        var name = _witness.Shown(LinkPlan.NodeName(node));
         record = record with { Node = node };
         try
         {
@@ -133,23 +136,9 @@ internal sealed class FailoverSeries(
             return $"{name} could not be killed: {e.Message}";
         }
 
-        Begin(record, name);
+        Begin(record, LinkPlan.NodeName(node));
+        var failure = await AwaitReplacementAsync(cancel) ? null : $"nobody took over from {name} {Within}";
         var deadline = NextDeadline;
-        if (_witness.KnowsPrimary)
-        {
-            await AwaitSuccessorAsync(deadline, () => false, cancel);
-        }
-
-        // The old primary stays down until clients have moved, or its return could end their outage.
-        var period = _witness.KnowsPrimary ? SecondNanos : FailoverPlan.PauseNanos;
-        var isServed = await AwaitServiceAsync(period, deadline, cancel);
-        if (!_witness.KnowsPrimary && isServed)
-        {
-            _attempts[^1] = _attempts[^1] with { Outcome = FailoverOutcome.NoPrimary };
-        }
-
-        var failure = _attempts[^1].Outcome == FailoverOutcome.NobodyTookOver ? $"nobody took over from {name} {Within}" : null;
-        deadline = NextDeadline;
         record = await RestartAsync(record, cancel);
 
         // A user's container may need longer than its start timeout, for example to rewind its log.
@@ -179,6 +168,28 @@ internal sealed class FailoverSeries(
         return failure ?? await AwaitRejoiningAsync(deadline, cancel);
     }
 
+    /// <summary>Waits until the cluster does without the killed node. Returns false if nobody takes over.</summary>
+    private async Task<bool> AwaitReplacementAsync(CancellationToken cancel)
+    {
+        var deadline = NextDeadline;
+        if (_witness.KnowsPrimary)
+        {
+            // The old primary stays down until clients have moved, or its return could end their outage.
+            await AwaitSuccessorAsync(deadline, () => false, cancel);
+            await AwaitServiceAsync(SecondNanos, deadline, cancel);
+        }
+        else if (cluster.Count == 1)
+        {
+            _attempts[^1] = _attempts[^1] with { Outcome = FailoverOutcome.Restarted };
+        }
+        else if (await AwaitServiceAsync(FailoverPlan.PauseNanos, deadline, cancel))
+        {
+            _attempts[^1] = _attempts[^1] with { Outcome = FailoverOutcome.NoPrimary };
+        }
+
+        return _attempts[^1].Outcome != FailoverOutcome.NobodyTookOver;
+    }
+
     private async Task<FaultRecord> RestartAsync(FaultRecord record, CancellationToken cancel)
     {
         record = record with { HealRequestedNanos = record.HealRequestedNanos ?? Now };
@@ -203,13 +214,13 @@ internal sealed class FailoverSeries(
 
     private async Task<string?> TriggerAsync(FaultRecord record, CancellationToken cancel)
     {
-        var primary = _witness.PrimaryNames;
+        var primary = _witness.Shown(_witness.PrimaryNames);
         record = record with
         {
             Node = _witness.Leaders is [var leader] ? leader : null, Evidence = "the command was started",
         };
         tracker.Updated(record);
-        Begin(record, primary);
+        Begin(record, _witness.PrimaryNames);
 
         // Probe while the command runs, because it may return only when the cluster is complete again.
         var deadline = NextDeadline;
@@ -236,7 +247,7 @@ internal sealed class FailoverSeries(
         tracker.Updated(record with
         {
             ObservedNanos = attempt.TakeoverNs, HealedNanos = Now,
-            Evidence = $"{attempt.Successor} took over from {primary}", HealEvidence = result.Output,
+            Evidence = $"{_witness.Shown(attempt.Successor)} took over from {primary}", HealEvidence = result.Output,
         });
         return await AwaitRejoiningAsync(NextDeadline, cancel);
     }
@@ -254,7 +265,7 @@ internal sealed class FailoverSeries(
                 {
                     Outcome = FailoverOutcome.TookOver, Successor = successor, TakeoverNs = Now,
                 };
-                Tell($"{successor} took over from {_attempts[^1].Primary}");
+                Tell($"{_witness.Shown(successor)} took over from {_witness.Shown(_attempts[^1].Primary)}");
                 return;
             }
 
@@ -278,7 +289,7 @@ internal sealed class FailoverSeries(
             if (await _witness.WhyIncompleteAsync(cancel) is null)
             {
                 _attempts[^1] = _attempts[^1] with { RejoinedNs = _witness.SeesRejoining ? rejoined : null };
-                Tell(FormattableString.Invariant($"failover {_rounds} of {run.Faults.Failovers} is complete"));
+                Tell(FormattableString.Invariant($"round {_rounds} of {run.Faults.Failovers} is complete"));
                 return null;
             }
 
@@ -286,7 +297,7 @@ internal sealed class FailoverSeries(
             rejoined = Now;
         }
 
-        return $"{_attempts[^1].Primary} did not rejoin {Within}: {objection}";
+        return $"{_witness.Shown(_attempts[^1].Primary)} did not rejoin {Within}: {objection}";
     }
 
     /// <summary>Polls until a check returns null. Returns its last objection if the deadline passes first.</summary>

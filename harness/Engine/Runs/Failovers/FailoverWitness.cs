@@ -23,10 +23,14 @@ internal sealed class FailoverWitness(RunPlan run, ICluster cluster)
     public bool KnowsPrimary => Leaders.Count > 0 || _usesServers;
 
     /// <summary>False if a single address is all that can be seen of the cluster.</summary>
-    public bool SeesRejoining => (cluster.Count > 1 && !_usesServers) || _replicas > 0;
+    public bool SeesRejoining => !_usesServers || _replicas > 0;
 
     public string PrimaryNames =>
         _usesServers ? _servers!.FormerNames : string.Join(" or ", Leaders.Select(LinkPlan.NodeName));
+
+    /// <summary>Returns the name of a node's container, if it has one, and otherwise the given name.</summary>
+    public string Shown(string name) => run.Store.Containers?.Nodes
+        .Where((_, node) => LinkPlan.NodeName(node) == name).FirstOrDefault()?.ShortName ?? name;
 
     /// <summary>Notes the state before a failover. Returns why none can begin yet, or null.</summary>
     public async Task<string?> RememberAsync(CancellationToken cancel)
@@ -53,7 +57,7 @@ internal sealed class FailoverWitness(RunPlan run, ICluster cluster)
 
         if (!_usesServers && Leaders.Count == cluster.Count)
         {
-            return "every node says that it is a primary, so none can take over";
+            return "every node says that it is a primary, so none can take over; make the replicas read-only";
         }
 
         _replicas = await CountReplicasAsync(cancel);
@@ -86,7 +90,7 @@ internal sealed class FailoverWitness(RunPlan run, ICluster cluster)
         // A deposed Redis primary, for example, is ready long before it becomes a replica.
         if (Leaders.Count > 0 && LeadersOf(statuses) is var leaders && leaders.Count > Leaders.Count)
         {
-            return $"{string.Join(" and ", leaders.Select(LinkPlan.NodeName))} each say that they are the primary";
+            return $"{string.Join(" and ", leaders.Select(LinkPlan.NodeName).Select(Shown))} each say that they are the primary";
         }
 
         if (_replicas is not > 0)
@@ -100,10 +104,10 @@ internal sealed class FailoverWitness(RunPlan run, ICluster cluster)
             : FormattableString.Invariant($"only {replicas} of {_replicas} replicas follow the new primary");
     }
 
-    private static string? WhoIsMissing(NodeStatus?[] statuses)
+    private string? WhoIsMissing(NodeStatus?[] statuses)
     {
         var node = Array.FindIndex(statuses, status => status is not { IsCaughtUp: true });
-        return node < 0 ? null : $"{LinkPlan.NodeName(node)} is not ready";
+        return node < 0 ? null : $"{Shown(LinkPlan.NodeName(node))} is not ready";
     }
 
     private static List<int> LeadersOf(NodeStatus?[] statuses) =>

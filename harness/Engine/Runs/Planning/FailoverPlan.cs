@@ -2,6 +2,7 @@ using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
+using Testbed.Reports;
 using Testbed.Workloads;
 using static Testbed.Harness.UsageException;
 
@@ -80,7 +81,10 @@ internal static class FailoverPlan
         ThrowIf(isTriggered && !HasRoles(store) && !PrimaryProbe.Supports(store.System),
             $"--trigger: the run could not tell whether another node of {store.System.Name} took over; "
             + "it needs the address of each node, and a 'leader' probe in the store description", Flags.Trigger);
-        if (!isTriggered && (store.Nodes < 2 || (!store.IsAttached && store.Tolerance == 0)))
+
+        // A user may not know that a project has no replica, and its restarts are worth measuring too.
+        var isTooSmall = store.IsAttached ? store is { Nodes: 1, Containers: null } : store.Tolerance == 0;
+        if (isTooSmall && !isTriggered)
         {
             throw new UsageException(WithoutSuccessor(run, store), Flags.Failovers);
         }
@@ -105,11 +109,18 @@ internal static class FailoverPlan
 
     public static string Describe(RunRequest run, StoreFacts store)
     {
+        var limit = $"the measurement takes at most {DurationText.Format(LimitNanos(run))}";
+        if (run.Faults.Trigger is null && store.Nodes == 1)
+        {
+            return $"no other node can take over, so the run measures {Units.Count(run.Faults.Failovers, "restart")} "
+                + $"after a kill; {limit}";
+        }
+
         var kill = HasRoles(store) ? "kills the primary" : "kills the next node, since no primary is known";
         var action = run.Faults.Trigger is { } command ? $"runs `{ShellPasswords.Hide(command)}`" : kill;
-        return $"{Reports.Units.Count(run.Faults.Failovers, "failover")}: each {action}, and waits up to "
+        return $"{Units.Count(run.Faults.Failovers, "failover")}: each {action}, and waits up to "
             + $"{DurationText.Format(run.Faults.FailoverWaitNanos)} for another node to take over, and again for the "
-            + $"old one to rejoin (--failover-wait); the measurement takes at most {DurationText.Format(LimitNanos(run))}";
+            + $"old one to rejoin (--failover-wait); {limit}";
     }
 
     private static string WithoutSuccessor(RunRequest run, StoreFacts store)

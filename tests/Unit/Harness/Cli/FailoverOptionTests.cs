@@ -51,7 +51,7 @@ public sealed class FailoverOptionTests : IDisposable
     [Theory]
     [InlineData("--failover-wait 9s", "has no effect")]
     [InlineData("--failover-wait 9s --kill 1 --system ecc", "waits only for recoveries")]
-    [InlineData("--failover-wait 9s --kill 1", null)]
+    [InlineData("--failover-wait 9s --kill 1 --system raft", null)]
     public async Task A_wait_that_cannot_be_for_a_successor_says_so(string options, string? phrase)
     {
         await _cli.Run(["run", .. options.Split(' ')]);
@@ -70,7 +70,7 @@ public sealed class FailoverOptionTests : IDisposable
             Path.Combine(_cli.DirectoryPath, "results", "runs"), DateTimeOffset.UnixEpoch, "raft", "set", "failovers1");
         stored.Write(Sample.Manifest(stored.RunId) with
         {
-            Spec = new Dictionary<string, IReadOnlyList<string>> { ["trigger"] = ["touch theirs"] },
+            Spec = new Dictionary<string, IReadOnlyList<string>> { ["strategy"] = ["raft"], ["trigger"] = ["touch theirs"] },
         });
         stored.Write(Sample.Summary(stored.RunId, complete: true));
 
@@ -96,7 +96,7 @@ public sealed class FailoverOptionTests : IDisposable
         var command = pattern.Replace("PW", "s3cret", StringComparison.Ordinal);
         var saved = pattern.Replace("PW", Hidden, StringComparison.Ordinal);
 
-        Assert.Equal(0, await _cli.Run("run", "--trigger", command));
+        Assert.Equal(0, await _cli.Run("run", "--system", "raft", "--trigger", command));
 
         var run = _cli.Captured!;
         Assert.Equal((command, saved, saved), (run.Faults.Trigger, run.Output.Argv[^1], run.Spec.Arguments.Last()));

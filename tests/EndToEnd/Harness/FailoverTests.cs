@@ -1,0 +1,103 @@
+using System.Diagnostics;
+using System.Globalization;
+using Testbed.Harness.Clusters.Processes;
+using Testbed.Results;
+using Testbed.Tests.EndToEnd.Clients;
+
+namespace Testbed.Tests.EndToEnd.Harness;
+
+/// <summary>Planned switchovers of a Redis primary and its replica, which the harness sees at one address.</summary>
+[Concurrent]
+public sealed class FailoverTests : IDisposable
+{
+    private readonly string[] _ports = [.. Ports.Choose(3).Select(port => port.ToString(CultureInfo.InvariantCulture))];
+    private readonly ResultsDirectory _results = new();
+    private readonly ResultsDirectory _files = new();
+    private readonly List<RealStore> _servers = [];
+
+    public void Dispose()
+    {
+        _servers.ForEach(server => server.Dispose());
+        _results.Dispose();
+        _files.Dispose();
+    }
+
+    [Fact]
+    public async Task A_trigger_counts_if_another_server_takes_the_writes_behind_a_proxy()
+    {
+        var summary = await RunAsync("--trigger", $"redis-cli -p {_ports[0]} failover");
+
+        var failover = Assert.Single(summary.Failovers!.Attempts);
+        Assert.EndsWith(":" + _ports[1], failover.Primary, StringComparison.Ordinal);
+        Assert.EndsWith(":" + _ports[2], failover.Successor, StringComparison.Ordinal);
+        Assert.NotNull(failover.RejoinedNs);
+    }
+
+    [Fact]
+    public async Task A_described_switchover_takes_effect_and_needs_no_allowed_outage()
+    {
+        var description = Path.Combine(_files.Root, "switchover.json");
+        await File.WriteAllTextAsync(
+            description,
+            $$"""{ "like": "redis", "faults": { "switchover": { "inject": ["redis-cli", "-p", "{{_ports[0]}}", "failover"] } } }""",
+            TestContext.Current.CancellationToken);
+
+        var summary = await RunAsync(
+            "--system", description, "--workload", "set", "--duration", "6s", "--fault", "switchover:n0@1s");
+
+        Assert.NotNull(Assert.Single(summary.Faults).HealedNs);
+    }
+
+    private async Task<Summary> RunAsync(params string[] options)
+    {
+        await StartServersAsync();
+        var (exitCode, output, error) = await HarnessProcess.RunAsync(
+        [
+            "run", "--nodes", "redis://127.0.0.1:" + _ports[0], "--rate", "100", "--warmup", "0s", "--max-lag", "30s",
+            "--no-report", "--results", _results.Root, .. options,
+        ]);
+        Assert.True(exitCode == 0, output + error);
+        return _results.Run.ReadSummary()!;
+    }
+
+    private async Task StartServersAsync()
+    {
+        RealStore.Require("redis-server", "redis-server");
+        RealStore.Require("haproxy", "haproxy");
+        var cancel = TestContext.Current.CancellationToken;
+        var configuration = Path.Combine(_files.Root, "haproxy.cfg");
+        await File.WriteAllTextAsync(configuration, $"""
+            listen redis
+              mode tcp
+              timeout connect 5s
+              timeout client 60s
+              timeout server 60s
+              timeout check 5s
+              bind 127.0.0.1:{_ports[0]}
+              option tcp-check
+              tcp-check send role\r\n
+              tcp-check expect ! string slave
+              default-server check inter 200ms fall 1 rise 1 on-marked-down shutdown-sessions
+              server a 127.0.0.1:{_ports[1]}
+              server b 127.0.0.1:{_ports[2]}
+
+            """, cancel);
+        string[] common = ["--bind", "127.0.0.1", "--dir", "{data}", "--save", "", "--repl-diskless-sync-delay", "0"];
+        _servers.Add(new RealStore("redis-server", ["--port", _ports[1], .. common]));
+        _servers.Add(new RealStore("redis-server", ["--port", _ports[2], .. common, "--replicaof", "127.0.0.1", _ports[1]]));
+        await AwaitReplicaAsync(_ports[1], cancel);
+        _servers.Add(new RealStore("haproxy", "-db", "-f", configuration));
+        await AwaitReplicaAsync(_ports[0], cancel);
+    }
+
+    private static async Task AwaitReplicaAsync(string port, CancellationToken cancel)
+    {
+        var clock = Stopwatch.StartNew();
+        var info = "";
+        while (!info.Contains("state=online", StringComparison.Ordinal))
+        {
+            Assert.True(clock.Elapsed < TimeSpan.FromSeconds(60), "the replica did not join: " + info);
+            info = (await Testbed.Harness.ProgramRun.RunAsync(["redis-cli", "-p", port, "info"], ".", null, cancel)).Output;
+        }
+    }
+}
