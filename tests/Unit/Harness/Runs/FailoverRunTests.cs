@@ -1,10 +1,7 @@
-using Testbed.Client;
 using Testbed.Harness;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Clusters;
