@@ -61,11 +61,13 @@ internal static class FailoverNews
         else if (vain.Count > 0)
         {
             string times = attempts.Count == 1 ? "" : $" at {Units.Count(vain.Count)} of {Units.Count(attempts.Count, "kill")}";
-            string advice = findings.Run.Faults is [var kill] && manifest.MayTolerate(1)
+            string advice = findings.Run.Faults is [{ HealRequestedNs: not null } kill] && manifest.MayTolerate(1)
                 ? $", which was restarted after {Units.Nanos(kill.HealRequestedNs - kill.AppliedNs)}; "
                     + "to wait longer, raise --failover-wait"
                 : "";
-            yield return new News(NewsRank.NotTested,
+
+            // A single kill was meant to test a failover. Several may have been meant to take the store down.
+            yield return new News(advice.Length > 0 ? NewsRank.NotTested : NewsRank.Outage,
                 $"Nobody took over{times} from the primary {Names(vain.Select(each => each.Primary), findings.Run)}{advice}");
         }
     }

@@ -8,6 +8,7 @@ internal static class ScreenSummary
     public const int MaxLines = 30;
 
     private const int MaxSentences = 3;
+    private const int MaxFailovers = 6;
 
     /// <summary>The optional parts, in the order in which they are left out until the summary fits.</summary>
     private enum Part
@@ -60,10 +61,11 @@ internal static class ScreenSummary
             .Concat(has(Part.FaultCosts) ? FaultSentences.Costs(findings, isBrief: true) : []);
         int notes = has(Part.FurtherNotes) ? summary.Notes.Count : MaxSentences - 1;
         string more = summary.Check.Counterexample is null ? "" : ", has a counterexample";
+        bool hasFailoverTable = findings.Series is not null;
         Labelled?[] facts =
         [
-            new("outages", [.. outages]),
-            new("faults", [.. faults]),
+            hasFailoverTable ? null : new("outages", [.. outages]),
+            hasFailoverTable ? null : new("faults", [.. faults]),
             RunDocument.Cache(findings.Run, events),
             new("pool wait", PoolText.Wait(summary)),
             has(Part.Distance) ? new("network", PoolText.RoundTrip(summary)) : null,
@@ -75,6 +77,7 @@ internal static class ScreenSummary
         ];
         return
         [
+            FailoverBlocks.Of(findings, has(Part.FurtherEvents) ? MaxFailovers : MaxSentences),
             has(Part.Setting) ? RunDocument.Setting(findings, explains: has(Part.Explanations)) : new Paragraphs([]),
             RunDocument.Limits(summary),
             .. OperationBlocks.ForScreen(findings),

@@ -51,7 +51,7 @@ public sealed class FailoverRunTests : IDisposable
         Assert.InRange(run.Summary.MeasuredNs / Second, 26, 40);
         Assert.Equal(3, CsvRows.Read<FailoverRow>(RunDirectory.Open(run.DirectoryPath).FailoversPath).Count);
         Assert.Matches(@"^VALID  3 failovers: writes were down for [\d.]+ s \(median\), and [\d.]+ s at worst\. No acknowledged write was lost\.", run.Text);
-        Assert.InRange(PlainWriter.Write(RunDocument.Short(run.Run), 80).Split('\n').Length, 10, 30);
+        Assert.Matches(@"\n3 +n2 +n0 ", SummaryForms.ForScreen(run.Run, 80));
     }
 
     [Theory]
