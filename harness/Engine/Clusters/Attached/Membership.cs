@@ -11,6 +11,9 @@ internal sealed record Candidate(FoundNode Node, ServerIdentity Identity, bool L
     /// <summary>The id of the container that the server replicates, if its group does not show that.</summary>
     public string? SourceId { get; init; }
 
+    /// <summary>True if the server has a source, and accepts writes of clients all the same.</summary>
+    public bool AcceptsWrites { get; init; }
+
     /// <summary>True for a replica that was not made read-only.</summary>
     public bool IsWritableReplica { get; init; }
 }
@@ -72,7 +75,7 @@ internal static class Membership
             {
                 Identity = each.Identity with { Group = root.Identity.Group ?? "replicas of " + root.Node.Id },
                 Leads = each.Leads && !isReplica,
-                IsWritableReplica = each.Leads && isReplica,
+                IsWritableReplica = each.AcceptsWrites && isReplica,
             };
         });
 

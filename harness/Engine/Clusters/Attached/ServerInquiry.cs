@@ -117,7 +117,22 @@ internal sealed class ServerInquiry(
         return new Candidate(node, identity, status is { IsLeader: true })
         {
             SourceId = source is not null && names.Called(source) is [var only] ? only.Id : null,
+            AcceptsWrites = source is not null && await AcceptsWritesAsync((ExternalProbe)probe, address, cancel),
         };
+    }
+
+    private async Task<bool> AcceptsWritesAsync(ExternalProbe probe, string address, CancellationToken cancel)
+    {
+        try
+        {
+            var survey = await time.WithinAsync(Timeout, token => probe.SurveyAsync(address, token), cancel);
+            return survey is not { WriteGroup: null };
+        }
+        catch (Exception e) when (e is not OutOfMemoryException && !cancel.IsCancellationRequested)
+        {
+            // In doubt, the load stays away from the replica.
+            return true;
+        }
     }
 
     private static Candidate Silent(FoundNode node, string why) =>

@@ -43,6 +43,13 @@ internal static class ReplicaCheck
                 cluster.Count == 1 ? "the run knows only one node" : "the client cannot query individual nodes");
         }
 
+        // Another login could see other tables than the load did.
+        var isBehindProxy = !cluster.NodeAddresses.SequenceEqual(cluster.Addresses);
+        if (isBehindProxy && run.Store.Containers!.Nodes.Any(node => node.Login is not null))
+        {
+            return ReplicaComparison.NotCompared("the nodes themselves do not accept the client's login");
+        }
+
         if (load.Own.Spec.DataSetWriter is not null && load.Own.WrittenKeyCount == 0)
         {
             return ReplicaComparison.NotCompared("the run wrote no record");
@@ -73,7 +80,9 @@ internal static class ReplicaCheck
             load.Client.CloseIdle();
         }
 
-        await using var own = BehindProxy(run, cluster, load.Client);
+        await using var own = !isBehindProxy ? null : new Connections(
+            0, load.Client.Options with { Nodes = cluster.NodeAddresses }, run.Time,
+            options => system.Client.Connect(options, run.Store.Settings));
         try
         {
             var read = system.UsesBundledNode
@@ -94,24 +103,6 @@ internal static class ReplicaCheck
                 load.Client.CloseIdle();
             }
         }
-    }
-
-    /// <summary>Returns clients for the nodes themselves, or null if the load has the address of each.</summary>
-    private static Connections? BehindProxy(RunPlan run, ICluster cluster, Connections client)
-    {
-        if (run.Store.Containers is not { } found || cluster.NodeAddresses.SequenceEqual(cluster.Addresses))
-        {
-            return null;
-        }
-
-        // Each client knows only its own node, so that it cannot turn to another.
-        return new Connections(0, client.Options with { Nodes = cluster.NodeAddresses }, run.Time, options =>
-        {
-            var node = options.PinnedNode!.Value;
-            var system = run.System.WithClient(found.Nodes[node].Login?.Settings ?? []);
-            var own = options with { Nodes = [options.Nodes[node]], PinnedNode = 0 };
-            return system.Client.Connect(own, run.Store.Settings);
-        });
     }
 
     /// <summary>

@@ -204,6 +204,7 @@ public sealed class ProjectDiscoveryTests
         return new Candidate(new FoundNode(parts[0], parts[0], 1, null), new(parts[0], group), !text.EndsWith('!'))
         {
             SourceId = text.Contains('<', StringComparison.Ordinal) ? parts[1] : null,
+            AcceptsWrites = !text.EndsWith('!'),
         };
     }
 
