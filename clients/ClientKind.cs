@@ -77,7 +77,8 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
         {
             Scheme = UrlScheme.Nats, YcsbBindings = [], Programs = ["nats-server"], Primary = null,
             PlaceOf = _ => "the bucket 'testbed'",
-            Self = NatsGreeting("server_id"), Groups = [NatsGreeting("cluster")], ClientsFollowMembers = true,
+            Self = NatsGreeting("server_id"), ClientsFollowMembers = true,
+            Groups = [NatsGreeting("cluster") with { Writers = WriterLayout.Forwarded }],
             Writer = [],
         },
     };

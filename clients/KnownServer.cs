@@ -61,4 +61,7 @@ internal enum WriterLayout
     Sharded,
 
     All,
+
+    /// <summary>All nodes forward writes to a leader, which is elected only when the client first writes.</summary>
+    Forwarded,
 }

@@ -7,20 +7,30 @@ namespace Testbed.Clients.Nats;
 /// <summary>Probes a NATS server through a connection that has negotiated TLS and logged in.</summary>
 internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
 {
-    /// <summary>The only query. Its response is the part of the server's greeting that gives the version.</summary>
+    /// <summary>The query whose response is the part of the server's greeting that gives the version.</summary>
     public const string Info = "INFO";
+
+    /// <summary>The query whose response is "leader" if this server leads the bucket, and otherwise "follower".</summary>
+    public const string Role = "ROLE";
 
     private const string ReplicasNote = "a new NATS bucket gets one replica for each address in --nodes, however large "
         + "the cluster is; --client-setting replicas=N changes that";
+
+    private static readonly TimeSpan RolePatience = TimeSpan.FromMilliseconds(150);
 
     private readonly NodeLine<NatsLink> _line = NatsLink.LineTo(options.Nodes[0], options);
     private int? _replicas;
 
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
     {
+        if (query == Role)
+        {
+            return await _line.UseAsync(RoleAsync, cancel);
+        }
+
         if (query != Info)
         {
-            throw new ExternalClientException($"the NATS client supports only the query {Info}");
+            throw new ExternalClientException($"the NATS client supports only the queries {Info} and {Role}");
         }
 
         return await _line.UseAsync(async (link, token) =>
@@ -58,6 +68,15 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
 
     public void Dispose() => _line.Dispose();
 
+    private static async Task<string> RoleAsync(NatsLink link, CancellationToken cancel)
+    {
+        // Only the leader replies about the bucket, so during an election the ping alone shows that the server is up.
+        var patience = RolePatience + (2 * await link.Connection.PingAsync(cancel));
+        var bucket = await AskAsync(link.Connection, NatsClient.BucketInfo, cancel, patience);
+        var leader = (string?)bucket?["cluster"]?["leader"];
+        return leader is not null && leader == link.Connection.ServerInfo?.Name ? "leader" : "follower";
+    }
+
     /// <summary>Throws <see cref="StoreFaultException"/> if the user cannot reach JetStream.</summary>
     private static async Task RequireJetStreamAsync(NatsConnection connection, CancellationToken cancel)
     {
@@ -82,9 +101,10 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
         (await AskAsync(connection, NatsClient.BucketInfo, cancel))?["config"];
 
     /// <summary>Sends a request to JetStream's API. Returns null if there is no response.</summary>
-    private static async Task<JsonNode?> AskAsync(NatsConnection connection, string subject, CancellationToken cancel)
+    private static async Task<JsonNode?> AskAsync(
+        NatsConnection connection, string subject, CancellationToken cancel, TimeSpan? timeout = null)
     {
-        var patience = new NatsSubOpts { Timeout = TimeSpan.FromSeconds(3), ThrowIfNoResponders = false };
+        var patience = new NatsSubOpts { Timeout = timeout ?? TimeSpan.FromSeconds(3), ThrowIfNoResponders = false };
         try
         {
             var info = await connection.RequestAsync<byte[], byte[]>(

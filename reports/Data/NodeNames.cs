@@ -26,6 +26,10 @@ internal static class NodeNames
         return RoleAt(run, fault) is { } role ? $"{fault.Node} ({container.Service}, {role})" : Of(run, fault.Node);
     }
 
+    /// <summary>Returns the faults with their targets named for a reader.</summary>
+    public static IReadOnlyList<FaultRow> Faults(RunData run) =>
+        [.. run.Faults.Select(fault => fault with { Node = Of(run, fault) })];
+
     /// <summary>Returns the role of a fault's container just before the fault, or null if it had none.</summary>
     public static string? RoleAt(RunData run, FaultRow fault)
     {

@@ -11,12 +11,12 @@ internal static class ContainerNews
 
     private const int MaxNeighbours = 3;
 
-    /// <summary>Names the container of a run's only fault. Several are listed further down.</summary>
+    /// <summary>Names the container of a run's only fault. A series of failovers has its own sentence.</summary>
     public static IEnumerable<News> Target(Findings findings)
     {
         RunData run = findings.Run;
-        if (run.Faults is [{ AppliedNs: not null } fault] && NodeNames.ContainerOf(run, fault.Node) is { } container
-            && FaultKinds.Find(fault.Kind) is { } kind)
+        if (findings.Series is null && run.Faults is [{ AppliedNs: not null } fault]
+            && NodeNames.ContainerOf(run, fault.Node) is { } container && FaultKinds.Find(fault.Kind) is { } kind)
         {
             string role = NodeNames.RoleAt(run, fault) is { } known ? $" ({known})" : "";
             NewsRank rank = findings.Downs.Count > 0 ? NewsRank.Outage : NewsRank.Stall;

@@ -9,12 +9,12 @@ internal static class OutageBlocks
 
     public static Section Of(Findings findings, int maxSentences)
     {
-        IReadOnlyList<FaultRow> faults = findings.Run.Faults;
+        IReadOnlyList<FaultRow> faults = NodeNames.Faults(findings.Run);
         Table rows = Table.Of(Longest(findings, MaxRows)).Text("start (UTC)", OutageText.TimeOfDay)
             .Number("at", o => Units.Seconds(findings.Clock.Seconds(o.StartNs)))
             .Number("length", OutageText.Length)
             .Text("affected", o => $"{OutageText.Affected(o)} {OutageText.State(o)}{OutageText.Shorter(o)}")
-            .Text("not answering", o => string.Join(", ", o.Nodes))
+            .Text("not answering", o => string.Join(", ", o.Nodes.Select(node => NodeNames.Of(findings.Run, node))))
             .Text("after", o => OutageText.Causes(o, faults))
             .Number("failed or unknown", o => Units.Count(o.Failed))
             .Number("lost writes seen", OutageText.Losses)
@@ -30,7 +30,7 @@ internal static class OutageBlocks
     }
 
     public static IEnumerable<string> Sentences(Findings findings, int max) => Longest(findings, max)
-        .Select(outage => OutageText.Sentence(outage, findings.Clock.Nanos(0), findings.Run.Faults))
+        .Select(outage => OutageText.Sentence(outage, findings.Clock.Nanos(0), NodeNames.Faults(findings.Run)))
         .Concat(Omitted(findings, max));
 
     /// <summary>Returns the longest outages in order. Stalls fill the remaining places.</summary>

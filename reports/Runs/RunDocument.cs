@@ -65,7 +65,7 @@ internal static class RunDocument
                 Faults(findings),
                 promises with { In = arePromisesNews ? Media.None : Media.Page },
                 new Section("Correctness and cost", Correctness(findings)),
-                Nodes(summary, m.SystemFacts),
+                Nodes(run, summary, m.SystemFacts),
                 new Section("Notes", new LabelledList(new Labelled("note", [.. Notes(run)]))),
                 new LabelledList(
                     SummaryTerms.Of(findings),
@@ -226,7 +226,7 @@ internal static class RunDocument
     private static Section Faults(Findings findings)
     {
         bool hidesCatchUp = findings.Run.Manifest.SystemFacts.HidesCatchUp;
-        (IReadOnlyList<FaultRow> faults, Summary summary) = (findings.Run.Faults, findings.Run.Summary);
+        (IReadOnlyList<FaultRow> faults, Summary summary) = (NodeNames.Faults(findings.Run), findings.Run.Summary);
         FaultMetrics? Of(FaultRow fault) => summary.Faults.FirstOrDefault(f => f.Id == fault.Id);
         string At(long? nanos) => nanos is long ns ? Units.Seconds(findings.Clock.Seconds(ns)) : Units.None;
         Table<FaultRow> Rows() => Table.Of(faults.Take(MaxFaultRows)).Text("fault", f => $"{f.Kind} {f.Node}")
@@ -238,6 +238,7 @@ internal static class RunDocument
                     .. FaultLines(findings, MaxSentences),
                     .. FaultSentences.Around(findings),
                 ]),
+                new Labelled("neighbours", [.. ContainerNews.Neighbours(findings.Run)]),
                 new Labelled("keys", summary.KeyAvailability is { } keys ? [FaultSentences.Keys(keys)] : []),
                 new Labelled("rebuilds", [.. Few(summary.Rebuilds, FaultSentences.Rebuild, "summary.json")])),
             Rows().Number("applied", f => f.AppliedNs is null ? "NOT applied" : At(f.AppliedNs))
@@ -258,7 +259,7 @@ internal static class RunDocument
         RunData run = findings.Run;
         HashSet<string> actions =
             [.. run.PlannedFaults.Where(fault => fault.Kind.IsAction).Select(fault => fault.Kind.Name)];
-        return Few(run.Faults, Line, "faults.csv", max);
+        return Few(NodeNames.Faults(run), Line, "faults.csv", max);
 
         string Line(FaultRow fault)
         {
@@ -330,8 +331,8 @@ internal static class RunDocument
         + (syncs.Timed == 0 ? "" : $"; p50 {Units.Micros(syncs.LatencyP50Us)}, p99 {Units.Micros(syncs.LatencyP99Us)}")
         + (syncs.Uncounted is null ? "" : $"; writes by {syncs.Uncounted} are not counted");
 
-    private static Section Nodes(Summary summary, SystemFacts facts) => new("Nodes",
-        Table.Of(summary.Nodes).Text("node", n => n.Node).Text("state", n => n.State)
+    private static Section Nodes(RunData run, Summary summary, SystemFacts facts) => new("Nodes",
+        Table.Of(summary.Nodes).Text("node", n => NodeNames.Of(run, n.Node)).Text("state", n => n.State)
 
             // Only the harness's own restarts are counted, so 0 would mislead after an outage from outside.
             .Number("restarts", n => summary is { Faults: [], Outages.Count: > 0 } ? "" : Units.Count(n.Restarts))

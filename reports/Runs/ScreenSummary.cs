@@ -66,6 +66,7 @@ internal static class ScreenSummary
         [
             hasFailoverTable ? null : new("outages", [.. outages]),
             hasFailoverTable ? null : new("faults", [.. faults]),
+            has(Part.FurtherEvents) ? new("neighbours", [.. ContainerNews.Neighbours(findings.Run).Take(events)]) : null,
             RunDocument.Cache(findings.Run, events),
             new("pool wait", PoolText.Wait(summary)),
             has(Part.Distance) ? new("network", PoolText.RoundTrip(summary)) : null,

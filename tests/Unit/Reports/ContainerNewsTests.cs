@@ -46,6 +46,23 @@ public sealed class ContainerNewsTests
         Assert.Equal("kill n0 (db, primary)", ChartNames.FaultName(Assert.Single(findings.Faults)));
     }
 
+    [Theory]
+    [InlineData(true, 1, true)]
+    [InlineData(true, 2, false)]
+    [InlineData(false, 1, false)]
+    public void An_outage_is_that_of_the_address_if_the_fault_that_caused_it_hit_the_only_address(
+        bool isOnlyAddress, int cause, bool isSaid)
+    {
+        var run = Run([Kill("1"), Kill("9") with { Id = 2, Node = "n1" }]);
+        var findings = new Findings(run with
+        {
+            Manifest = run.Manifest with { Containers = [new("n0", "shop-db-1", "db", "primary", isOnlyAddress)] },
+            Summary = run.Summary with { Outages = [new(Second, 2 * Second, Second, Second) { FaultIds = [cause] }] },
+        });
+
+        Assert.Equal(isSaid, RunHeadline.Of(findings).Answer.Contains("that address's outage", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void A_later_fault_names_the_role_that_the_node_had_by_then()
     {

@@ -38,6 +38,9 @@ internal sealed record FoundContainers(
 {
     public WriterLayout Writers { get; init; }
 
+    /// <summary>True if a fault can be aimed at a leader. A store with shards has several.</summary>
+    public bool HasLeader => Primary is not null || Writers is WriterLayout.Sharded or WriterLayout.Forwarded;
+
     /// <summary>Returns the node without which the client has no address, although the store has other nodes.</summary>
     public int? OnlyEntrance(IReadOnlyList<string> addresses)
     {

@@ -1,8 +1,10 @@
 using Testbed.Clients;
 using Testbed.Clients.Mongo;
+using Testbed.Clients.Nats;
 using Testbed.Clients.Resp;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Runs;
@@ -25,19 +27,33 @@ internal static class ContainerSurvey
         }
 
         store = await ExternalAttachment.FindAsync(request, store, cancel);
-        var system = found.Primary is null ? store.System : ServerInquiry.WithRoles(store.System);
-        if (found.Writers == WriterLayout.Sharded)
-        {
-            system = new ExternalSystem(system.File! with { Sharded = true }) { RoundTrip = system.RoundTrip };
-        }
-
         return store with
         {
-            System = system,
+            System = WithLayout(store, found),
             Containers = found,
             Nodes = found.Nodes.Count,
-            NodeNotes = [.. store.NodeNotes, .. NotesOn(store, found, all)],
+            NodeNotes = [.. NotesOn(store, found, all), .. store.NodeNotes],
         };
+    }
+
+    /// <summary>Returns the system with the shards and roles that its bundled description cannot know.</summary>
+    private static SystemDescription WithLayout(StoreFacts store, FoundContainers found)
+    {
+        var file = store.System.File!;
+        if (found.Writers == WriterLayout.Sharded)
+        {
+            file = file with { Sharded = true };
+        }
+
+        // The bundled probe of NATS needs the monitoring port, which a user's server may not have.
+        var canAsk = file.Leader is { } probe && file.Values(NodePlace.Of(store.AttachTo)).Covers(probe.Texts);
+        if (found.Writers == WriterLayout.Forwarded && !canAsk)
+        {
+            file = file with { Leader = Probe.Of<LeaderProbe>(new(NatsQueries.Role, "leader")) };
+        }
+
+        var system = new ExternalSystem(file) { RoundTrip = store.System.RoundTrip };
+        return found.Primary is null ? system : ServerInquiry.WithRoles(system);
     }
 
     /// <summary>Replaces the containers' names in the addresses, and gives a Redis client a map of them.</summary>
