@@ -18,15 +18,16 @@ internal static class AnswerNews
             yield return new News(NewsRank.WrongAnswer, text) { IsInReason = IsLossInReason(summary) && place == "" };
         }
 
+        // Stale reads are certain, and may be all that is behind the possibly lost writes.
+        if (lost == 0 && WrongAnswers(summary) is { } wrong)
+        {
+            yield return wrong;
+        }
+
         if (findings.PossiblyLostWrites > 0)
         {
             string noun = lost > 0 ? "more write" : "acknowledged write";
             yield return new News(NewsRank.WrongAnswer, Writes(findings.PossiblyLostWrites, noun) + " possibly lost");
-        }
-
-        if (lost == 0 && WrongAnswers(summary) is { } wrong)
-        {
-            yield return wrong;
         }
 
         bool wasDown = findings.Downs.Count > 0 || findings.Series is { Completed.Count: > 0 };

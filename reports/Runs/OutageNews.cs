@@ -71,6 +71,6 @@ internal static class OutageNews
         }
 
         string figures = string.Join(" and ", chosen.Select(row => $"{Units.Micros(row.P99Us)} {row.When}"));
-        return $"The p99 of {OperationWords.Plural(chosen.Key)} was {figures}";
+        return $"The p99 of {OperationWords.Plural(chosen.Key)} was {figures}" + (chosen.Count() == 1 ? " the outage" : "");
     }
 }

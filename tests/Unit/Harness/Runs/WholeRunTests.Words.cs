@@ -80,6 +80,7 @@ public sealed partial class WholeRunTests
             Assert.Equal((told.Summary.LostWrites, told.Summary.Check.SuspectWrites ?? 0), (certain, possible));
             Assert.Equal(possible, CountBefore("possibly lost", told.Text));
             Assert.DoesNotMatch("(Down|stalled) for.*( lost| stale)", Regex.Replace(told.Answer, AnyDenial, ""));
+            Assert.DoesNotMatch("possibly lost.* stale", told.Answer);
             if (certain + possible > 0)
             {
                 Assert.DoesNotMatch(AnyDenial, told.Text + told.Page);
