@@ -34,7 +34,7 @@ internal sealed class ContainerDoors(Engine engine, string access) : IAsyncDispo
         engine.Dispose();
     }
 
-    private async Task<string> ReachAsync(UserContainer container, string host, int port)
+    private async Task<string> ReachAsync(UserContainer container, string host, int port, bool mayMove)
     {
         // A name in the user's hosts file leads to this machine, and so goes with a published port.
         var published = container.Published.ToList();
@@ -49,7 +49,7 @@ internal sealed class ContainerDoors(Engine engine, string access) : IAsyncDispo
         {
             address = $"{host}:{port}";
         }
-        else if (NodeTunnel.RouteTo(engine, container, port, isDirect) is { } route)
+        else if (!(isDirect && mayMove) && NodeTunnel.RouteTo(engine, container, port, isDirect) is { } route)
         {
             address = route.Host.Contains(':', StringComparison.Ordinal) ? $"[{route.Host}]:{route.Port}" : $"{route.Host}:{route.Port}";
         }
@@ -118,7 +118,8 @@ internal sealed class ContainerDoors(Engine engine, string access) : IAsyncDispo
         public INodeTunnel TunnelTo(FoundNode node, string? clientAddress) =>
             doors.TunnelTo(container, node, clientAddress);
 
-        public Task<string> ReachAsync(string host, int port) => doors.ReachAsync(container, host, port);
+        public Task<string> ReachAsync(string host, int port, bool mayMove) =>
+            doors.ReachAsync(container, host, port, mayMove);
 
         public Task<string?> ReadAsync(string path) => doors.ReadAsync(
             container, path.StartsWith('/') ? path : $"{container.Details.Config?.WorkingDir}/{path}");

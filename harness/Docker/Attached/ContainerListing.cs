@@ -70,6 +70,8 @@ internal static class ContainerListing
                     Variables = [.. container.Details.Config?.Env ?? []],
                     IsChosen = chosen.ContainsKey(id),
                     GivenPort = chosen.GetValueOrDefault(id),
+                    HasRestartPolicy = container.Host.RestartPolicy?.Name
+                        is RestartPolicyKind.Always or RestartPolicyKind.UnlessStopped or RestartPolicyKind.OnFailure,
                     Door = doors.To(container),
                 };
             }

@@ -30,10 +30,14 @@ internal sealed class ContainerUndo(Engine engine, Toolbox toolbox, string run)
     public async Task RequireNoneAsync(IReadOnlyList<string> containers)
     {
         var entries = await ReadAsync(_ => true);
-        if (entries.Find(each => containers.Contains(each.Container)) is { } entry)
+        var active = entries.FindAll(each => containers.Contains(each.Container));
+        if (active is [var entry, ..])
         {
-            throw new UsageException(
-                $"{entry.Name} is under a fault of another run; wait for that run, or if it was killed: harness cluster prune");
+            // A node that is down has the exit code of a store that does not respond.
+            var message =
+                $"{entry.Name} is under a fault of another run; wait for that run, or if it was killed: harness cluster prune";
+            var isDown = active.Exists(each => each.Step is UndoStep.Start or UndoStep.Unpause);
+            throw isDown ? new AttachException(message) : new UsageException(message);
         }
     }
 

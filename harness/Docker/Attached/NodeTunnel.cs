@@ -7,7 +7,7 @@ namespace Testbed.Harness.Clusters.Docker.Attached;
 
 /// <summary>
 /// Gives probes a fixed address for a node. The container's own address may change at a restart, and on macOS and
-/// Windows the host cannot reach it at all. The load passes through here only if it has no other way in.
+/// Windows the host cannot reach it at all. The load passes through here only if it has no other stable way in.
 /// </summary>
 /// <param name="access">The value of <c>--node-access</c>.</param>
 internal sealed class NodeTunnel(

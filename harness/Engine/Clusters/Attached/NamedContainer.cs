@@ -22,7 +22,8 @@ internal interface IContainerDoor
 
     /// <summary>Returns an address at which clients reach a port of the container, until the command ends.</summary>
     /// <param name="host">A name of the container in its own networks.</param>
-    Task<string> ReachAsync(string host, int port);
+    /// <param name="mayMove">True if the address must stay valid when the container gets another IP address.</param>
+    Task<string> ReachAsync(string host, int port, bool mayMove);
 
     /// <summary>Returns the text of a small file in the container, or null if it cannot be read.</summary>
     Task<string?> ReadAsync(string path);
@@ -55,6 +56,9 @@ internal sealed partial record NamedContainer(string Id, string Name, IReadOnlyL
 
     /// <summary>True if it keeps a directory for temporary files in memory.</summary>
     public bool HasTemporaryTmpfs { get; init; }
+
+    /// <summary>True if Docker starts it again after it exits.</summary>
+    public bool HasRestartPolicy { get; init; }
 
     public required IContainerDoor Door { get; init; }
 

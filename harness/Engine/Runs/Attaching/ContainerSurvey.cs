@@ -17,13 +17,18 @@ internal static class ContainerSurvey
         var platform = request.Context.UserContainers
             ?? throw new UsageException("--compose and --containers need Docker, which the library lacks; use the command line");
         var all = await platform.ListAsync(named, request.Place.NodeAccess, cancel);
-        var store = await ResolveNamesAsync(new StoreFacts(request.Store), all, request.Time);
+        var programs = request.System.Client.Kind?.Server?.Programs ?? [];
+        var names = new ContainerNames(all)
+        {
+            MayMove = request.Faults.AreAsked && ContainerNames.MayTakeAddresses(all, programs),
+        };
+        var store = await ResolveNamesAsync(new StoreFacts(request.Store), all, names, request.Time);
         store = await ExternalAttachment.ReachAsync(request, store, cancel);
         var search = new NodeSearch(ServerInquiry.WithRoles(store.System), store.AttachTo, request.Time);
         var found = await search.FindAsync(all, cancel);
         if (FollowsMembers(store, found))
         {
-            (store, found) = await WithMembersAsync(store, found, all);
+            (store, found) = await WithMembersAsync(store, found, names);
         }
 
         store = await ExternalAttachment.FindAsync(request, store, cancel);
@@ -58,9 +63,8 @@ internal static class ContainerSurvey
 
     /// <summary>Replaces the containers' names in the addresses, and gives a Redis client a map of them.</summary>
     private static async Task<StoreFacts> ResolveNamesAsync(
-        StoreFacts store, IReadOnlyList<NamedContainer> all, TimeProvider time)
+        StoreFacts store, IReadOnlyList<NamedContainer> all, ContainerNames names, TimeProvider time)
     {
-        var names = new ContainerNames(all);
         var resolved = await Task.WhenAll(store.AttachTo.Select(names.ResolveAsync));
         var changes = store.AttachTo.Zip(resolved, (name, addresses) => (Name: name, At: string.Join(" and ", addresses)))
             .Where(each => each.Name != each.At).Select(each => $"{each.Name} at {each.At}").ToList();
@@ -97,7 +101,7 @@ internal static class ContainerSurvey
         store.AttachTo.All(address => found.Nodes.Any(node => node.Address == address));
 
     private static async Task<(StoreFacts Store, FoundContainers Found)> WithMembersAsync(
-        StoreFacts store, FoundContainers found, IReadOnlyList<NamedContainer> all)
+        StoreFacts store, FoundContainers found, ContainerNames names)
     {
         // A member that refused the client's login, as an arbiter does, would stop the run.
         var missing = found.Nodes.Where(node => node is { Address: null, Login: null }).ToList();
@@ -108,7 +112,7 @@ internal static class ContainerSurvey
 
         var nodes = await Task.WhenAll(found.Nodes.Select(async node => !missing.Contains(node) ? node : node with
         {
-            Address = await all.First(each => each.Id == node.Id).Door.ReachAsync(node.ShortName, node.Port),
+            Address = await names.ReachAsync(node),
         }));
         var note = "the client also uses the members " + string.Join(", ", missing.Select(node => node.ShortName));
         var addresses = nodes.Select(node => node.Address).OfType<string>();

@@ -88,6 +88,15 @@ public sealed class ProjectDiscoveryTests
     public async Task A_service_an_alias_or_a_container_name_means_that_container(string address, string reached) =>
         Assert.Equal(reached.Split(' '), await new ContainerNames(Project()).ResolveAsync(address));
 
+    [Theory]
+    [InlineData("node server.js", true, true)]
+    [InlineData("node server.js", false, false)]
+    [InlineData("postgres", true, false)]
+    [InlineData("haproxy", true, false)]
+    public void Only_an_application_that_Docker_restarts_can_take_the_address_of_a_killed_server(
+        string command, bool hasPolicy, bool mayTake) => Assert.Equal(
+        mayTake, ContainerNames.MayTakeAddresses([Container("a", command) with { HasRestartPolicy = hasPolicy }], ["postgres"]));
+
     [Fact]
     public async Task A_Redis_client_reaches_a_server_by_every_name_that_only_that_server_has()
     {
@@ -224,7 +233,8 @@ public sealed class ProjectDiscoveryTests
 
         public INodeTunnel TunnelTo(FoundNode node, string? clientAddress) => throw new NotSupportedException();
 
-        public Task<string> ReachAsync(string host, int port) => Task.FromResult($"{name}.reached:{port}");
+        public Task<string> ReachAsync(string host, int port, bool mayMove) =>
+            Task.FromResult($"{name}.reached:{port}");
 
         public Task<string?> ReadAsync(string path) => Task.FromResult(Files.GetValueOrDefault(path));
     }
