@@ -54,9 +54,13 @@ class Probe:
         return sorted(gaps)
 
     def outage(self, start, end):
-        """Returns the longest gap that ends between two times. One with a change of primary is preferred."""
+        """Returns the longest gap that ends between two times, with the primaries of the first change then."""
         gaps = [gap for gap in self.gaps() if start < gap.start + gap.seconds <= end]
-        return max(gaps, key=lambda gap: (gap.before != gap.after, gap.seconds), default=None)
+        if not gaps:
+            return None
+        longest = max(gaps, key=lambda gap: gap.seconds)
+        change = next((gap for gap in gaps if gap.before != gap.after), longest)
+        return change._replace(seconds=longest.seconds)
 
     def lost(self):
         """Counts the acknowledged writes that the last primaries do not have."""

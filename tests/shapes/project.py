@@ -1,4 +1,5 @@
 """A Compose project of the directory "projects", under a name and ports that nobody else has."""
+import contextlib
 import json
 import os
 import re
@@ -49,6 +50,20 @@ class Project:
         ids = output_of("docker", "ps", "-aq", self.filter).split()
         described = json.loads(output_of("docker", "inspect", *ids))
         return {each["Config"]["Labels"]["com.docker.compose.service"]: each for each in described}
+
+    @contextlib.contextmanager
+    def watched(self):
+        """Yields a list that finally holds the time, action and service of each kill and exit in the meantime."""
+        events = []
+        command = ["docker", "events", self.filter, "--filter=event=kill", "--filter=event=die", "--format={{json .}}"]
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as watcher:
+            try:
+                yield events
+            finally:
+                watcher.terminate()
+            for event in map(json.loads, watcher.stdout):
+                if service := event["Actor"]["Attributes"].get("com.docker.compose.service"):
+                    events.append((event["timeNano"] / 1e9, event["Action"], service))
 
     def down(self):
         for kind, listing, removal in ("container", "-aq", "-fv"), ("network", "-q", "--"), ("volume", "-q", "--"):

@@ -14,6 +14,10 @@ class Shape:
     fails_over: bool = True
     # The service that exits when it loses the database.
     application: str = None
+    # True if a successor may lack acknowledged writes.
+    may_lose: bool = False
+    # The options that name the store, and the command for a planned change of primary.
+    switchover: tuple = None
 
     def start(self, name, project):
         """Starts the project, and returns its store when all nodes have joined."""
@@ -39,11 +43,15 @@ def three(prefix):
 
 
 SHAPES = {
-    "patroni": Shape(stores.Postgres, three("patroni"), dict(via="haproxy", port=5000)),
-    "mongodb": Shape(stores.MongoDb, three("mongo")),
+    "patroni": Shape(stores.Postgres, three("patroni"), dict(via="haproxy", port=5000), may_lose=True, switchover=(
+        "--nodes postgres://postgres@127.0.0.1:{port[0]}/postgres",
+        "docker exec {project}-patroni1 patronictl -c /tmp/patroni.yml switchover --force")),
+    "mongodb": Shape(stores.MongoDb, three("mongo"), switchover=(
+        "--compose {project}", "/usr/bin/python3 {here}/step_down.py {port[0]} {port[1]} {port[2]}")),
     "mongodb-one-port": Shape(stores.MongoDb, three("mongo"), dict(has_login=True)),
-    "redis-cluster": Shape(stores.RedisCluster, [f"redis-node-{number}" for number in range(6)]),
-    "sentinel": Shape(stores.Sentinel, three("redis")),
+    "redis-cluster": Shape(stores.RedisCluster, [f"redis-node-{number}" for number in range(6)], may_lose=True),
+    "sentinel": Shape(stores.Sentinel, three("redis"), may_lose=True, switchover=(
+        "--compose {project}", "redis-cli -e -p {port[0]} SENTINEL FAILOVER shop")),
     "mariadb": Shape(stores.MariaDb, ["master", "replica"], fails_over=False),
     "galera": Shape(stores.Galera, three("node")),
     "etcd": Shape(stores.Etcd, three("etcd")),
