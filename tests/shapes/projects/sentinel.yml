@@ -12,6 +12,8 @@ x-sentinel: &sentinel
     - -c
     - |
       until redis-cli -h redis1 -a ${PASSWORD} info replication 2>&1 | grep -q slaves:2; do sleep 0.3; done
+      # Docker's DNS forgets a container that is down. Without these entries, the Sentinels never replace it.
+      getent hosts redis1 redis2 redis3 >>/etc/hosts
       [ -f sentinel.conf ] || printf 'sentinel %s\n' 'resolve-hostnames yes' 'announce-hostnames yes' \
         "announce-ip $$HOSTNAME" 'monitor shop redis1 6379 2' 'auth-pass shop ${PASSWORD}' \
         'down-after-milliseconds shop 2000' 'failover-timeout shop 5000' >sentinel.conf
