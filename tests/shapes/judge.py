@@ -50,7 +50,7 @@ class Trial:
         kills = [(time, service) for time, action, service in self.events if action == "kill"]
         self.check_containers(kills)
         if is_triggered:
-            starts = [(float(line), None) for line in (self.directory / "triggers").read_text().split()]
+            starts = [(float(line), None) for log in self.directory.glob("triggers") for line in log.read_text().split()]
         else:
             starts = kills
         attempts = summary["failovers"]["attempts"]

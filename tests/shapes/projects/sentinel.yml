@@ -16,7 +16,7 @@ x-sentinel: &sentinel
       getent hosts redis1 redis2 redis3 >>/etc/hosts
       [ -f sentinel.conf ] || printf 'sentinel %s\n' 'resolve-hostnames yes' 'announce-hostnames yes' \
         "announce-ip $$HOSTNAME" 'monitor shop redis1 6379 2' 'auth-pass shop ${PASSWORD}' \
-        'down-after-milliseconds shop 2000' 'failover-timeout shop 5000' >sentinel.conf
+        'down-after-milliseconds shop 2000' 'failover-timeout shop 10000' >sentinel.conf
       exec redis-sentinel sentinel.conf
 
 services:
