@@ -28,6 +28,8 @@ class Trial:
         self.results = results
         self.rows = []
         self.errors = []
+        self.text = ""
+        self.services = {}
 
     def expect(self, condition, error):
         if not condition:
