@@ -11,6 +11,7 @@ import socket
 from project import PASSWORD
 
 TIMEOUT = 3
+SSL_REQUEST = bytes.fromhex("0000000804d2162f")
 
 
 class Store:
@@ -38,8 +39,10 @@ class Postgres(Store):
 
     def connect(self, entrance):
         import psycopg2
-        # Without this test, libpq would wait for seconds at the address of a container that is down.
-        socket.create_connection((self.address[entrance], self.login["port"]), 0.1).close()
+        # libpq waits at least 2 s for a server that is down, also behind a proxy. This greeting gives up sooner.
+        with socket.create_connection((self.address[entrance], self.login["port"]), 0.15) as greeting:
+            greeting.sendall(SSL_REQUEST)
+            greeting.recv(1)
         connection = psycopg2.connect(
             host=self.address[entrance], connect_timeout=TIMEOUT, tcp_user_timeout=1000, **self.login)
         connection.autocommit = True
