@@ -42,8 +42,12 @@ class Project:
         for image in set(re.findall(r"IMAGE_(\w+)", file.read_text())):
             variables["IMAGE_" + image] = output_of(HERE / "../EndToEnd/Docker/StandIns/build.sh", image).strip()
         output_of("docker-compose", "-p", self.name, "-f", file, "up", "-d", env=os.environ | variables)
+        self.read_addresses()
+
+    def read_addresses(self):
         for service, container in self.containers().items():
-            self.addresses[service] = next(iter(container["NetworkSettings"]["Networks"].values()))["IPAddress"]
+            address = next(iter(container["NetworkSettings"]["Networks"].values()))["IPAddress"]
+            self.addresses[service] = address or self.addresses.get(service)
 
     def containers(self):
         """Returns the engine's description of each service's container."""

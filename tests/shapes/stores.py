@@ -32,13 +32,17 @@ class Store:
 
 
 class Postgres(Store):
-    def __init__(self, project, nodes, user="postgres", database="postgres", via=None, port=5432):
+    def __init__(self, project, nodes, user="postgres", database="postgres", via=None, port=5432, may_move=False):
+        """may_move is for a server whose address a restarted application may take while the server is down."""
         super().__init__(project, nodes)
+        self.may_move = may_move
         self.entrances = [via or nodes[0]]
         self.login = dict(user=user, password=PASSWORD, dbname=database, port=port)
 
     def connect(self, entrance):
         import psycopg2
+        if self.may_move:
+            self.project.read_addresses()
         # libpq waits at least 2 s for a server that is down, also behind a proxy. This greeting gives up sooner.
         with socket.create_connection((self.address[entrance], self.login["port"]), 0.15) as greeting:
             greeting.sendall(SSL_REQUEST)
