@@ -8,6 +8,7 @@ internal static class FailoverChart
 {
     private const int MaxPoints = 100;
     private const int MaxRows = 40;
+    private const double HalfWindow = WindowSeries.WindowNs / 2e9;
     private const string Outages = "writes down";
     private const string Takeovers = "successor seen";
 
@@ -52,11 +53,11 @@ internal static class FailoverChart
         {
             double start = findings.Clock.Seconds(failover.StartNs);
             double next = i + 1 < attempts.Count ? findings.Clock.Seconds(attempts[i + 1].StartNs) : double.MaxValue;
-            double until = Math.Min(start + time.Max, next - (WindowSeries.WindowNs / 1e9));
+            double until = Math.Min(start + time.Max, next - (2 * HalfWindow));
             var groups = all.Where(point => point.Second >= start + time.Min && point.Second < until)
                 .Chunk(windows).ToList();
             return new LineMark(
-                [.. groups.Select(group => group.Average(point => point.Second) - start)],
+                [.. groups.Select(group => group.Average(point => point.Second) + HalfWindow - start)],
                 [.. groups.Select(group => group.Average(point => point.Rate))], areNamed ? Palette.Of(i) : Tone.Blue)
             {
                 Name = areNamed ? "failover " + Units.Count(failover.FaultId) : "one line for each failover",

@@ -45,12 +45,17 @@ internal static class FailoverBlocks
             return "at least " + length;
         }
 
-        return OutageText.IsUncertain(outage) ? "about " + length : length;
+        return OutageText.IsUncertain(outage) || IsJoined(failover, findings) ? "about " + length : length;
     }
+
+    private static bool IsJoined(Failover failover, Findings findings) =>
+        failover.Outages is [int longest, ..] && failover.WritesDownNs > findings.Outages[longest].WriteNs;
 
     private static string Further(Failover failover, Findings findings)
     {
-        long[] lengths = [.. failover.Outages.Skip(1).Select(i => findings.Outages[i].WriteNs)];
+        IEnumerable<Outage> own = failover.Outages.Select(i => findings.Outages[i]);
+        own = IsJoined(failover, findings) ? own.Where(outage => outage.StartNs >= failover.TakeoverNs) : own.Skip(1);
+        long[] lengths = [.. own.Select(outage => outage.WriteNs)];
         return lengths.Length == 0 ? "" : $"{Units.Count(lengths.Length)}, {Units.Nanos(lengths.Sum())}";
     }
 

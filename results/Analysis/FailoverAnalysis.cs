@@ -52,11 +52,27 @@ public static class FailoverAnalysis
         return failover with
         {
             Outages = [.. own.Select(each => each.Index)],
-            WritesDownNs = own.Count > 0 ? own[0].Item.WriteNs : wait,
+            WritesDownNs = own.Count > 0 ? WritesDown([.. own.Select(each => each.Item)], failover.TakeoverNs) : wait,
         };
 
         bool BelongsTo(Outage outage) => outage.FaultIds.Contains(failover.FaultId)
             || (outage.StartNs > failover.StartNs && outage.StartNs < failover.RejoinedNs);
+    }
+
+    /// <summary>
+    /// Returns the length of the longest outage. Few requests reach one shard, so chance can split its outage into
+    /// pieces. A shard stays down until it has a successor, so the pieces that began before that count as one.
+    /// </summary>
+    public static long WritesDown(IReadOnlyList<Outage> outages, long? takeoverNs)
+    {
+        var longest = outages.Max(outage => outage.WriteNs);
+        var pieces = outages.Where(outage => outage.StartNs < takeoverNs && outage.Failed > 0).ToList();
+        if (pieces.Count < 2 || !pieces.Exists(piece => piece.IsPartial))
+        {
+            return longest;
+        }
+
+        return Math.Max(longest, pieces.Max(piece => piece.EndNs) - pieces.Min(piece => piece.StartNs));
     }
 
     /// <summary>

@@ -54,7 +54,7 @@ public sealed record Failover(int FaultId, string Primary, long StartNs, Failove
 
     /// <summary>
     /// The time for which writes were affected in the failover's longest outage. If it caused no outage, this is the
-    /// longest wait of a write.
+    /// longest wait of a write. See <see cref="FailoverAnalysis.WritesDown"/> for the outage of one shard.
     /// </summary>
     public long? WritesDownNs { get; init; }
 

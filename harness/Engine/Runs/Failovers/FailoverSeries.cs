@@ -29,6 +29,7 @@ internal sealed class FailoverSeries(
     private long _untilNanos;
     private long? _roundBeganNanos;
     private int _rounds;
+    private bool _hasUncountedTakeover;
     private string? _failure;
 
     /// <summary>Omits an attempt that was interrupted while it still waited for a successor.</summary>
@@ -48,14 +49,12 @@ internal sealed class FailoverSeries(
             var (done, planned) = (new FailoverMetrics(0, _attempts).Completed.Count, run.Faults.Failovers);
             if (done == planned)
             {
-                var alone = _attempts[0].Outcome == FailoverOutcome.Restarted
-                    ? $"nobody took over, since {_witness.Shown(_attempts[0].Primary)} is the only node" : null;
-                var gaps = string.Join("; ", new[] { alone, _failure }.OfType<string>());
+                var gaps = string.Join("; ", new[] { WhyNoFailover(_attempts[0]), _failure }.OfType<string>());
                 return gaps.Length == 0 ? null : new Cause(CauseKind.PartlyJudged, gaps);
             }
 
-            var count = done == 0 ? "no failover took place"
-                : FormattableString.Invariant($"only {done} of {planned} failovers took place");
+            var count = done == 0 ? "no failover" : FormattableString.Invariant($"only {done} of {planned} failovers");
+            count += _hasUncountedTakeover ? " counted" : " took place";
             return new Cause(CauseKind.NoFailover, $"{count}: {_failure ?? "the run ended too soon"}");
         }
     }
@@ -92,6 +91,15 @@ internal sealed class FailoverSeries(
             await RestartAsync(record, cancel);
         }
     }
+
+    /// <summary>Returns why a completed round does not show a failover of a primary, or null.</summary>
+    private string? WhyNoFailover(Failover round) => round.Outcome switch
+    {
+        FailoverOutcome.Restarted => $"nobody took over, since {_witness.Shown(round.Primary)} is the only node",
+        FailoverOutcome.NoPrimary when run.System.Facts.HasLeader =>
+            $"the run cannot see the leader of {run.System.Facts.Title}, so a kill may have hit a follower",
+        _ => null,
+    };
 
     /// <summary>Returns the reason why the series must stop, or null.</summary>
     private async Task<string?> RoundAsync(PlannedFault fault, CancellationToken cancel)
@@ -233,7 +241,9 @@ internal sealed class FailoverSeries(
         if (result.Failure is not null || attempt.Successor is null)
         {
             var how = result.Failure ?? $"succeeded, but nobody took over from {primary} {Within}";
-            var failure = $"the trigger {how}; {result.Output}";
+            _hasUncountedTakeover = attempt.Successor is not null;
+            var although = _hasUncountedTakeover ? $", although {_witness.Shown(attempt.Successor!)} took over" : "";
+            var failure = $"the trigger {how}{although}; {result.Output}";
             if (result.Failure is not null)
             {
                 _attempts.Remove(attempt);

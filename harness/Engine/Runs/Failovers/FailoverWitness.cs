@@ -11,6 +11,8 @@ namespace Testbed.Harness.Runs.Failovers;
 /// </summary>
 internal sealed class FailoverWitness(RunPlan run, ICluster cluster)
 {
+    private const int CountTries = 3;
+
     private readonly PrimaryProbe? _servers =
         PrimaryProbe.Supports(run.System) ? new(run.System, cluster.Addresses) : null;
 
@@ -41,7 +43,7 @@ internal sealed class FailoverWitness(RunPlan run, ICluster cluster)
             return missing;
         }
 
-        var hasRoles = FailoverPlan.HasRoles(run.Store) && statuses.Any(status => status!.Text("role").Length > 0);
+        var hasRoles = FailoverPlan.HasRoles(run.Store);
         Leaders = hasRoles ? LeadersOf(statuses) : [];
         if (hasRoles && Leaders.Count == 0)
         {
@@ -60,7 +62,14 @@ internal sealed class FailoverWitness(RunPlan run, ICluster cluster)
             return "every node says that it is a primary, so none can take over; make the replicas read-only";
         }
 
-        _replicas = await CountReplicasAsync(cancel);
+        // Without a count the round would not wait for the replicas, so one slow response must not decide that.
+        int? replicas = null;
+        for (var tries = 0; tries < CountTries && replicas is null; tries++)
+        {
+            replicas = await CountReplicasAsync(cancel);
+        }
+
+        _replicas = replicas ?? _replicas;
         return null;
     }
 

@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Reports;
@@ -100,12 +101,22 @@ internal static class FailoverPlan
     }
 
     /// <summary>Returns true if the harness can ask each node for its role.</summary>
-    public static bool HasRoles(StoreFacts store) => store.System.Facts.HasLeader && store.Nodes > 1;
+    public static bool HasRoles(StoreFacts store)
+    {
+        // The leader probe of NATS, for example, needs a port that is unknown for running nodes.
+        var lacksPort = store is { IsAttached: true, System.File: { Leader: { } probe } file }
+            && !file.Values(NodePlace.Of(store.AttachTo)).Covers(probe.Texts);
+        return store.System.Facts.HasLeader && store.Nodes > 1 && !lacksPort;
+    }
 
     /// <summary>Returns the longest measurement: the user's duration, or else two waits for each failover.</summary>
     public static long LimitNanos(RunRequest run) => run.Spec.IsExplicit(Flags.Duration)
         ? run.Load.DurationNanos
         : run.Load.DurationNanos + (2 * run.Faults.Failovers * run.Faults.FailoverWaitNanos);
+
+    /// <summary>Returns the writes of a run that reaches its limit.</summary>
+    public static WritePlan MostWrites(RunRequest run, WorkloadSpec workload, bool sharesRecords) => RunSize.Planned(
+        new LoadSettings(run.Spec.Derive(Flags.Duration, LimitNanos(run))), workload, sharesRecords).Writes;
 
     public static string Describe(RunRequest run, StoreFacts store)
     {

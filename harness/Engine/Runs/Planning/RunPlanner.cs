@@ -78,6 +78,11 @@ internal static class RunPlanner
             var writes = RunSize.Planned(run.Load, workload, sharesRecords: dataSet is not null).Writes;
             run = SpaceFit.Admit(run, writes, space);
             notes.Add(SpaceFit.Announce(run.Store, writes, space));
+            if (run.Faults.Failovers > 0 && !run.IsChosen(Flags.Duration))
+            {
+                var most = FailoverPlan.MostWrites(run.Request, workload, sharesRecords: dataSet is not null);
+                notes.Add("if the run reaches its limit, it " + SpaceFit.Announce(run.Store, most, space));
+            }
         }
 
         return new RunPlan(run, workload, schedule) { DataSet = dataSet, Notes = [.. notes, .. run.Adjustments] };

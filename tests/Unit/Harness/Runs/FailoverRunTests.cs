@@ -172,6 +172,21 @@ public sealed class FailoverRunTests : IDisposable
         Assert.Contains(sentence, run.Text.Split('\n')[0], StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true, 5)]
+    [InlineData(false, 2)]
+    public void The_pieces_of_one_shards_outage_count_as_one_until_it_has_a_successor(bool isPartial, int seconds)
+    {
+        Outage Piece(int from, int until) => new(from * Second, until * Second, 0, (until - from) * Second)
+        {
+            IsPartial = isPartial, Failed = 5,
+        };
+
+        Outage[] pieces = [Piece(7, 8), Piece(10, 12), Piece(20, 21)];
+
+        Assert.Equal(seconds * Second, FailoverAnalysis.WritesDown(pieces, takeoverNs: 11 * Second));
+    }
+
     [Fact]
     public void The_kill_of_a_follower_is_no_failover() =>
         Assert.Null(Run("--duration=8s", "--fault=kill:n2@2s for 1s").Summary.Failovers);
