@@ -75,8 +75,8 @@ public sealed class FailoverTests : IDisposable
               timeout check 5s
               bind 127.0.0.1:{_ports[0]}
               option tcp-check
-              tcp-check send role\r\n
-              tcp-check expect ! string slave
+              tcp-check send info\ replication\r\nquit\r\n
+              tcp-check expect string role:master
               default-server check inter 200ms fall 1 rise 1 on-marked-down shutdown-sessions
               server a 127.0.0.1:{_ports[1]}
               server b 127.0.0.1:{_ports[2]}
