@@ -33,7 +33,7 @@ public sealed class SecuredStoreTests : IDisposable
 
     public void Dispose() => _files.Dispose();
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task Redis_takes_user_password_and_certificate()
     {
         RealStore.Require("redis-server", "redis-server");
@@ -137,7 +137,7 @@ public sealed class SecuredStoreTests : IDisposable
             ("tls_ca=other.crt", "certificate"), (Tls, PasswordAdvice));
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task MongoDB_takes_user_password_and_certificate()
     {
         StoreContractTests.Require("mongodb");
@@ -153,7 +153,7 @@ public sealed class SecuredStoreTests : IDisposable
         Assert.Contains(PasswordAdvice, refusal.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task MariaDB_takes_user_password_and_certificate()
     {
         StoreContractTests.Require("mariadb");

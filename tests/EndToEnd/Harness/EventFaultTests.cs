@@ -6,7 +6,7 @@ namespace Testbed.Tests.EndToEnd.Harness;
 /// <summary>Faults at events, settings and actions, on the small Raft store of the examples.</summary>
 public sealed class EventFaultTests
 {
-    [Fact]
+    [Fact, ProcessLane]
     public async Task A_node_is_killed_exactly_before_a_rename_and_again_while_it_starts()
     {
         using var results = new ResultsDirectory();

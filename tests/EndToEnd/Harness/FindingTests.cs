@@ -10,7 +10,7 @@ public sealed class FindingTests : IDisposable
 
     public void Dispose() => _results.Dispose();
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task Etcd_serves_values_with_flipped_bits()
     {
         await ShowAsync("etcd-flipped-bits", "etcd");

@@ -11,7 +11,7 @@ public sealed class GeneratorTests
         "--warmup", "1s", "--max-lag", "10s",
     ];
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task A_run_with_three_generators_over_TLS_is_valid_through_a_kill()
     {
         using var results = new ResultsDirectory();
@@ -23,7 +23,7 @@ public sealed class GeneratorTests
         Assert.Empty(results.Orphans());
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task A_generator_that_is_killed_is_named_and_its_operations_are_unknown()
     {
         using var results = new ResultsDirectory();

@@ -12,7 +12,7 @@ public sealed class InProcessFaultTests
         "disk-error:n3@1s for 1s", "power-off:all@6s for 500ms tearing 50%",
     ];
 
-    [Theory]
+    [Theory, ProcessLane]
     [InlineData("raft")]
     [InlineData("ecc")]
     public async Task Nothing_acknowledged_is_lost_and_each_fault_shows_what_it_did(string strategy)

@@ -15,7 +15,7 @@ public sealed class LinkFaultTests
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task A_cut_leader_slow_links_a_reset_and_a_cut_between_sides_show_what_they_did()
     {
         const string sides = "n0,n1|n2,n3,n4";

@@ -3,7 +3,7 @@ namespace Testbed.Tests.EndToEnd.Harness;
 /// <summary>A store that advertises the address it listens on, joins once, and writes only at its leader.</summary>
 public sealed class OwnAddressTests
 {
-    [Theory]
+    [Theory, ProcessLane]
     [InlineData("restart:n2@300ms")]
     [InlineData("kill:same@300ms on sync * for 100ms if possible")]
     public async Task It_is_partitioned_whether_its_syncs_are_watched_or_not(string otherFault)

@@ -12,7 +12,7 @@ public sealed class PowerBlameTests : IDisposable
 
     public void Dispose() => _results.Dispose();
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task What_a_setup_step_a_sidecar_and_an_action_have_synced_is_kept()
     {
         var summary = await RunAsync("tools", "append:n0@0s", "power-off:n0@0s on start-of append after 100ms for 100ms");

@@ -26,7 +26,7 @@ public sealed class SessionTests : IDisposable
         Assert.Contains(sessions, operation => operation is { Outcome: Outcome.Failed, Node: 1 });
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task Sessions_show_a_follower_that_answers_reads()
     {
         var (summary, sessions) = await RunAsync(

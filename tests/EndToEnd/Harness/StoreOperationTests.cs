@@ -32,7 +32,7 @@ public sealed class StoreOperationTests : IAsyncDisposable
         _directory.Dispose();
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task The_workflow_of_gate_init_installs_the_harness_and_builds_both_sides_of_a_pull_request()
     {
         Installed.Program("gcc");

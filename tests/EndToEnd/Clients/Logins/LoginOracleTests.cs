@@ -32,7 +32,7 @@ public sealed class LoginOracleTests : IDisposable
         _files.Dispose();
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task Testbed_gets_the_session_that_psql_gets_and_none_that_psql_refuses()
     {
         string[] hba =
@@ -70,7 +70,7 @@ public sealed class LoginOracleTests : IDisposable
         await NewerVariablesWorkAsync(primary, dead);
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task Testbed_gets_no_session_that_the_mariadb_tool_refuses()
     {
         _files.Copy("right", "shown");
@@ -92,7 +92,7 @@ public sealed class LoginOracleTests : IDisposable
         _oracle.AssertAgreement(leastOfEach: 8);
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task Testbed_gets_no_session_that_redis_cli_refuses()
     {
         RealStore.Require("redis-server", "redis-server");
