@@ -45,6 +45,7 @@ internal sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvCl
         Server = new()
         {
             Scheme = UrlScheme.Redis, YcsbBindings = ["redis"], Primary = null,
+            Greeting = new(null, @"^(\+PONG|-NOAUTH)", Send: "*1\r\n$4\r\nPING\r\n*1\r\n$4\r\nQUIT\r\n"),
             PlaceOf = setting => $"database {setting(RoutingClient.DatabaseSetting) ?? "0"}",
             Programs = ["redis-server", "valkey-server", "keydb-server"], Self = new("INFO server", @"run_id:(\w+)"),
 

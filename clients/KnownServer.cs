@@ -25,6 +25,11 @@ internal sealed record KnownServer
     /// <summary>Captures the host that a replica copies from. Null if <see cref="Groups"/> covers replicas.</summary>
     public ServerRequest? Source { get; init; }
 
+    /// <summary>
+    /// Matches such a server without a login. Null if the client sends no password before the server has responded.
+    /// </summary>
+    public ServerRequest? Greeting { get; init; }
+
     /// <summary>Captures the directory of the server's data. Null if the server does not report it.</summary>
     public ServerRequest? DataDirectory { get; init; }
 

@@ -29,7 +29,8 @@ internal static class FailoverNews
         Outage[] outages = [.. completed.SelectMany(each => each.Outages.Take(1)).Select(i => findings.Outages[i])];
         string some = outages.Length > 0 && outages.All(outage => outage.IsPartial) ? "some " : "";
         string verb = outages.All(outage => outage.IsStall) ? "waited" : "were down";
-        string worst = Units.Nanos(series.WorstWritesDownNs);
+        string bound = outages.All(outage => outage.HasEnded) ? "" : "at least ";
+        string worst = bound + Units.Nanos(series.WorstWritesDownNs);
         string lengths = completed.Count == 1 ? worst
             : $"{Units.Nanos(series.MedianWritesDownNs)} (median), and {worst} at worst";
         string effect = series.WorstWritesDownNs is null ? "no write was affected" : $"{some}writes {verb} for {lengths}";
@@ -54,7 +55,12 @@ internal static class FailoverNews
 
         List<Failover> vain = [.. attempts.Except(kills.Completed)];
         Manifest manifest = findings.Run.Manifest;
-        if (vain.Count > 0 && manifest.Nodes == 1)
+        if (vain.Count > 0 && manifest is { Nodes: 1, Attached.Members: > 1 })
+        {
+            yield return new News(
+                NewsRank.NotTested, "It is not known whether another node took over, since the run knew only one address");
+        }
+        else if (vain.Count > 0 && manifest.Nodes == 1)
         {
             yield return new News(NewsRank.Outage, "Nobody took over, since the run knew only one node");
         }

@@ -5,6 +5,9 @@ namespace Testbed.Results;
 /// <summary>Finds the successors of killed primaries, and relates outages and lost writes to failovers.</summary>
 public static class FailoverAnalysis
 {
+    /// <summary>In a series, writes succeed for this long before each failover, and after the last.</summary>
+    public const long PauseNanos = 5_000_000_000;
+
     /// <summary>Uses the sampled roles to find the kills that hit a primary, and who led afterwards.</summary>
     /// <param name="samples">The rows of <c>nodes.csv</c>, in order.</param>
     public static IReadOnlyList<Failover> OfKills(IEnumerable<FaultRow> kills, IReadOnlyList<NodeRow> samples)
@@ -82,7 +85,9 @@ public static class FailoverAnalysis
     public static IReadOnlyList<Failover> WithLosses(
         IReadOnlyList<Failover> failovers, IReadOnlyDictionary<LossPeriod, long> losses)
     {
-        var ends = failovers.Select(each => each.RejoinedNs ?? each.TakeoverNs ?? long.MaxValue).ToList();
+        // A deposed primary may still acknowledge writes. If its return was not seen, it had time until the next pause.
+        var pauses = failovers.Skip(1).Select(next => next.StartNs - PauseNanos).Append(long.MaxValue);
+        var ends = failovers.Zip(pauses, (failover, pause) => failover.RejoinedNs ?? pause).ToList();
         var byFirstSuspect = losses.ToLookup(loss => ends.FindIndex(end => end > loss.Key.FromNanos));
 
         // A successor that lacks the whole pause, such as an empty one, also lacks the writes before it.

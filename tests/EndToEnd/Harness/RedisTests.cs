@@ -1,3 +1,4 @@
+using Testbed.Harness.Systems.External;
 using Testbed.Tests.EndToEnd.Clients;
 using Testbed.Tests.EndToEnd.Nodes;
 
@@ -35,6 +36,28 @@ public sealed class RedisTests
         Assert.False(string.IsNullOrWhiteSpace(summary.Check.Counterexample), "no lost write is shown");
         Assert.Contains("held back", Assert.Single(results.Run.ReadFaults()).Evidence, StringComparison.Ordinal);
         Assert.Empty(results.Orphans());
+    }
+
+    [Theory]
+    [InlineData("", "+PONG")]
+    [InlineData("secret", "-NOAUTH")]
+    public async Task A_server_is_recognized_without_its_password(string password, string greeting)
+    {
+        RealStore.Require("redis-server", "redis-server");
+        var address = StartedNode.FreeAddresses(1)[0];
+        using var server = new RealStore(
+            "redis-server", "--bind", "127.0.0.1", "--save", "", "--port", address.Split(':')[1], "--requirepass", password);
+        var redis = ExternalSystems.Find("redis")!.File!;
+        var cancel = TestContext.Current.CancellationToken;
+
+        string? response = null;
+        using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        for (var poll = 0; poll < 600 && response is null && await polls.WaitForNextTickAsync(cancel); poll++)
+        {
+            response = await ServerIdentity.ReadAsync(redis, address, redis.Client.Kind.Server!.Greeting, cancel);
+        }
+
+        Assert.Equal(greeting, response);
     }
 
     [Fact]

@@ -80,7 +80,15 @@ internal sealed class ServerInquiry(
     {
         await using var tunnel = proxy.Door.TunnelTo(new FoundNode(proxy.Id, proxy.Name, port, null), clientAddress);
         await tunnel.PrepareAsync();
-        return await ServerIdentity.ReadAsync(LoggedIn(system, login).File!, tunnel.Address, Server!.Self, cancel);
+
+        // The port may lead to a web server, which would log a password as a bad request.
+        if (Server!.Greeting is { } greeting
+            && await ServerIdentity.ReadAsync(system.File!, tunnel.Address, greeting, cancel) is null)
+        {
+            return null;
+        }
+
+        return await ServerIdentity.ReadAsync(LoggedIn(system, login).File!, tunnel.Address, Server.Self, cancel);
     }
 
     private async Task<List<FoundLogin>> LoginsOfAsync(NamedContainer container)

@@ -35,7 +35,9 @@ internal sealed class TriggerCommand(RunPlan run, RunDirectory directory)
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return new TriggerResult($"did not finish within {DurationText.Format(wait)}", "raise --failover-wait");
+            return new TriggerResult(
+                $"did not finish within {DurationText.Format(wait)}",
+                "it was killed, so check that all nodes run, and raise --failover-wait");
         }
         catch (UsageException e)
         {

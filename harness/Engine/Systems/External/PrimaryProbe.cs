@@ -23,6 +23,9 @@ internal sealed record WritingServer(string Name, string Id, string Process, dou
 /// </summary>
 internal sealed class PrimaryProbe(SystemDescription system, IReadOnlyList<string> addresses)
 {
+    /// <summary>A balancer may take turns among several writable servers, none of which is a successor.</summary>
+    private const int FormerSamples = 8;
+
     private readonly SystemFile _file = system.File!;
     private readonly TimeSpan _timeout = TimeSpan.FromSeconds(2) + ConnectionPolicy.LoginTravel(system.RoundTrip);
     private IReadOnlyList<ServerRequest> _requests = RequestsOf(system);
@@ -32,6 +35,9 @@ internal sealed class PrimaryProbe(SystemDescription system, IReadOnlyList<strin
     /// <summary>The names of the servers that <see cref="RememberAsync"/> found.</summary>
     public string FormerNames => string.Join(" and ", _former.Select(server => server.Name).Distinct());
 
+    /// <summary>True if a successor started only after its trigger, and so may be the old primary.</summary>
+    public bool SawNewProcess { get; private set; }
+
     public static bool Supports(SystemDescription system) => RequestsOf(system).Count > 0;
 
     /// <summary>Notes the servers that take the writes now. Returns false if none says so.</summary>
@@ -39,7 +45,13 @@ internal sealed class PrimaryProbe(SystemDescription system, IReadOnlyList<strin
     {
         foreach (var request in _requests)
         {
-            _former = await AskAsync(request, cancel);
+            var seen = await AskAsync(request, cancel);
+            for (var sample = 1; sample < FormerSamples && seen.Count > 0; sample++)
+            {
+                seen.AddRange(await AskAsync(request, cancel));
+            }
+
+            _former = seen;
             _rememberedAt = _file.Time.GetTimestamp();
             if (_former.Count > 0)
             {
@@ -60,8 +72,8 @@ internal sealed class PrimaryProbe(SystemDescription system, IReadOnlyList<strin
         var successor = servers.Find(server => _former.All(former => server.Succeeds(former, age)));
 
         // A cloud's standby may start only now, but so does a replaced Pod that keeps its role.
-        var mayBeFormer = successor is { UptimeSeconds: not null } && !successor.IsOlderThan(age);
-        return mayBeFormer ? successor!.Name + " (a new process, perhaps of the old primary)" : successor?.Name;
+        SawNewProcess |= successor is { UptimeSeconds: not null } && !successor.IsOlderThan(age);
+        return successor?.Name;
     }
 
     /// <summary>Returns the number of replicas that follow a primary, or null if no primary reports it.</summary>

@@ -46,14 +46,14 @@ internal static partial class ShellPasswords
         .Select(match => match.Groups["value"]).Where(password => password.Value != Placeholder);
 
     // In order: a URL's user:password@, a variable or option with a telling name, and the short options of the
-    // stores' tools and curl.
+    // stores' tools, sshpass and curl.
     [GeneratedRegex(
         @"://[^:/\s@]*:(?!\$)(?<value>[^\s/]+)@"
-        + @"|(?<=(?i:" + Secrets.Name + @"|REDISCLI_AUTH)=|\s--(?i:[\w-]*" + Secrets.Name + @")\s+|\bBearer\s+"
+        + @"|(?<=(?i:" + Secrets.Name + @"|REDISCLI_AUTH)=|\s--(?i:[\w-]*" + Secrets.Name + @")\s+|\b(?:Bearer|Basic)\s+"
         + @"|\b(?:redis|valkey|keydb)-cli" + InSameCommand + @"-a\s+"
         + @"|\b(?:mysql|mariadb)" + @"[\w-]*" + InSameCommand + "-p"
         + @"|\bmongo(?:sh)?" + InSameCommand + @"-p\s+"
-        + @"|\s(?:-u|--user)[\s=]+[\w.-]+:)" + Value
+        + @"|\bsshpass\s+-p\s*|\s(?:-u[\s=]*|--user[\s=]+)[\w.-]+:)" + Value
         + @"|\s(?:-u|--user)[\s=]+['""][\w.-]+:(?!\$)(?<value>[^'""]+)")]
     private static partial Regex Position();
 }

@@ -89,6 +89,8 @@ public sealed class FailoverOptionTests : IDisposable
     [InlineData("mongosh mongodb://root:PW@db/admin --eval 'rs.stepDown()'")]
     [InlineData("etcdctl --user=root:PW move-leader 1; sleep 1")]
     [InlineData("curl -u 'admin:PW' -H 'Authorization: Bearer PW' localhost/switchover")]
+    [InlineData("curl -uadmin:PW -H 'Authorization: Basic PW' localhost/switchover")]
+    [InlineData("sshpass -p PW ssh db reboot")]
     [InlineData("tool --password=PW --api-key PW --force")]
     [InlineData("PGPASSWORD=$SECRET psql -p 5432; redis-cli -a \"$SECRET\" -p 1 failover; docker ps -a -q")]
     public async Task A_trigger_is_saved_without_its_passwords_and_otherwise_unchanged(string pattern)
