@@ -44,7 +44,7 @@ internal sealed class ExecProgram : IDisposable
         var program = Find(options.Program);
         var info = OperatingSystem.IsWindows()
             ? new ProcessStartInfo(program, options.Arguments) { CreateNoWindow = true }
-            : OwnSession.StartInfo(["/bin/sh", "-c", Script, "testbed-client", program, .. options.Arguments]);
+            : OwnSession.StartInfoOfMeasured(["/bin/sh", "-c", Script, "testbed-client", program, .. options.Arguments]);
         info.RedirectStandardInput = true;
         info.RedirectStandardOutput = true;
         info.RedirectStandardError = true;

@@ -74,7 +74,7 @@ internal static class NodeProgram
         string[] shell = ["/bin/sh", "-c", script, "testbed-node", logFile, .. command];
 
         // A fault's command is not tied, and keeps the terminal because it may ask for a password.
-        var unix = tied ? OwnSession.StartInfo(shell) : new ProcessStartInfo(shell[0], shell[1..]);
+        var unix = tied ? OwnSession.StartInfoOfMeasured(shell) : new ProcessStartInfo(shell[0], shell[1..]);
         unix.RedirectStandardOutput = answers;
         var info = OperatingSystem.IsWindows() ? OnWindows(command, logFile, tied) : unix;
         (info.RedirectStandardInput, info.WorkingDirectory) = (tied, Path.GetDirectoryName(logFile) ?? "/");
