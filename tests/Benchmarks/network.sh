@@ -93,7 +93,7 @@ for store in ${STORES:-postgres mariadb mongodb redis}; do
     run --workload c --rate max --clients 64 --records 1000 --duration 10s
     client=${url/ADDRESS/$address}
     psql -qX "$client" -c "INSERT INTO testbed_kv SELECT k::text::bytea, repeat('v', 1024)::bytea FROM generate_series(1, 1000) k"
-    printf '%s\n' '\set k random(1, 1000)' 'SELECT pg_is_in_recovery(), (SELECT v FROM testbed_kv WHERE k = :k)' >get.sql
+    printf '%s\n' '\set k random(1, 1000)' 'SELECT v FROM testbed_kv WHERE k = :k' >get.sql
     theirs=$(pgbench -n -M prepared -c 64 -j 16 -T 10 -f get.sql "$client" | awk '/^tps/ { print $3 }')
     comparison=$(summary "$goodput" | awk -v theirs="$theirs" \
       '{ printf "64 clients at 30 ms: %d reads/s, pgbench %d, ratio %.2f", $1, theirs, $1 / theirs }')

@@ -18,7 +18,7 @@ function thread_init()
   local read_only = "CONCAT(@@read_only) NOT IN ('0', 'OFF')"
   statement = connection:prepare(is_put
     and "INSERT INTO testbed_kv VALUES (IF(~0 + (" .. read_only .. "), ?, NULL), ?) ON DUPLICATE KEY UPDATE v = VALUES(v)"
-    or "SELECT " .. read_only .. ", (SELECT v FROM testbed_kv WHERE k = ?)")
+    or "SELECT v FROM testbed_kv WHERE k = ?")
   key = statement:bind_create(sysbench.sql.type.CHAR, 8)
   value = is_put and statement:bind_create(sysbench.sql.type.CHAR, 1024)
   if value then statement:bind_param(key, value) else statement:bind_param(key) end
@@ -33,7 +33,7 @@ end
 LUA
 key='\set k random(1, 1000)'
 printf '%s\n' "$key" 'INSERT INTO testbed_kv VALUES (:k, :v) ON CONFLICT (k) DO UPDATE SET v = excluded.v' >put.sql
-printf '%s\n' "$key" 'SELECT pg_is_in_recovery(), (SELECT v FROM testbed_kv WHERE k = :k)' >get.sql
+printf '%s\n' "$key" 'SELECT v FROM testbed_kv WHERE k = :k' >get.sql
 
 tool_of_mariadb() {
   OPERATION=$1 sysbench ./kv.lua --db-driver=mysql --mysql-host=127.0.0.1 --mysql-port="$port" --mysql-user=root \
