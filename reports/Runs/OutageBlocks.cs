@@ -20,7 +20,7 @@ internal static class OutageBlocks
             .Number("lost writes seen", OutageText.Losses)
             .Number("stale reads after", o => o.StaleReads == 0 ? "" : Units.Count(o.StaleReads));
         return new Section(findings.Stalls.Count == 0 ? "Outages" : "Outages and stalls",
-            new LabelledList(new Labelled("outages", [.. Sentences(findings, maxSentences), .. Remarks(findings)]))
+            new LabelledList(new Labelled(Label(findings), [.. Sentences(findings, maxSentences), .. Remarks(findings)]))
             {
                 In = Media.Brief,
             },
@@ -65,7 +65,8 @@ internal static class OutageBlocks
         bool hasLoss = findings.LostWrites > 0 || findings.PossiblyLostWrites > 0;
         if (findings.Outages.Count > 0 && hasLoss && findings.Run.Summary.ExitCode == 0)
         {
-            yield return "lost writes did not fail this run; --limit \"lost <= 0%\" would make them fail it";
+            string writes = findings.LostWrites > 0 ? "lost writes" : "possibly lost writes";
+            yield return writes + " did not fail this run; --limit \"lost <= 0%\" would make them fail it";
         }
 
         if (findings.Outages.Any(o => findings.IsDisturbed(
@@ -74,6 +75,8 @@ internal static class OutageBlocks
             yield return "the machine was disturbed meanwhile, which can stall a store that runs on it";
         }
     }
+
+    public static string Label(Findings findings) => findings.Downs.Count == 0 ? "stalls" : "outages";
 
     public static Table Latencies(IReadOnlyList<CalmLatency> all)
     {
