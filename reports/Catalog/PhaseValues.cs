@@ -33,7 +33,9 @@ internal static class PhaseValues
 
     public static MetricValue Lost(Summary run) =>
         run.Check.AcknowledgedWrites > 0 && Findings.LostWritesOf(run) is long lost
-            ? new MetricValue((double)(lost + (run.Check.SuspectWrites ?? 0)) / run.Check.AcknowledgedWrites, "lost")
+            ? new MetricValue(
+                (double)(lost + (run.Check.SuspectWrites ?? 0)) / run.Check.AcknowledgedWrites,
+                run.Check.SuspectWrites > 0 ? "possibly lost" : "lost")
             {
                 AtLeast = run.Check.IsLossExact ? null
                     : string.Join("; ", LossText.Doubts(run).Prepend($"{Units.Count(lost)} gone")),

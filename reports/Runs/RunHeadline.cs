@@ -108,10 +108,13 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         // Data loss or a stopped node already explains why some guarantees could not be checked.
         IEnumerable<string> gaps = (harm.Length > 0 ? [] : Details(CauseKind.PartlyJudged))
             .Concat(Details(CauseKind.EndedEarly)).Concat(Details(CauseKind.AllowedOutage));
+
+        // The reason of a FOUND run lists only the anomalies.
+        bool isValid = findings.Run.Summary.Verdict == VerdictKind.Valid;
         return
         [
-            .. harm.Select(text => new News(NewsRank.WrongAnswer, text) { IsInReason = true }),
-            .. gaps.Select(text => new News(NewsRank.NotTested, ChartNames.Sentence(text)) { IsInReason = true }),
+            .. harm.Select(text => new News(NewsRank.WrongAnswer, text) { IsInReason = isValid }),
+            .. gaps.Select(text => new News(NewsRank.NotTested, ChartNames.Sentence(text)) { IsInReason = isValid }),
         ];
     }
 

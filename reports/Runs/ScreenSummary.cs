@@ -5,7 +5,8 @@ namespace Testbed.Reports;
 /// <summary>Renders a run's summary so that its first line does not scroll off the screen.</summary>
 internal static class ScreenSummary
 {
-    public const int MaxLines = 30;
+    /// <summary>A screen has 30 lines, and the summary is followed by a blank line and the run's path.</summary>
+    public const int MaxLines = 28;
 
     private const int MaxSentences = 3;
     private const int MaxFailovers = 6;
@@ -64,7 +65,7 @@ internal static class ScreenSummary
         bool hasFailoverTable = findings.Series is not null;
         Labelled?[] facts =
         [
-            hasFailoverTable ? null : new("outages", [.. outages]),
+            hasFailoverTable ? null : new(OutageBlocks.Label(findings), [.. outages]),
             hasFailoverTable ? null : new("faults", [.. faults]),
             has(Part.FurtherEvents) ? new("neighbours", [.. ContainerNews.Neighbours(findings.Run).Take(events)]) : null,
             RunDocument.Cache(findings.Run, events),
