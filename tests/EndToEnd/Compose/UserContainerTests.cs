@@ -38,7 +38,7 @@ public sealed class UserContainerTests
         await killed.SignalAsync("KILL");
         await killed.WaitAsync();
         Assert.Equal(3, (await StateAsync()).Except(before).Count());
-        await RefusesAsync(project, url, "pause:n0@1s for 1s", 64, "harness cluster prune");
+        await RefusesAsync(project, url, "pause:n0@1s for 1s", 4, "harness cluster prune");
 
         Assert.Equal(0, (await HarnessProcess.RunAsync("cluster", "prune")).ExitCode);
         Assert.Equal(before, await StateAsync());
