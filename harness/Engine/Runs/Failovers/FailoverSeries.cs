@@ -49,7 +49,8 @@ internal sealed class FailoverSeries(
             var (done, planned) = (new FailoverMetrics(0, _attempts).Completed.Count, run.Faults.Failovers);
             if (done == planned)
             {
-                var gaps = string.Join("; ", new[] { WhyNoFailover(_attempts[0]), _failure }.OfType<string>());
+                string?[] reasons = [WhyNoFailover(_attempts[0]), _witness.Doubt, _failure];
+                var gaps = string.Join("; ", reasons.OfType<string>());
                 return gaps.Length == 0 ? null : new Cause(CauseKind.PartlyJudged, gaps);
             }
 
@@ -145,7 +146,7 @@ internal sealed class FailoverSeries(
         }
 
         Begin(record, LinkPlan.NodeName(node));
-        var failure = await AwaitReplacementAsync(cancel) ? null : $"nobody took over from {name} {Within}";
+        var failure = await AwaitReplacementAsync(name, cancel);
         var deadline = NextDeadline;
         record = await RestartAsync(record, cancel);
 
@@ -176,15 +177,19 @@ internal sealed class FailoverSeries(
         return failure ?? await AwaitRejoiningAsync(deadline, cancel);
     }
 
-    /// <summary>Waits until the cluster does without the killed node. Returns false if nobody takes over.</summary>
-    private async Task<bool> AwaitReplacementAsync(CancellationToken cancel)
+    /// <summary>Waits until the cluster does without the killed node. Returns why it does not, or null.</summary>
+    private async Task<string?> AwaitReplacementAsync(string name, CancellationToken cancel)
     {
         var deadline = NextDeadline;
         if (_witness.KnowsPrimary)
         {
             // The old primary stays down until clients have moved, or its return could end their outage.
             await AwaitSuccessorAsync(deadline, () => false, cancel);
-            await AwaitServiceAsync(SecondNanos, deadline, cancel);
+            if (_attempts[^1].Successor is { } successor && !await AwaitServiceAsync(SecondNanos, deadline, cancel))
+            {
+                return $"{_witness.Shown(successor)} took over, but writes did not reach it {Within}, "
+                    + $"so the outage includes the restart of {name}";
+            }
         }
         else if (cluster.Count == 1)
         {
@@ -195,7 +200,7 @@ internal sealed class FailoverSeries(
             _attempts[^1] = _attempts[^1] with { Outcome = FailoverOutcome.NoPrimary };
         }
 
-        return _attempts[^1].Outcome != FailoverOutcome.NobodyTookOver;
+        return _attempts[^1].Outcome == FailoverOutcome.NobodyTookOver ? $"nobody took over from {name} {Within}" : null;
     }
 
     private async Task<FaultRecord> RestartAsync(FaultRecord record, CancellationToken cancel)

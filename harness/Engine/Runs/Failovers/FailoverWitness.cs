@@ -27,6 +27,10 @@ internal sealed class FailoverWitness(RunPlan run, ICluster cluster)
     /// <summary>False if a single address is all that can be seen of the cluster.</summary>
     public bool SeesRejoining => !_usesServers || _replicas > 0;
 
+    /// <summary>Says why a successor may have been the old primary. Null if none may.</summary>
+    public string? Doubt => _servers is { SawNewProcess: true }
+        ? "a successor started only after the trigger, so it may be the old primary at a new address" : null;
+
     public string PrimaryNames =>
         _usesServers ? _servers!.FormerNames : string.Join(" or ", Leaders.Select(LinkPlan.NodeName));
 

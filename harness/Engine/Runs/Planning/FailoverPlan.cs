@@ -4,6 +4,7 @@ using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Reports;
+using Testbed.Results;
 using Testbed.Workloads;
 using static Testbed.Harness.UsageException;
 
@@ -12,8 +13,7 @@ namespace Testbed.Harness.Runs.Planning;
 /// <summary>Checks and plans the options <c>--failovers</c> and <c>--trigger</c>.</summary>
 internal static class FailoverPlan
 {
-    /// <summary>Writes must succeed for this long before each failover, and after the last.</summary>
-    public const long PauseNanos = 5_000_000_000;
+    public const long PauseNanos = FailoverAnalysis.PauseNanos;
 
     /// <summary>The time to plan for one failover and its pause.</summary>
     public const long TypicalNanos = 3 * PauseNanos;
@@ -131,7 +131,7 @@ internal static class FailoverPlan
         var action = run.Faults.Trigger is { } command ? $"runs `{ShellPasswords.Hide(command)}`" : kill;
         return $"{Units.Count(run.Faults.Failovers, "failover")}: each {action}, and waits up to "
             + $"{DurationText.Format(run.Faults.FailoverWaitNanos)} for another node to take over, and again for the "
-            + $"old one to rejoin (--failover-wait); {limit}";
+            + $"old one to rejoin, if that can be seen (--failover-wait); {limit}";
     }
 
     private static string WithoutSuccessor(RunRequest run, StoreFacts store)

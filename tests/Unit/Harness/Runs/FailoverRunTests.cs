@@ -1,3 +1,4 @@
+using Testbed.Checker;
 using Testbed.Harness;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
@@ -98,6 +99,28 @@ public sealed class FailoverRunTests : IDisposable
 
         Assert.Equal((VerdictKind.Void, 4), (run.Summary.Verdict, _host.Launches.Count));
         Assert.StartsWith("only 1 of 2 failovers took place: n0 did not rejoin", run.Summary.VerdictReason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_outage_that_only_the_restart_ends_is_not_taken_for_the_time_of_a_failover()
+    {
+        _store.Serves = () => Leader() is not null && _host.IsServing(0);
+
+        var run = Run("--failovers=1", "--failover-wait=10s");
+
+        Assert.Contains("n1 took over, but writes did not reach it", run.Text.Split('\n')[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_write_that_a_deposed_primary_acknowledged_belongs_to_its_failover()
+    {
+        Failover Triggered(int id, long start) =>
+            new(id, "a", start * Second, FailoverOutcome.TookOver) { TakeoverNs = (start + 2) * Second };
+        Dictionary<LossPeriod, long> losses = new() { [new(14 * Second, 60 * Second)] = 3, [new(44 * Second, 60 * Second)] = 5 };
+
+        var failovers = FailoverAnalysis.WithLosses([Triggered(1, 10), Triggered(2, 40)], losses);
+
+        Assert.Equal([3, 5], failovers.Select(each => each.LostWrites));
     }
 
     [Fact]
