@@ -19,11 +19,9 @@ internal static class OutageBlocks
             .Number("failed or unknown", o => Units.Count(o.Failed))
             .Number("lost writes seen", OutageText.Losses)
             .Number("stale reads after", o => o.StaleReads == 0 ? "" : Units.Count(o.StaleReads));
+        Labelled sentences = new(Label(findings), [.. Sentences(findings, maxSentences), .. Remarks(findings)]);
         return new Section(findings.Stalls.Count == 0 ? "Outages" : "Outages and stalls",
-            new LabelledList(new Labelled(Label(findings), [.. Sentences(findings, maxSentences), .. Remarks(findings)]))
-            {
-                In = Media.Brief,
-            },
+            new LabelledList(sentences) { In = Media.Brief },
             rows with { In = Media.Page },
             new Paragraphs([.. Omitted(findings, MaxRows), .. Remarks(findings)]) { In = Media.Page },
             Latencies(findings.Run.Summary.OutsideOutages ?? []));

@@ -116,7 +116,10 @@ public sealed class FailoverRunTests : IDisposable
     {
         Failover Triggered(int id, long start) =>
             new(id, "a", start * Second, FailoverOutcome.TookOver) { TakeoverNs = (start + 2) * Second };
-        Dictionary<LossPeriod, long> losses = new() { [new(14 * Second, 60 * Second)] = 3, [new(44 * Second, 60 * Second)] = 5 };
+        Dictionary<LossPeriod, long> losses = new()
+        {
+            [new(14 * Second, 60 * Second)] = 3, [new(44 * Second, 60 * Second)] = 5,
+        };
 
         var failovers = FailoverAnalysis.WithLosses([Triggered(1, 10), Triggered(2, 40)], losses);
 
