@@ -159,7 +159,7 @@ internal sealed class FailoverSeries(
 
         if (record.State == FaultState.NotHealed)
         {
-            return failure ?? $"{name} did not come back: {record.HealEvidence}";
+            return failure ?? $"the old primary {name} did not come back: {record.HealEvidence}";
         }
 
         if (record.IsRefuted)
@@ -187,7 +187,7 @@ internal sealed class FailoverSeries(
             await AwaitSuccessorAsync(deadline, () => false, cancel);
             if (_attempts[^1].Successor is { } successor && !await AwaitServiceAsync(SecondNanos, deadline, cancel))
             {
-                return $"{_witness.Shown(successor)} took over, but writes did not reach it {Within}, "
+                return $"writes did not reach the successor {_witness.Shown(successor)} {Within}, "
                     + $"so the outage includes the restart of {name}";
             }
         }
@@ -312,7 +312,7 @@ internal sealed class FailoverSeries(
             rejoined = Now;
         }
 
-        return $"{_witness.Shown(_attempts[^1].Primary)} did not rejoin {Within}: {objection}";
+        return $"the old primary {_witness.Shown(_attempts[^1].Primary)} did not rejoin {Within}: {objection}";
     }
 
     /// <summary>Polls until a check returns null. Returns its last objection if the deadline passes first.</summary>

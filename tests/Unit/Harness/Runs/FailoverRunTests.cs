@@ -98,7 +98,7 @@ public sealed class FailoverRunTests : IDisposable
         var run = Run("--failovers=2");
 
         Assert.Equal((VerdictKind.Void, 4), (run.Summary.Verdict, _host.Launches.Count));
-        Assert.StartsWith("only 1 of 2 failovers took place: n0 did not rejoin", run.Summary.VerdictReason, StringComparison.Ordinal);
+        Assert.StartsWith("only 1 of 2 failovers took place: the old primary n0 did not rejoin", run.Summary.VerdictReason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class FailoverRunTests : IDisposable
 
         var run = Run("--failovers=1", "--failover-wait=10s");
 
-        Assert.Contains("n1 took over, but writes did not reach it", run.Text.Split('\n')[0], StringComparison.Ordinal);
+        Assert.Contains("Writes did not reach the successor n1", run.Text.Split('\n')[0], StringComparison.Ordinal);
     }
 
     [Fact]
