@@ -63,6 +63,7 @@ internal sealed partial class RecomputedSummary
         var fault = File.ReadLines(Path.Combine(directory, "faults.csv")).Last().Split(',')[4..8]
             .Select(field => long.Parse(field, CultureInfo.InvariantCulture)).ToArray();
         Fault(applied: fault[0], gone: fault[1], back: fault[2], healed: fault[3]);
+        Failover();
     }
 
     /// <summary>The numbers for which the history gives only a range, by path. They may also be null.</summary>
@@ -101,7 +102,8 @@ internal sealed partial class RecomputedSummary
 
     /// <summary>What nodes, the schedule or the harness's own clock tell.</summary>
     [GeneratedRegex(@"^(exit_code|load|phases|bytes|memory|traffic|budget|nodes|client_counters|declared_lost|replicas|promises"
-        + @"|read_back\.from_ns|instrument|footprint|disturbance|schedule_lag_p99_ns|attempted_share|check\.(check_seconds|counterexample)|faults\.0\.(id|caught_up_ns))\b")]
+        + @"|read_back\.from_ns|instrument|footprint|disturbance|schedule_lag_p99_ns|attempted_share|check\.(check_seconds|counterexample)|faults\.0\.(id|caught_up_ns)"
+        + @"|failovers\.attempts\.0\.takeover_ns)\b")]
     private static partial Regex NotOfAHistory();
 
     private static double? Micros(IEnumerable<double> nanos, double share)
@@ -247,6 +249,21 @@ internal sealed partial class RecomputedSummary
             Values[$"outside_outages.{i}.p50_us"] = Micros(due.Select(o => o.Latency), 0.5);
             Values[$"outside_outages.{i}.p99_us"] = Micros(due.Select(o => o.Latency), 0.99);
         }
+    }
+
+    /// <summary>A scheduled kill of the primary is one attempt, whose rejoining and losses are not measured.</summary>
+    private void Failover()
+    {
+        var down = Values["outages.0.write_ns"];
+        Values["failovers.planned"] = 0;
+        Values["failovers.median_writes_down_ns"] = down;
+        Values["failovers.worst_writes_down_ns"] = down;
+        Values["failovers.attempts.0.fault_id"] = Values["outages.0.fault_ids.0"];
+        Values["failovers.attempts.0.start_ns"] = Values["faults.0.applied_ns"];
+        Values["failovers.attempts.0.writes_down_ns"] = down;
+        Values["failovers.attempts.0.outages.0"] = 0;
+        Values["failovers.attempts.0.rejoined_ns"] = null;
+        Values["failovers.attempts.0.lost_writes"] = null;
     }
 
     private void Fault(long applied, long gone, long back, long healed)
