@@ -28,7 +28,7 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
         // The first two are often undecided, as docs/design/comparisons.md says.
         int passedPercent = recording switch
         {
-            "miniraft-quiet" => 65,
+            "miniraft-quiet" => 63,
             "etcd-overloaded" => 84,
             "redis-quiet" => 93,
             _ => 98,

@@ -71,7 +71,8 @@ public sealed partial class GateExecutorTests : IDisposable
     [InlineData(1, "--seed=1", ExitCodes.Ok, 3)]
     [InlineData(9, "--seed=1", ExitCodes.Missed, 3)]
     [InlineData(9, "--budget=150s", ExitCodes.Undecided, 1)]
-    [InlineData(9, "--allow=memory=300%", ExitCodes.Ok, 1)]
+    [InlineData(9, "--allow=memory=300%", ExitCodes.Ok, 3)]
+    [InlineData(9, "--allow=memory=900%", ExitCodes.Ok, 1)]
     [InlineData(9, "--allow=memory=off", ExitCodes.Ok, 1)]
     [InlineData(9, "--soak=0s", ExitCodes.Ok, 0)]
     public async Task What_a_soak_round_shows_is_repeated_before_it_counts(
