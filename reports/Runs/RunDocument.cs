@@ -226,7 +226,8 @@ internal static class RunDocument
     private static Section Faults(Findings findings)
     {
         bool hidesCatchUp = findings.Run.Manifest.SystemFacts.HidesCatchUp;
-        (IReadOnlyList<FaultRow> faults, Summary summary) = (NodeNames.Faults(findings.Run), findings.Run.Summary);
+        IReadOnlyList<FaultRow> faults = NodeNames.Faults(findings.Run);
+        Summary summary = findings.Run.Summary;
         FaultMetrics? Of(FaultRow fault) => summary.Faults.FirstOrDefault(f => f.Id == fault.Id);
         string At(long? nanos) => nanos is long ns ? Units.Seconds(findings.Clock.Seconds(ns)) : Units.None;
         Table<FaultRow> Rows() => Table.Of(faults.Take(MaxFaultRows)).Text("fault", f => $"{f.Kind} {f.Node}")

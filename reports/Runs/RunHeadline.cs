@@ -11,7 +11,7 @@ internal enum NewsRank
     Outage,
     Stall,
 
-    /// <summary>What went well despite an outage.</summary>
+    /// <summary>Good news despite an outage, such as the name of a successor.</summary>
     Aftermath,
 }
 

@@ -30,8 +30,8 @@ internal sealed class ServerInquiry(
     public static SystemDescription LoggedIn(SystemDescription system, FoundLogin? login)
     {
         var isMySql = system.Client.Kind?.Server?.Scheme == UrlScheme.MySql;
-        return login is null ? system
-            : system.WithClient(login.SettingsIn(login.Database ?? (isMySql ? "information_schema" : null)));
+        var anyDatabase = isMySql ? "information_schema" : null;
+        return login is null ? system : system.WithClient(login.SettingsIn(login.Database ?? anyDatabase));
     }
 
     /// <summary>

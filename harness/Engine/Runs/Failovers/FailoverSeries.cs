@@ -46,7 +46,8 @@ internal sealed class FailoverSeries(
     {
         get
         {
-            var (done, planned) = (new FailoverMetrics(0, _attempts).Completed.Count, run.Faults.Failovers);
+            var done = new FailoverMetrics(0, _attempts).Completed.Count;
+            var planned = run.Faults.Failovers;
             if (done == planned)
             {
                 string?[] reasons = [WhyNoFailover(_attempts[0]), _witness.Doubt, _failure];
@@ -71,7 +72,8 @@ internal sealed class FailoverSeries(
     /// <summary>Cancellation may leave a node down, so always call <see cref="HealAsync"/> afterwards.</summary>
     public async Task RunAsync(long originNanos, long untilNanos, CancellationToken cancel)
     {
-        (_originNanos, _untilNanos) = (originNanos, untilNanos);
+        _originNanos = originNanos;
+        _untilNanos = untilNanos;
         if (!await AwaitServiceAsync(FailoverPlan.PauseNanos, NextDeadline, cancel))
         {
             _failure = $"writes did not succeed steadily {Within}";
@@ -105,7 +107,8 @@ internal sealed class FailoverSeries(
     /// <summary>Returns the reason why the series must stop, or null.</summary>
     private async Task<string?> RoundAsync(PlannedFault fault, CancellationToken cancel)
     {
-        (_roundBeganNanos, _rounds) = (Now, _rounds + 1);
+        _roundBeganNanos = Now;
+        _rounds++;
         if (await AwaitNoObjectionAsync(_witness.RememberAsync, NextDeadline, cancel) is { } obstacle)
         {
             return obstacle;
@@ -332,7 +335,8 @@ internal sealed class FailoverSeries(
     /// <summary>Returns true once writes have been served for a period that began before the deadline.</summary>
     private async Task<bool> AwaitServiceAsync(long periodNanos, long deadline, CancellationToken cancel)
     {
-        var (since, atStart) = (Now, recording.Recorder.CountWrites());
+        var since = Now;
+        var atStart = recording.Recorder.CountWrites();
         for (var before = atStart; since < deadline && Now < _untilNanos;)
         {
             await DelayAsync(SecondNanos, cancel);
@@ -340,7 +344,8 @@ internal sealed class FailoverSeries(
             var areFailing = (writes.Failed - before.Failed) * SuccessesPerFailure > writes.Ok - before.Ok;
             if (areFailing || writes.Ok == atStart.Ok)
             {
-                (since, atStart) = (Now, writes);
+                since = Now;
+                atStart = writes;
             }
             else if (Now - since >= periodNanos)
             {
