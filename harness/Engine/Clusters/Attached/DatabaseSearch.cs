@@ -1,5 +1,4 @@
 using Testbed.Clients;
-using Testbed.Clients.Urls;
 using Testbed.Harness.Systems;
 
 namespace Testbed.Harness.Clusters;
@@ -18,7 +17,8 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
     {
         foreach (var patroni in all.Where(each => each.IsPatroni))
         {
-            var texts = patroni.Variables.Append(await ContainerLogins.PatroniFileAsync(patroni) ?? "");
+            var file = await new ContainerLogins(patroni).PatroniFileAsync();
+            var texts = patroni.Variables.Append(file?.Text ?? "");
             if (texts.Any(text => text.Contains("etcd", StringComparison.OrdinalIgnoreCase)))
             {
                 return true;
@@ -40,10 +40,6 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
         return await Task.WhenAll(databases.Select(async database =>
         {
             var fronts = await ProxiesOfAsync(database, cancel);
-            if (_server.Scheme != UrlScheme.Redis)
-            {
-                return database with { Fronts = fronts };
-            }
 
             // With several replicated groups, only the user can say which Sentinel watches which.
             var replicated = databases.FindAll(each => each.Members.Count > 1);
@@ -51,8 +47,8 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
             var container = all.First(each => each.Id == database.Members[0].Node.Id);
             return database with
             {
-                Fronts = isWatched ? [.. fronts, .. await SentinelsAsync()] : fronts,
-                LacksLog = !string.Join(' ', container.Arguments).Contains("appendonly yes", StringComparison.Ordinal),
+                Fronts = isWatched && _server.HasSentinels ? [.. fronts, .. await SentinelsAsync()] : fronts,
+                LacksLog = _server.IsCache?.Invoke(string.Join(' ', container.Arguments)) ?? false,
             };
         }));
     }
@@ -85,7 +81,7 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
             return [];
         }
 
-        var logins = await ContainerLogins.ReadAsync(sentinels[0], UrlScheme.Redis);
+        var logins = await ContainerLogins.ReadAsync(sentinels[0], _server);
         var entrance = new Entrance(
             [.. sentinels.Select(each => $"{each.ShortName}:{each.SentinelPort}")], "where the Sentinels direct it");
         return [entrance with { SentinelLogin = logins.Find(login => login.Password is not null) }];

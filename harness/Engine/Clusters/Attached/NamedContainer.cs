@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Testbed.Clients;
 
 namespace Testbed.Harness.Clusters;
 
@@ -31,8 +32,11 @@ internal interface IContainerDoor
 
 /// <summary>A running container that <c>--compose</c> or <c>--containers</c> names.</summary>
 /// <param name="Commands">The command lines of its processes. They may hold passwords, so never show them.</param>
-internal sealed partial record NamedContainer(string Id, string Name, IReadOnlyList<string> Commands)
+internal sealed partial record NamedContainer(string Id, string Name, IReadOnlyList<string> Commands) : IServerContainer
 {
+    private static readonly Regex PortSetting = After(server => server.PortPrefix, @"\d+");
+    private static readonly Regex DirectorySetting = After(server => server.DirectoryPrefix, @"/\S*");
+
     /// <summary>The name of its service if no other container has that, and otherwise its own name.</summary>
     public string ShortName { get => field ?? Name; init; }
 
@@ -79,19 +83,20 @@ internal sealed partial record NamedContainer(string Id, string Name, IReadOnlyL
     public int SentinelPort => PortIn(Commands.Where(RunsSentinel)) ?? 26379;
 
     /// <summary>The server's data directory, if its command line or environment gives one.</summary>
-    public string? ConfiguredDirectory(IReadOnlyList<string> programs)
+    public string? ConfiguredDirectory(KnownServer server)
     {
-        var match = CommandsOf(programs).Concat(Variables)
-            .Select(text => DirectorySetting().Match(text)).FirstOrDefault(each => each.Success);
-        var isPlainMongo = CommandsOf(programs).Any(command => PlainMongo().IsMatch(command));
-        return match?.Groups[1].Value ?? (isPlainMongo ? "/data/db" : null);
+        var commands = CommandsOf(server.Programs).ToList();
+        var match = commands.Concat(Variables)
+            .Select(text => DirectorySetting.Match(text)).FirstOrDefault(each => each.Success);
+        return match?.Groups[1].Value ?? commands.Select(server.DefaultDirectoryOf).OfType<string>().FirstOrDefault();
     }
 
     public bool Runs(IReadOnlyList<string> programs) => CommandsOf(programs).Any();
 
     public bool IsCalled(string host) => Hosts.Append(Name).Contains(host, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Returns the value of a variable, or null if it is missing or empty.</summary>
+    public Task<string?> ReadAsync(string path) => Door.ReadAsync(path);
+
     public string? Variable(string name) =>
         Variables.LastOrDefault(each => each.StartsWith(name + "=", StringComparison.Ordinal))?[(name.Length + 1)..]
             is [_, ..] value ? value : null;
@@ -104,7 +109,7 @@ internal sealed partial record NamedContainer(string Id, string Name, IReadOnlyL
 
     private static int? PortIn(IEnumerable<string> texts)
     {
-        var match = texts.Select(text => PortSetting().Match(text)).FirstOrDefault(each => each.Success);
+        var match = texts.Select(text => PortSetting.Match(text)).FirstOrDefault(each => each.Success);
         return ushort.TryParse(match?.Groups[1].Value, CultureInfo.InvariantCulture, out var port) ? port : null;
     }
 
@@ -114,16 +119,8 @@ internal sealed partial record NamedContainer(string Id, string Name, IReadOnlyL
         command.Split(' ').Any(word => word is "[sentinel]" or "--sentinel")
         || ProgramOf(command) is "redis-sentinel" or "valkey-sentinel";
 
-    // Redis replaces its command line with "redis-server *:6379".
-    [GeneratedRegex(@"(?: --port[ =]| -p | port=|^\S+-(?:server|sentinel) \S+:|^PGPORT=|^MYSQL_TCP_PORT="
-        + @"|^(?:POSTGRESQL|MARIADB|MYSQL|MONGODB)_PORT_NUMBER=|(?:-listen-client-urls[ =]|^ETCD_LISTEN_CLIENT_URLS=)\S+:)(\d+)")]
-    private static partial Regex PortSetting();
-
-    [GeneratedRegex(@"(?: -D ?| -sd | --(?:datadir|data-dir|dbpath|store_dir|dir)[ =]|^PGDATA=|^ETCD_DATA_DIR=)(/\S*)")]
-    private static partial Regex DirectorySetting();
-
-    [GeneratedRegex(@"^\S*mongod(?!.* (?:-f|--config|--dbpath)\b)")]
-    private static partial Regex PlainMongo();
+    private static Regex After(Func<KnownServer, string> prefix, string value) =>
+        new($"(?:{string.Join('|', KnownServer.All.Select(prefix))})({value})");
 
     [GeneratedRegex(@"(?:^|[ /])patroni(?:\.py)?(?: |$)")]
     private static partial Regex Patroni();

@@ -1,5 +1,4 @@
 using Testbed.Clients;
-using Testbed.Clients.Urls;
 
 namespace Testbed.Harness.Clusters;
 
@@ -52,7 +51,7 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
     public static List<ProjectDatabase> WithoutCaches(List<ProjectDatabase> all)
     {
         var others = all.FindAll(each => each is not { LacksLog: true, Members.Count: 1, Fronts.Count: 0 });
-        return others.Exists(each => each.Server.Scheme != UrlScheme.Redis) ? others : all;
+        return others.Exists(each => each.Server.IsCache is null) ? others : all;
     }
 
     /// <summary>Returns true if a proxy's port that leads to this server is a way to write.</summary>

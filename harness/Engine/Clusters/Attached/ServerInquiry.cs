@@ -1,5 +1,4 @@
 using Testbed.Clients;
-using Testbed.Clients.Urls;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 
@@ -29,8 +28,7 @@ internal sealed class ServerInquiry(
     /// <summary>Returns the system with a login, for questions that need no particular database.</summary>
     public static SystemDescription LoggedIn(SystemDescription system, FoundLogin? login)
     {
-        var isMySql = system.Client.Kind?.Server?.Scheme == UrlScheme.MySql;
-        var anyDatabase = isMySql ? "information_schema" : null;
+        var anyDatabase = system.Client.Kind?.Server?.CatalogDatabase;
         return login is null ? system : system.WithClient(login.SettingsIn(login.Database ?? anyDatabase));
     }
 
@@ -93,7 +91,7 @@ internal sealed class ServerInquiry(
 
     private async Task<List<FoundLogin>> LoginsOfAsync(NamedContainer container)
     {
-        var logins = Server is null ? [] : await ContainerLogins.ReadAsync(container, Server.Scheme);
+        var logins = Server is null ? [] : await ContainerLogins.ReadAsync(container, Server);
         PasswordFilter.Learn(logins.Select(login => login.Password).OfType<string>()
             .Select(password => KeyValuePair.Create(password, $"{{{Passwords.Placeholder}}}")));
         return logins;
@@ -116,12 +114,12 @@ internal sealed class ServerInquiry(
         if (container.HasTemporaryTmpfs && Server is not null)
         {
             var directory = await ServerIdentity.ReadAsync(file, address, Server.DataDirectory, cancel);
-            node = node with { DataDirectory = directory ?? container.ConfiguredDirectory(Server.Programs) };
+            node = node with { DataDirectory = directory ?? container.ConfiguredDirectory(Server) };
         }
 
         var source = identity.Group is not null || Server?.Source is null ? null
             : await ServerIdentity.ReadAsync(file, address, Server.Source, cancel)
-                ?? container.Variable("MARIADB_MASTER_HOST") ?? container.Variable("MYSQL_MASTER_HOST");
+                ?? Server.SourceVariables.Select(container.Variable).OfType<string>().FirstOrDefault();
         return new Candidate(node, identity, status is { IsLeader: true })
         {
             SourceId = source is not null && names.Called(source) is [var only] ? only.Id : null,

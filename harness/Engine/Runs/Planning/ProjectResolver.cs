@@ -1,6 +1,5 @@
 using Testbed.Clients;
 using Testbed.Clients.Resp;
-using Testbed.Clients.Urls;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
@@ -134,7 +133,7 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         var settings = login?.SettingsIn(login.Database).Where(each => each.Value.Length > 0).ToDictionary() ?? [];
         var hasDatabase = settings.Concat(given.Get(Flags.ClientSetting))
             .Any(each => each.Key == RoutingClient.DatabaseSetting);
-        UsageException.ThrowIf(database.Server.Scheme == UrlScheme.MySql && !hasDatabase, TableLayout.Printable(
+        UsageException.ThrowIf(database.Server.CatalogDatabase is not null && !hasDatabase, TableLayout.Printable(
             $"found {database.Title}, but no variable names a database; add --client-setting database=NAME"));
         if (entrance?.SentinelLogin is { Password: { } own })
         {

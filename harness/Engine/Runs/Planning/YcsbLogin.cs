@@ -16,8 +16,7 @@ internal sealed partial record YcsbLogin(
 
     private static readonly string[] OfServer = ["url", "addr", "host", "port"];
 
-    private static readonly ILookup<string, UrlScheme> Bindings = ClientKind.BuiltIn
-        .Select(kind => kind.Server).OfType<KnownServer>()
+    private static readonly ILookup<string, UrlScheme> Bindings = KnownServer.All
         .SelectMany(server => server.YcsbBindings, (server, prefix) => (Prefix: prefix, server.Scheme))
         .OrderBy(binding => binding.Prefix, StringComparer.Ordinal)
         .ToLookup(binding => binding.Prefix, binding => binding.Scheme);

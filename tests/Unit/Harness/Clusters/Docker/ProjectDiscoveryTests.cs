@@ -1,6 +1,5 @@
 using Testbed.Clients;
 using Testbed.Clients.Resp;
-using Testbed.Clients.Urls;
 using Testbed.Harness;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Planning;
@@ -197,11 +196,13 @@ public sealed class ProjectDiscoveryTests
     [InlineData("nats-server -js", "", null)]
     public void A_data_directory_is_known_only_if_no_file_or_default_could_put_it_into_tmp(
         string command, string variable, string? directory) =>
-        Assert.Equal(directory, (Container("db", command) with { Variables = [variable] }).ConfiguredDirectory([command.Split(' ')[0]]));
+        Assert.Equal(directory, (Container("db", command) with { Variables = [variable] })
+            .ConfiguredDirectory(KnownServer.All.Single(each => each.Programs.Contains(command.Split(' ')[0]))));
 
     private static async Task<string> FirstLoginAsync(NamedContainer container, string scheme)
     {
-        var login = (await ContainerLogins.ReadAsync(container, UrlScheme.Find(scheme)!))[0];
+        var server = KnownServer.All.Single(each => each.Scheme.Name == scheme);
+        var login = (await ContainerLogins.ReadAsync(container, server))[0];
         return $"{login.User}:{login.Password}/{login.Database} from {login.Source}";
     }
 

@@ -1,0 +1,45 @@
+using System.Text.RegularExpressions;
+
+namespace Testbed.Clients.Mongo;
+
+/// <summary>The client for MongoDB.</summary>
+internal static partial class MongoKind
+{
+    public static ClientKind Describe() => new("mongodb", options => new MongoStoreClient(options))
+    {
+        CanScan = true, CanTransact = false, NeedsNodes = true, Settings = MongoStoreClient.Settings,
+        OpenQueries = options => new MongoNode(options.Nodes[0], options),
+        CaveatsOf = (settings, nodes) => new MongoConcerns(settings).Caveats(nodes),
+        Server = new()
+        {
+            Scheme = MongoUrls.Scheme, YcsbBindings = ["mongodb"], Programs = ["mongod"], Primary = null,
+            PlaceOf = setting => KnownServer.PlaceIn("collection", setting, MongoStoreClient.DefaultDatabase),
+            Self = new("{ hello: 1 }", "\"processId\" : ([^,]+)"),
+            Groups = [new("{ hello: 1 }", @"""hosts"" : \[([^\]]+)")], ClientsFollowMembers = true,
+            DataDirectory = new("{ getCmdLineOpts: 1 }", "\"dbPath\" : \"(/[^\"]*)"),
+            Writer = [new("{ hello: 1 }", @"""primary"" : ""(?<id>(?<name>[^""]+))")],
+            ReadLoginsAsync = ReadLoginsAsync,
+            PortPrefix = " --port[ =]|^MONGODB_PORT_NUMBER=", DirectoryPrefix = " --dbpath[ =]",
+            DefaultDirectoryOf = command => PlainCommand().IsMatch(command) ? "/data/db" : null,
+            DirectSetting = MongoNode.DirectSetting,
+        },
+    };
+
+    private static async Task ReadLoginsAsync(ContainerLogins logins)
+    {
+        var root = await logins.VariableAsync("MONGO_INITDB_ROOT_USERNAME", "MONGODB_INITDB_ROOT_USERNAME", "MONGODB_ROOT_USER");
+        var password = await logins.VariableAsync(
+            "MONGO_INITDB_ROOT_PASSWORD", "MONGODB_INITDB_ROOT_PASSWORD", "MONGODB_ROOT_PASSWORD",
+            "MONGODB_INITIAL_PRIMARY_ROOT_PASSWORD");
+        logins.Add(root?.Text ?? "root", password, userDatabase: "admin");
+        if (await logins.VariableAsync("MONGODB_USERNAME") is { } user && await logins.VariableAsync("MONGODB_DATABASE") is { } own)
+        {
+            logins.Add(user.Text, await logins.VariableAsync("MONGODB_PASSWORD"), own.Text, own.Text);
+        }
+
+        logins.AddWithoutPassword();
+    }
+
+    [GeneratedRegex(@"^\S*mongod(?!.* (?:-f|--config|--dbpath)\b)")]
+    private static partial Regex PlainCommand();
+}
