@@ -62,19 +62,19 @@ internal static class DataSetCommand
         UsageException.ThrowIf(run.Data.DataSet is null, "the data set needs a name; add --data-set NAME");
         UsageException.ThrowIf(run.Spec.Get(Force) && !run.Spec.Get(Remove), "--force applies only to --remove", Force);
         var workload = run.Data.Workload;
-        DataSetRules.Check(run);
+        DataSetRules.Check(run.Data, run.Store);
         UsageException.ThrowIf(workload.HasTransactions,
             $"workload {workload.Name} has no records to load; omit --workload", Flags.Workload);
         await using var view = (context with { Interactive = false }).CreateView(run.Output.Quiet);
         if (run.Spec.Get(Prefix) is { } prefix)
         {
             UsageException.ThrowIf(!run.Spec.Get(Remove), "--prefix applies only to --remove", Prefix);
-            return context.Say(await DataSetRemover.RemoveByPrefixAsync(run, workload, prefix, view, cancel));
+            return context.Say(await DataSetExecutor.RemoveByPrefixAsync(run, workload, prefix, view, cancel));
         }
 
         if (run.Spec.Get(Remove))
         {
-            return context.Say(await DataSetRemover.RemoveAsync(run, view, run.Spec.Get(Force), cancel));
+            return context.Say(await DataSetExecutor.RemoveAsync(run, view, run.Spec.Get(Force), cancel));
         }
 
         // All records are loaded, so no warning may say that some will be missing.
@@ -89,7 +89,7 @@ internal static class DataSetCommand
             view.Note(note);
         }
 
-        var set = await DataSetLoader.LoadAsync(run, view, cancel);
+        var set = await DataSetExecutor.LoadAsync(run, view, cancel);
         return context.Say($"data set '{run.Data.DataSet}': {set.LoadText}");
     }
 }

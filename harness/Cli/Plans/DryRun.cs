@@ -55,7 +55,7 @@ internal static class DryRun
     {
         ResultsRoot.RequireReachable(options.Output.ResultsRoot);
         var directory = Path.Combine(options.Output.ResultsRoot, "find-rate-TIME");
-        var found = await StoreSurvey.ForFaultsAsync(options, cancel);
+        var found = await RunPlanner.SurveyForFaultsAsync(options, cancel);
         var first = SearchedRun.At(options, SearchedRun.FirstRate(options), 0, Path.Combine(directory, "runs"), found);
         var run = await RunPlanner.PlanAsync(first, cancel);
         Write(context, [.. PlanText.Of(run),

@@ -1,3 +1,4 @@
+using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
@@ -11,13 +12,19 @@ namespace Testbed.Harness.Doctor;
 /// store's reaction is not checked. Both families of faults change how nodes start, so each gets a new cluster.
 /// </summary>
 internal sealed class FaultTrial(
-    SurveyedRun run, ClusterOptions options, StoreLimits limits, Action<Diagnosis> report, CancellationToken cancel)
+    StoreSetup store, Placement place, ClusterOptions options, StoreLimits limits, Action<Diagnosis> report,
+    CancellationToken cancel)
 {
     private static readonly FaultKind[] OnLinks = [.. FaultKinds.All.Where(kind => kind.NeedsLinkProxy)];
 
+    public required Func<ICluster, IKvClient> Connect { get; init; }
+
+    /// <summary>Plans one fault of a kind, with default arguments.</summary>
+    public required Func<FaultKind, PlannedFault> FaultOf { get; init; }
+
     public async Task RunAsync(IReadOnlyList<FaultKind> wanted)
     {
-        var canPartition = run.Store.Nodes > 1 && FaultSupport.WhyNot(FaultKinds.Partition, run.Request) is null;
+        var canPartition = store.Nodes > 1 && FaultSupport.WhyNot(FaultKinds.Partition, store, place) is null;
         Sample link = canPartition
             ? new(TrialStep.LinkFault, FaultKinds.Partition, [.. OnLinks.Where(kind => !kind.Links!.Clients)])
             : new(TrialStep.LinkFault, FaultKinds.Isolate, OnLinks);
@@ -33,7 +40,7 @@ internal sealed class FaultTrial(
 
     private async Task TryAsync(List<Sample> samples)
     {
-        samples.RemoveAll(sample => FaultSupport.WhyNot(sample.Kind, run.Request) is not null);
+        samples.RemoveAll(sample => FaultSupport.WhyNot(sample.Kind, store, place) is not null);
         if (samples.Count == 0)
         {
             return;
@@ -42,10 +49,9 @@ internal sealed class FaultTrial(
         try
         {
             var prepared = options with { Faults = [.. samples.Select(sample => sample.Kind)] };
-            await using var cluster = await ClusterFactory.StartAsync(run.Place.Kind, prepared, cancel);
-            await using var client = run.System.Client.Connect(
-                run.ForClient(cluster), run.Store.Settings, cluster.FurtherAddresses);
-            var requests = new RequestTrial(client, run.System.Launcher.StartTimeout / 2, run.Time, cancel);
+            await using var cluster = await ClusterFactory.StartAsync(place.Kind, prepared, cancel);
+            await using var client = Connect(cluster);
+            var requests = new RequestTrial(client, store.System.Launcher.StartTimeout / 2, options.Time, cancel);
             if (await requests.WriteAsync('a') is { } why)
             {
                 throw new ClusterStartException("all writes failed: " + why);
@@ -68,7 +74,7 @@ internal sealed class FaultTrial(
     {
         // Target the leader if there is one, because it always has network traffic and fsync calls to intercept.
         var node = await cluster.LeaderAsync(cancel) ?? writtenNode;
-        var fault = Abilities.PlanOf(sample.Kind, run.Request).Faults[0];
+        var fault = FaultOf(sample.Kind);
         string? failure = null;
         FaultEvidence? evidence = null;
         try
@@ -101,7 +107,7 @@ internal sealed class FaultTrial(
 
     private void RuleOut(Sample sample, string why)
     {
-        why = run.System.Redact(why);
+        why = store.System.Redact(why);
         report(new(Severity.Warn, why) { Step = sample.Step });
         foreach (var kind in sample.StandsFor)
         {

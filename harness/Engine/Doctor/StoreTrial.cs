@@ -1,7 +1,9 @@
+using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Injectors;
@@ -55,7 +57,12 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
             await TryAsync(options);
             if (IsStarted && !Store.UsesBundledNode)
             {
-                await new FaultTrial(Run, options, Limits, report, cancel).RunAsync(Faults);
+                var trial = new FaultTrial(Run.Store, Run.Place, options, Limits, report, cancel)
+                {
+                    Connect = Connect,
+                    FaultOf = kind => Abilities.PlanOf(kind, request).Faults[0],
+                };
+                await trial.RunAsync(Faults);
             }
 
             return true;
@@ -80,8 +87,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         cluster.UnexpectedExit += failure =>
             (_crash, _node) = (_crash ?? failure.What, failure.Node < 0 ? null : failure.Node);
         _step = TrialStep.Write;
-        await using (var client = Store.Client.Connect(
-            Run.ForClient(cluster), Run.Store.Settings, cluster.FurtherAddresses))
+        await using (var client = Connect(cluster))
         {
             var requests = new RequestTrial(client, Store.Launcher.StartTimeout / 2, request.Time, cancel);
             await RequireAsync(TrialStep.Write, () => requests.WriteAsync('a'), "a value is stored");
@@ -125,13 +131,16 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
             : Skip(TrialStep.CleanUp, "no nodes to remove; test keys with the prefix 'doctor-' remain in the store"));
     }
 
+    private IKvClient Connect(ICluster cluster) =>
+        Store.Client.Connect(Run.ForClient(cluster), Run.Store.Settings, cluster.FurtherAddresses);
+
     private async Task CheckProgramsAsync()
     {
         var image = Run.Place.Image;
         if (Run.Place.Kind == ClusterKind.Attach)
         {
             _step = TrialStep.Ready;
-            Run = await StoreSurvey.MakeAsync(request, cancel);
+            Run = await RunPlanner.SurveyAsync(request, cancel);
             Say(Severity.Ok, "all attached nodes are ready");
             return;
         }

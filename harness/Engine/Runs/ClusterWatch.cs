@@ -53,8 +53,10 @@ internal sealed class ClusterWatch : IDisposable
             AppliedNanos = id =>
                 Tracker!.Records.FirstOrDefault(record => record.Fault.Id == id)?.AppliedNanos,
         };
+        var tracked = run.Faults.UpgradeAtNanos is { } upgradeAt
+            ? RollingUpgrade.PlanOf(run.Store.Nodes, upgradeAt, run.Seed) : plan;
         Tracker = new PhaseTracker(
-            run.Faults.UpgradeTo is null ? plan : RollingUpgrade.PlanOf(run), view, recorder.SetPhase,
+            tracked, view, recorder.SetPhase,
             recording.DirectoryPath,
             record => record.Away(run.Store.Nodes).ToList().ForEach(node => Healed(record.Fault.Id, node)),
             recorder.CountSuccesses)
@@ -66,8 +68,8 @@ internal sealed class ClusterWatch : IDisposable
                 ? new SteadyGoodput(run.Load.Shape, run.Load.WarmupNanos) : null,
         };
         _budget = new BudgetWatch(run.Store, () => cluster.LastStatuses, () => Tracker.Records);
-        Network = cluster.Network is { } links
-            ? new NetworkMeter(run, cluster, links, clock, recorder.CountSuccesses) : null;
+        Network = cluster.Network is not { } links ? null : new NetworkMeter(
+            cluster, links, clock, recorder.CountSuccesses, run.SteadyNanos, run.System.Facts.IsSharded);
         Sampler = new NodeSampler(cluster, clock, rows =>
         {
             Network?.AddSample();
@@ -83,7 +85,9 @@ internal sealed class ClusterWatch : IDisposable
         Faults = new PhaseFaults(plan, cluster, () => clock.NowNanos, Tracker, guard, Healed, clock.Time);
         if (run.Faults.Failovers > 0)
         {
-            Failovers = new FailoverSeries(run, cluster, Tracker, recording, view);
+            var trigger = new TriggerCommand(run.Faults, run.System, run.Context, recording.DirectoryPath);
+            Failovers = new FailoverSeries(
+                run.Store, run.Faults, plan, run.Load.DurationNanos, trigger, cluster, Tracker, recording, view);
         }
         else if (run.WaitsForFailovers)
         {
@@ -94,9 +98,9 @@ internal sealed class ClusterWatch : IDisposable
             };
         }
 
-        Slices = clock is SliceClock sliced ? new SlicedRun(run, sliced, this) : null;
-        Upgrade = run.Faults.UpgradeTo is null ? null
-            : new RollingUpgrade(run, (IStartedCluster)cluster, Tracker, CatchUp, () => clock.NowNanos);
+        Slices = clock is SliceClock sliced ? new SlicedRun(run.Load, plan, run.Context.Round, sliced, this) : null;
+        Upgrade = run.Faults.UpgradeTo is not { } program ? null
+            : new RollingUpgrade(run.Store, program, tracked, (IStartedCluster)cluster, Tracker, CatchUp, clock);
     }
 
     public CatchUpWatch CatchUp { get; }
@@ -120,7 +124,7 @@ internal sealed class ClusterWatch : IDisposable
 
     /// <summary>The most time that waits can add to the measurement.</summary>
     public long MaxHeldNanos => Failovers is null ? Hold?.MaxNanos(_run.Schedule) ?? 0
-        : FailoverPlan.LimitNanos(_run.Request) - _run.Load.DurationNanos;
+        : FailoverPlan.LimitNanos(_run.Faults, _run.Load) - _run.Load.DurationNanos;
 
     private long HeldNanos => Hold?.HeldNanos ?? 0;
 

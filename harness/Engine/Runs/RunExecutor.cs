@@ -45,7 +45,9 @@ internal static class RunExecutor
             view.Note(note);
         }
 
-        var dataSet = run.DataSet is { } set ? await DataSetRun.BeginAsync(run, set, workload, cancel) : null;
+        var dataSet = run.DataSet is { } set
+            ? await DataSetRun.BeginAsync(run.ConnectToDataSetAsync, set, workload, run.Load, run.Time, cancel)
+            : null;
         var started = run.Time.GetUtcNow();
         var directory = RunDirectory.Create(
             run.Output.ResultsRoot, started, run.System.Name, workload.Name, run.FaultWord);
@@ -63,7 +65,7 @@ internal static class RunExecutor
             CodecKernel = run.System.Facts.Redundancy == Redundancy.ErasureCoding ? CodecKernel.OfClients() : null,
         };
         directory.Write(manifest);
-        run.System.File?.Save(directory.In(RunManifest.DescriptionName));
+        run.System.File?.Save(directory.In(EarlierRun.DescriptionName));
         view.RunBegins(directory, run.Seed);
         if (run.Store.MayHoldOthersKeys)
         {

@@ -30,7 +30,7 @@ internal sealed class RunPhases(
     private readonly RunClock _clock = recording.Clock;
     private readonly CancellationToken _violation = recording.FailFast?.Stop ?? CancellationToken.None;
     private readonly TrafficMeter _traffic = new(watch.Sampler, load.Client, cluster.Network);
-    private readonly FootprintMeter _footprint = new(run, cluster, watch.Sampler, recording.Clock);
+    private readonly FootprintMeter _footprint = new(cluster, run.Place.Kind, watch.Sampler, recording.Clock);
     private long _measuredFrom;
     private long _sentBefore;
 
@@ -73,7 +73,8 @@ internal sealed class RunPhases(
         finally
         {
             Found = Found with { Causes = [.. Found.Causes, .. cluster.Flaws] };
-            Found = watch.Cpu.AddTo(load.Report(await watch.StopAsync(Found)), run) with
+            var observed = load.Report(await watch.StopAsync(Found));
+            Found = watch.Cpu.AddTo(observed, run.Place.Kind, run.Load, run.WaitsForFailovers) with
             {
                 Traffic = _traffic.Phases, ClusterNotes = cluster.Notes, Losses = cluster.Losses,
                 DurabilityDoubt = cluster.Syncs?.Doubt, Reordering = cluster.Syncs?.Reordering,
@@ -87,7 +88,7 @@ internal sealed class RunPhases(
     private async Task RunGuardedAsync(CancellationToken cancel)
     {
         var writes = (run.Size with { Workload = load.Own.Spec }).Writes;
-        using var guard = await SpaceFit.OpenGuardAsync(run, cancel);
+        using var guard = await run.OpenGuardAsync(cancel);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var phases = RunPhasesAsync(stop.Token);
         if (await guard.WatchAsync(writes, phases, stop) is not { } why)
@@ -316,9 +317,13 @@ internal sealed class RunPhases(
             watch.Faults.WarmUpAsync(warmupFrom, _measuredFrom, faultsEnd.Token),
             BeginMeasuringAsync(executor, faultsEnd.Token));
         var room = new CapacityWatch(run.Load, run.Context.RoomOf, load.Own, recording).WatchAsync(running, end);
-        var futility = new FutilityWatch(run, cluster, load, watch.Tracker, recording).WatchAsync(running, end);
+        var futility = new FutilityWatch(
+            cluster, load, watch.Tracker, recording, run.Load.WarmupNanos, run.Faults.AllowOutage)
+            .WatchAsync(running, end);
         var held = EndHeldLoadAsync(faults, running, end);
-        await Task.WhenAll(held, EndMeasuringAsync(running), _footprint.WatchDataAsync(running), network);
+        var measuring = EndMeasuringAsync(running);
+        var data = _footprint.WatchDataAsync(running, run.Context.Round, run.Load.DurationNanos);
+        await Task.WhenAll(held, measuring, data, network);
 
         // After Ctrl-C, active faults need healing only in an attached cluster. Any other cluster is torn down.
         var healing = run.Place.Kind == ClusterKind.Attach ? CancellationToken.None : cancel;
@@ -490,7 +495,8 @@ internal sealed class RunPhases(
         Found = Found with { ClientSentBytes = load.SentBytes - _sentBefore, Syncs = cluster.Syncs?.Take() };
     }
 
-    private bool ComparesLast => watch.Faults.AreIn(FaultPhase.Drain) || ReplicaCheck.MayChangeData(run);
+    private bool ComparesLast =>
+        watch.Faults.AreIn(FaultPhase.Drain) || ReplicaCheck.MayChangeData(run.Store, run.Load.PinsClients);
 
     /// <summary>
     /// Waits for the quiet period and for nodes to catch up, compares the replicas and reads every key.
@@ -551,7 +557,8 @@ internal sealed class RunPhases(
         view.Detail("comparing the replicas until they agree");
         var replicas = IsBroken ? ReplicaComparison.NotCompared("the cluster no longer serves requests")
             : load.Own.Spec.HasTransactions ? ReplicaComparison.NotCompared("the workload has transactions")
-            : await ReplicaCheck.RunAsync(run, cluster, load, _clock, cancel);
+            : await ReplicaCheck.RunAsync(
+                run.Store, run.Faults, run.Context.HasSilentReplicas, cluster, load, _clock, cancel);
         Found = Found with { Replicas = replicas };
         if (replicas.State == ReplicaState.NotCompared && run.Store.Promises.MaxStalenessNanos is { } lag)
         {

@@ -34,6 +34,14 @@ internal sealed record RunPlan : SurveyedRun
 
     public bool WaitsForFailovers => Faults.MayWait(Schedule);
 
+    /// <summary>True if the run has faults, or the restarts of an upgrade.</summary>
+    public bool HasFaults => Schedule.Faults.Count > 0 || Faults.UpgradeTo is not null;
+
+    /// <summary>The time from the start of the measurement to the first planned disturbance.</summary>
+    public long SteadyNanos => Faults.UpgradeAtNanos ?? Schedule.Faults
+        .Where(fault => fault.Phase == FaultPhase.Measured)
+        .Min(fault => (long?)fault.AtNanos) ?? Load.DurationNanos;
+
     /// <summary>The word for the run's faults in the name of its directory.</summary>
     public string FaultWord
     {
@@ -55,6 +63,10 @@ internal sealed record RunPlan : SurveyedRun
                 + Word("failovers", Faults.Failovers);
         }
     }
+
+    /// <inheritdoc cref="RunNeeds.Require"/>
+    public void RequireRoom() =>
+        RunNeeds.Require(Size, Store, Place.Kind, Output.ResultsRoot, Context.RoomOf(Output.ResultsRoot));
 
     private static string Word(string name, int count) =>
         count == 0 ? "" : name + count.ToString(CultureInfo.InvariantCulture);

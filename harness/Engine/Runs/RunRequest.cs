@@ -31,9 +31,7 @@ internal sealed class RunRequest(RunSpec spec, RunContext context)
 
     public FaultSettings Faults { get; } = new(spec);
 
-    /// <summary>The network between the run's sites, or null if the user asked for none.</summary>
-    public SiteNetwork? Network => !Flags.In(Flags.OfNetwork).Any(spec.Has) ? null : new(
-        spec.Get(Flags.Sites) ?? SiteMap.Apart(Store.Nodes), spec.Get(Flags.RoundTrip), spec.Find(Flags.Bandwidth));
+    public SiteNetwork? Network => Place.Network;
 
     public OutputSettings Output { get; } = new(spec, context.Argv, context.ResultsRoot);
 
@@ -42,6 +40,10 @@ internal sealed class RunRequest(RunSpec spec, RunContext context)
     public ulong Seed => spec.Find(Flags.Seed) ?? context.Seed;
 
     public bool SeedGiven => spec.Has(Flags.Seed);
+
+    /// <summary>The environment variables that affect the run's measurements.</summary>
+    public IReadOnlyDictionary<string, string> Variables =>
+        RunEnvironment.Of(Environment.GetEnvironmentVariables(), System, Place, context.OptionVariables);
 
     /// <summary>
     /// The facts about the store if the request itself determines which nodes faults can hit: the harness starts them,
@@ -85,8 +87,7 @@ internal sealed class RunRequest(RunSpec spec, RunContext context)
     {
         if ((found ?? KnownStore) is { } store)
         {
-            return Faults.Failovers > 0 ? FailoverPlan.Compile(this, store)
-                : FaultPlanCompiler.Compile(Faults.Request, FaultRules.LimitsOf(this, store), Seed);
+            return FaultRules.Compile(this, store);
         }
 
         return Faults.AreAsked

@@ -3,7 +3,6 @@ using Testbed.Harness.Generators;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Harness.Runs.DataSets;
-using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Results;
@@ -24,7 +23,9 @@ internal sealed class RunSession(
     /// <summary>Executes the run and returns its summary, even if it ended early.</summary>
     public async Task<Summary> RunAsync(CancellationToken ctrlC)
     {
-        using var recording = new RunRecording(run, workload, directory, clock, _disk, dataSet?.Shared);
+        using var recording = new RunRecording(
+            run.Load, workload, directory, clock, _disk, run.Store.Promises.AllowsMisses, run.HasFaults,
+            dataSet?.Shared);
         using var interruption = new Interruption(
             () => run.Load.UntilInterrupted && PhaseNames.IsMeasured(recording.Recorder.Phase), ctrlC);
         var outages = new OutageWatch(run.Load, run.Context.Argv is not null, recording, view);
@@ -158,7 +159,7 @@ internal sealed class RunSession(
 
     private async Task<ICluster> StartClusterAsync(string? certificates, CancellationToken cancel)
     {
-        RunNeeds.Require(run);
+        run.RequireRoom();
         var cluster = await ClusterFactory.StartAsync(run.Place.Kind, run.ForCluster(run.Schedule) with
         {
             Certificates = certificates,

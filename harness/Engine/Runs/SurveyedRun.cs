@@ -1,6 +1,8 @@
 using Testbed.Client;
+using Testbed.Clients.Connections;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
@@ -44,13 +46,39 @@ internal record SurveyedRun(RunRequest Request, StoreFacts Store)
 
     public ulong Seed => Request.Seed;
 
-    /// <summary>Returns true if the user set the option, so that it must not be fitted.</summary>
-    public bool IsChosen(Flag flag) => Request.Spec.IsExplicit(flag);
-
     public SurveyedRun Deriving<T>(Flag<T> flag, T value) =>
         this with { Request = Request.With(Request.Spec.Derive(flag, value)) };
 
-    public SurveyedRun Noting(string note) => this with { Adjustments = [.. Adjustments, note] };
+    public SurveyedRun Noting(string? note) => note is null ? this : this with { Adjustments = [.. Adjustments, note] };
+
+    public SurveyedRun With(Adjustment? adjustment)
+    {
+        var noted = Noting(adjustment?.Note);
+        return adjustment?.Change is { } change ? noted with { Request = Request.With(change(Request.Spec)) } : noted;
+    }
+
+    /// <inheritdoc cref="SpaceFit.Admit"/>
+    public SurveyedRun Admitting(WritePlan writes, SpaceSurvey space)
+    {
+        var (maxInFlight, notes) = SpaceFit.Admit(Store, Load, writes, space);
+        return this with { MaxInFlight = maxInFlight, Adjustments = [.. Adjustments, .. notes] };
+    }
+
+    public Task<SpaceGuard> OpenGuardAsync(CancellationToken cancel) =>
+        SpaceFit.OpenGuardAsync(Store, Data.AllowsEvictions, Time, cancel);
+
+    public async Task<DataSetStore> ConnectToDataSetAsync(CancellationToken cancel)
+    {
+        await using var cluster = await ClusterFactory.StartAsync(Place.Kind, ForCluster(), cancel);
+        var spare = Store.Distance?.PoolLimit(pools: 1);
+        var settings = ForClient(cluster) with
+        {
+            MaxValueBytes = Flags.MaxValueBytes,
+            MaxConnections = Math.Min(PoolSize.DefaultTotal, spare ?? int.MaxValue),
+        };
+        var client = System.Client.Connect(settings, Store.Settings, cluster.FurtherAddresses);
+        return new DataSetStore(Data.DataSet!, System, Load, client, Time);
+    }
 
     /// <summary>Returns the options for starting the cluster. The caller must set the directories.</summary>
     public ClusterOptions ForCluster(FaultPlan? plan = null) => new()

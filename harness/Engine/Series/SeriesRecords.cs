@@ -42,7 +42,7 @@ internal sealed class SeriesRecords(IReadOnlyList<RunRequest> runs, RunSeries se
                 string.Join(',', run.Store.AttachTo), string.Join(',', run.Store.ClientSettings)));
         foreach (var run in loads)
         {
-            var set = await DataSetLoader.LoadAsync(run, series.View, series.Cancel);
+            var set = await DataSetExecutor.LoadAsync(run, series.View, series.Cancel);
             if (_loaded.TryAdd(set.Prefix, run))
             {
                 series.View.Note($"{run.System.Name}: {set.LoadText}");
@@ -91,7 +91,7 @@ internal sealed class SeriesRecords(IReadOnlyList<RunRequest> runs, RunSeries se
         {
             try
             {
-                series.View.Note(await DataSetRemover
+                series.View.Note(await DataSetExecutor
                     .RemoveAsync(run, series.View, force: false, CancellationToken.None));
             }
             catch (Exception e) when (e is UsageException or AttachException)

@@ -117,7 +117,7 @@ internal sealed class SimulateOptions
     {
         Strategy = system.Simulated!.Value,
         Seed = seed,
-        Plan = Chaos is { } level ? Random(level, system, seed) : _plan,
+        Plan = Chaos is { } level ? FaultRules.DrawForDefaults(level, system, seed) : _plan,
         KeepFaults = _spec.Get(Keep),
         Clients = _spec.Find(Clients),
         Operations = _spec.Find(Operations),
@@ -130,17 +130,6 @@ internal sealed class SimulateOptions
         _spec.Without(Range, JobCount, Trace, NoShrink).With(Strategy, system.Name).With(Flags.Seed, one.Seed)
             .With(Keep, one.KeepFaults).With(Clients, one.Clients).With(Operations, one.Operations)
             .Arguments.Select(ShellWord.Quote));
-
-    /// <summary>Generates a random fault plan that does not depend on the tools installed on this machine.</summary>
-    private static FaultPlan Random(ChaosLevel level, SystemDescription system, ulong seed)
-    {
-        var run = new RunRequest(RunSpec.Empty.With(Flags.Strategy, system), RunContext.None with { Seed = seed });
-        var limits = FaultRules.LimitsOf(run, run.KnownStore!) with
-        {
-            WhyNot = kind => FaultSupport.WhyNot(kind, run.System, run.Place.Kind, run.Store.Level),
-        };
-        return FaultPlanCompiler.Compile(new() { Faults = RandomFaults.Draw(level, run, limits) }, limits, run.Seed);
-    }
 
     private FaultPlan RecordedBy(string run)
     {

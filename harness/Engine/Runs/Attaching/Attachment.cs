@@ -24,46 +24,47 @@ internal static class Attachment
     /// in node order. Throws <see cref="AttachException"/> if a node does not respond, and <see cref="UsageException"/>
     /// if the nodes contradict each other or the user's options. Both messages are one line.
     /// </summary>
-    public static async Task<StoreFacts> FindAsync(RunRequest options, CancellationToken cancel)
+    public static async Task<StoreFacts> FindAsync(
+        StoreSetup setup, string? certificates, TimeProvider time, CancellationToken cancel)
     {
-        using var probe = new GrpcNodeProbe(options.Place.Certificates);
-        var store = await FindAsync(options, probe, AnswerTimeout, cancel);
-        await WireCheck.RequireAsync(store.System, store.AttachTo, options.Place.Certificates, any: true, cancel);
+        using var probe = new GrpcNodeProbe(certificates);
+        var store = await FindAsync(setup, certificates, probe, AnswerTimeout, time, cancel);
+        await WireCheck.RequireAsync(store.System, store.AttachTo, certificates, any: true, cancel);
         return store;
     }
 
     /// <summary>Asks the nodes with the given probe, which tests can replace.</summary>
     internal static async Task<StoreFacts> FindAsync(
-        RunRequest options, INodeProbe probe, TimeSpan timeout, CancellationToken cancel)
+        StoreSetup setup, string? certificates, INodeProbe probe, TimeSpan timeout, TimeProvider time,
+        CancellationToken cancel)
     {
-        var statuses = await Task.WhenAll(options.Store.AttachTo.Select(
-            a => AskAsync(a, probe, options.Place.Certificates, timeout, options.Time, cancel)));
-        var strategy = Agreed(options.Store.AttachTo, statuses, "strategy");
-        var durability = Agreed(options.Store.AttachTo, statuses, "durability");
-        var build = Agreed(options.Store.AttachTo, statuses, "build");
-        var founders = Number(Agreed(options.Store.AttachTo, statuses, "founders"));
-        var elements = Number(Agreed(options.Store.AttachTo, statuses, "data_elements"));
-        MatchCount(options.Store.AttachTo, strategy, founders);
-        var spec = options.Spec;
-        Match("--system", spec.Has(Flags.Strategy) ? spec.Store.Name : null, strategy);
-        Match("--durability", spec.Find(Flags.Level)?.Word(), durability);
+        var statuses = await Task.WhenAll(setup.AttachTo.Select(
+            a => AskAsync(a, probe, certificates, timeout, time, cancel)));
+        var strategy = Agreed(setup.AttachTo, statuses, "strategy");
+        var durability = Agreed(setup.AttachTo, statuses, "durability");
+        var build = Agreed(setup.AttachTo, statuses, "build");
+        var founders = Number(Agreed(setup.AttachTo, statuses, "founders"));
+        var elements = Number(Agreed(setup.AttachTo, statuses, "data_elements"));
+        MatchCount(setup.AttachTo, strategy, founders);
+        Match("--system", setup.IsSystemGiven ? setup.System.Name : null, strategy);
+        Match("--durability", setup.Level?.Word(), durability);
         var system = KnownSystems.Of(strategy);
         var isCoded = system.Facts.Redundancy == Redundancy.ErasureCoding;
-        UsageException.ThrowIf(spec.Has(Flags.Code) && !isCoded,
+        UsageException.ThrowIf(setup.IsCodeGiven && !isCoded,
             $"--code applies only to ecc clusters, but this cluster runs {strategy}", Flags.Code);
-        UsageException.ThrowIf(spec.Find(Flags.Code) is { } code && code.DataElements != elements,
-            $"--code: k = {spec.Get(Flags.Code).DataElements} does not match the cluster, which reports {elements}; "
+        UsageException.ThrowIf(setup.IsCodeGiven && setup.DataElements != elements,
+            $"--code: k = {setup.DataElements} does not match the cluster, which reports {elements}; "
             + "omit the option", Flags.Code);
-        return new StoreFacts(options.Store)
+        return new StoreFacts(setup)
         {
             System = system,
-            Nodes = options.Store.AttachTo.Count,
+            Nodes = setup.AttachTo.Count,
             Founders = founders,
-            DataElements = isCoded ? elements : options.Store.DataElements,
-            Settings = Agreed(system, options.Store.Settings, system.SettingsIn(statuses[0])),
+            DataElements = isCoded ? elements : setup.DataElements,
+            Settings = Agreed(system, setup.Settings, system.SettingsIn(statuses[0])),
             Level = DurabilityWords.Parse(durability),
             NodeBuild = build,
-            AttachTo = InNodeOrder(options.Store.AttachTo, statuses),
+            AttachTo = InNodeOrder(setup.AttachTo, statuses),
         };
     }
 

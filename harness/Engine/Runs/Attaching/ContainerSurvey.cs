@@ -12,26 +12,25 @@ namespace Testbed.Harness.Runs;
 /// <summary>Surveys an attached store whose nodes are among the user's containers.</summary>
 internal static class ContainerSurvey
 {
-    public static async Task<StoreFacts> FindAsync(RunRequest request, ContainerChoice named, CancellationToken cancel)
+    public static async Task<StoreFacts> FindAsync(
+        StoreSetup setup, IReadOnlyList<NamedContainer> all, bool hasFaults, TimeProvider time,
+        CancellationToken cancel)
     {
-        var platform = request.Context.UserContainers
-            ?? throw new UsageException("--compose and --containers need Docker, which the library lacks; use the command line");
-        var all = await platform.ListAsync(named, request.Place.NodeAccess, cancel);
-        var programs = request.System.Client.Kind?.Server?.Programs ?? [];
+        var programs = setup.System.Client.Kind?.Server?.Programs ?? [];
         var names = new ContainerNames(all)
         {
-            MayMove = request.Faults.AreAsked && ContainerNames.MayTakeAddresses(all, programs),
+            MayMove = hasFaults && ContainerNames.MayTakeAddresses(all, programs),
         };
-        var store = await ResolveNamesAsync(new StoreFacts(request.Store), all, names, request.Time);
-        store = await ExternalAttachment.ReachAsync(request, store, cancel);
-        var search = new NodeSearch(ServerInquiry.WithRoles(store.System), store.AttachTo, request.Time);
+        var store = await ResolveNamesAsync(new StoreFacts(setup), all, names, time);
+        store = await ExternalAttachment.ReachAsync(store, time, cancel);
+        var search = new NodeSearch(ServerInquiry.WithRoles(store.System), store.AttachTo, time);
         var found = await search.FindAsync(all, cancel);
         if (FollowsMembers(store, found))
         {
             (store, found) = await WithMembersAsync(store, found, names);
         }
 
-        store = await ExternalAttachment.FindAsync(request, store, cancel);
+        store = await ExternalAttachment.FindAsync(store, hasContainers: true, time, cancel);
         return store with
         {
             System = WithLayout(store, found),

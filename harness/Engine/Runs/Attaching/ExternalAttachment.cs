@@ -12,35 +12,30 @@ internal static class ExternalAttachment
 {
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(20);
 
-    public static Task<StoreFacts> FindAsync(RunRequest request, CancellationToken cancel) =>
-        FindAsync(request, new StoreFacts(request.Store), cancel);
-
-    public static Task<StoreFacts> FindAsync(RunRequest request, StoreFacts store, CancellationToken cancel) =>
-        FindAsync(request, store, store.AttachTo, discovers: true, cancel);
+    public static Task<StoreFacts> FindAsync(
+        StoreFacts store, bool hasContainers, TimeProvider time, CancellationToken cancel) =>
+        FindAsync(store, store.AttachTo, hasContainers, discovers: true, time, cancel);
 
     /// <summary>Only waits for the addresses, and replaces those of Sentinels with their servers'.</summary>
-    public static async Task<StoreFacts> ReachAsync(RunRequest request, StoreFacts store, CancellationToken cancel)
+    public static async Task<StoreFacts> ReachAsync(StoreFacts store, TimeProvider time, CancellationToken cancel)
     {
-        var title = TitleOf(request);
+        var title = store.Title;
         var probe = store.System.CreateProbe(NodePlace.Of(store.AttachTo));
         using var connections = probe as IDisposable;
-        store = await MemberDiscovery.KeepReadyAsync(store, title, hasContainers: true, probe, request.Time, cancel);
+        store = await MemberDiscovery.KeepReadyAsync(store, title, hasContainers: true, probe, time, cancel);
         return store.System.Client.Kind == ClientKind.Resp && probe is ExternalProbe external
             ? await MemberDiscovery.CompleteAsync(store, store.AttachTo, title, external, cancel) : store;
     }
 
-    private static string TitleOf(RunRequest request) =>
-        NodeChoice.InferredTitle(request.Spec) ?? request.System.Facts.Title;
-
     /// <param name="typed">The first addresses, including those that are down.</param>
     private static async Task<StoreFacts> FindAsync(
-        RunRequest request, StoreFacts store, IReadOnlyList<string> typed, bool discovers, CancellationToken cancel)
+        StoreFacts store, IReadOnlyList<string> typed, bool hasContainers, bool discovers, TimeProvider time,
+        CancellationToken cancel)
     {
-        var title = TitleOf(request);
+        var title = store.Title;
         var probe = store.System.CreateProbe(NodePlace.Of(store.AttachTo));
         using var connections = probe as IDisposable;
-        var hasContainers = request.Place.Containers is not null;
-        store = await MemberDiscovery.KeepReadyAsync(store, title, hasContainers, probe, request.Time, cancel);
+        store = await MemberDiscovery.KeepReadyAsync(store, title, hasContainers, probe, time, cancel);
         if (store.System.File is not { } file || probe is not ExternalProbe external)
         {
             return store;
@@ -57,7 +52,7 @@ internal static class ExternalAttachment
 
             if (!store.AttachTo.SequenceEqual(ready))
             {
-                return await FindAsync(request, store, typed, discovers: false, cancel);
+                return await FindAsync(store, typed, hasContainers, discovers: false, time, cancel);
             }
 
             store = await SurveyAsync(store, typed, title, file, external, cancel);

@@ -9,20 +9,26 @@ internal static class StoreSurvey
     /// Throws <see cref="AttachException"/> if an attached store does not respond, and <see cref="UsageException"/> if
     /// its nodes contradict each other or the user's options.
     /// </summary>
-    public static async Task<SurveyedRun> MakeAsync(RunRequest request, CancellationToken cancel)
+    public static async Task<StoreFacts> FindAsync(
+        StoreSetup setup, Placement place, IUserContainers? containers, bool hasFaults, TimeProvider time,
+        CancellationToken cancel)
     {
-        if (!request.Store.IsAttached)
+        if (!setup.IsAttached)
         {
-            return new SurveyedRun(request, new StoreFacts(request.Store) { Distance = Distance.Of(request.Network) });
+            return new StoreFacts(setup) { Distance = Distance.Of(place.Network) };
         }
 
-        if (request.Place.Containers is { } named)
+        if (place.Containers is { } named)
         {
-            return new SurveyedRun(request, await ContainerSurvey.FindAsync(request, named, cancel));
+            var platform = containers
+                ?? throw new UsageException("--compose and --containers need Docker, which the library lacks; use the command line");
+            var all = await platform.ListAsync(named, place.NodeAccess, cancel);
+            return await ContainerSurvey.FindAsync(setup, all, hasFaults, time, cancel);
         }
 
-        var store = request.System.UsesBundledNode
-            ? await Attachment.FindAsync(request, cancel) : await ExternalAttachment.FindAsync(request, cancel);
+        var store = setup.System.UsesBundledNode
+            ? await Attachment.FindAsync(setup, place.Certificates, time, cancel)
+            : await ExternalAttachment.FindAsync(new StoreFacts(setup), hasContainers: false, time, cancel);
 
         // This gives MySQL and its replicas the roles that its description lacks. Galera has voters instead.
         if (store is { Nodes: > 1, Attached.Tolerance: null })
@@ -30,10 +36,6 @@ internal static class StoreSurvey
             store = store with { System = ServerInquiry.WithRoles(store.System) };
         }
 
-        return new SurveyedRun(request, store);
+        return store;
     }
-
-    /// <summary>Returns the facts that the request's faults need, or null if they need no survey.</summary>
-    public static async Task<StoreFacts?> ForFaultsAsync(RunRequest request, CancellationToken cancel) =>
-        request.AwaitsSurvey ? (await MakeAsync(request, cancel)).Store : null;
 }

@@ -49,7 +49,7 @@ internal sealed class BatchPipeline
     /// <summary>The size of the window. A batch is drawn only after the one this far before it has succeeded.</summary>
     public int RequestsAtOnce => Math.Clamp(
         _maxRecords / BatchRecords, 1,
-        Math.Min(BatchRecords > 1 ? MaxBatchesAtOnce : MaxRecordsAtOnce, _store.Run.Load.Clients));
+        Math.Min(BatchRecords > 1 ? MaxBatchesAtOnce : MaxRecordsAtOnce, _store.MaxRequestsAtOnce));
 
     private TimeSpan Timeout => BatchRecords > 1 ? 6 * _store.Timeout : _store.Timeout;
 
@@ -97,11 +97,11 @@ internal sealed class BatchPipeline
 
     private async Task<BatchResult> SendAsync(KvEntry[] records)
     {
-        var start = _store.Run.Time.GetTimestamp();
+        var start = _store.Time.GetTimestamp();
         var answer = await new BatchWrite(_kind, records, Timeout).SendAsync(_store.Client);
         var isDone = answer.Outcome == Outcome.Ok || (_kind, answer.Outcome) is (RequestKind.Delete, Outcome.NotFound);
         return new BatchResult(
-            records.Length, _store.Run.Time.GetElapsedTime(start), isDone ? null : answer.Reason ?? "no response");
+            records.Length, _store.Time.GetElapsedTime(start), isDone ? null : answer.Reason ?? "no response");
     }
 }
 

@@ -1,7 +1,6 @@
 using HdrHistogram;
 using Testbed.Client;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Workloads;
@@ -22,6 +21,7 @@ internal sealed class DataSetLoader
     private readonly DataSetStore _store;
     private readonly IRunView _view;
     private readonly WorkloadSpec _workload;
+    private readonly ulong _seed;
     private readonly KeyFormat _keys;
     private readonly BatchPipeline _pipeline;
     private readonly RecordProgress _progress;
@@ -36,10 +36,12 @@ internal sealed class DataSetLoader
     /// <summary>The number after that of the last record that may have been sent.</summary>
     private long _sent;
 
-    private DataSetLoader(DataSetStore store, DataSet set, WorkloadSpec workload, IRunView view, int? maxInFlight)
+    public DataSetLoader(
+        DataSetStore store, DataSet set, WorkloadSpec workload, ulong seed, IRunView view, int? maxInFlight)
     {
         _store = store;
         _view = view;
+        _seed = seed;
         _begun = _progressAt = Time.GetTimestamp();
         _set = set;
         _workload = workload;
@@ -51,69 +53,14 @@ internal sealed class DataSetLoader
         _progress = new RecordProgress(view, Time, "loaded", set.Records, _loaded);
     }
 
-    private TimeProvider Time => _store.Run.Time;
+    private TimeProvider Time => _store.Time;
 
     private TimeSpan Elapsed => Time.GetElapsedTime(_begun);
 
     private int RecordBytes => _keys.MaxKeyBytes + _workload.MaxValueBytes;
 
-    /// <summary>Creates the data set that the options name, or loads the records that it still lacks.</summary>
-    public static async Task<DataSet> LoadAsync(RunRequest options, IRunView view, CancellationToken cancel)
-    {
-        var run = await StoreSurvey.MakeAsync(options, cancel);
-        await using var store = await DataSetStore.ConnectAsync(run, cancel);
-        var stored = await store.ReadAsync(cancel);
-
-        // Even the description could evict a key, so the space is checked before it is written.
-        using var guard = await SpaceFit.OpenGuardAsync(run, cancel);
-        run = SpaceFit.WithWarning(run, guard.Survey);
-        if (stored is null or { IsRemoved: true })
-        {
-            run = SpaceFit.WithFewRecords(run, guard.Survey);
-        }
-
-        options = run.Request;
-        var workload = options.Data.Workload;
-        var plan = PlanOf(options, workload, stored);
-        if (plan.Records > 0)
-        {
-            run = SpaceFit.Admit(run, plan, guard.Survey);
-            view.Note(SpaceFit.Announce(run.Store, plan, guard.Survey));
-            foreach (var note in run.Adjustments)
-            {
-                view.Note(note);
-            }
-        }
-
-        var set = await store.CreateAsync(DataSet.Empty(workload), cancel);
-        DataSetRules.RequireNotRemoved(store.Name, set);
-        workload = DataSetRules.Fit(options, set);
-        UsageException.ThrowIf(
-            workload.RecordCount != set.Records, DataSetRules.OtherCount(options, set, workload), Flags.Records);
-        if (set.Load.Records == set.Records)
-        {
-            view.Note($"data set '{store.Name}' is already loaded");
-            return set;
-        }
-
-        if (workload.InsertCount < workload.RecordCount)
-        {
-            view.Note("a data set is loaded as a whole, so insertstart and insertcount apply only to runs");
-        }
-
-        view.Note(set.Load.Records == 0
-            ? $"loading data set '{store.Name}', whose keys begin with '{set.Prefix}'"
-            : $"resuming data set '{store.Name}' after {Units.Count(set.Load.Records, "record")}");
-        var loader = new DataSetLoader(store, set, workload, view, run.MaxInFlight);
-        return await loader.LoadGuardedAsync(guard, plan, cancel);
-    }
-
-    private static WritePlan PlanOf(RunRequest options, WorkloadSpec workload, DataSet? stored) =>
-        stored is null or { IsBeingRemoved: true } ? new WritePlan(workload, workload.RecordCount)
-            : new WritePlan(DataSetRules.Fit(options, stored), stored.Records - stored.Load.Records);
-
     /// <summary>Loads the records. Deletes them again if the store fills up or loses the description.</summary>
-    private async Task<DataSet> LoadGuardedAsync(SpaceGuard guard, WritePlan plan, CancellationToken cancel)
+    public async Task<DataSet> LoadGuardedAsync(SpaceGuard guard, WritePlan plan, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var loading = LoadRestAsync(stop.Token);
@@ -229,7 +176,7 @@ internal sealed class DataSetLoader
         var rest = _workload with { InsertStart = first, InsertCount = _set.Records - first };
         var buffers = new byte[]?[_pipeline.RequestsAtOnce];
         long count = 0;
-        foreach (var inserts in OperationStream.Inserts(rest, _store.Run.Seed).Chunk(_pipeline.BatchRecords))
+        foreach (var inserts in OperationStream.Inserts(rest, _seed).Chunk(_pipeline.BatchRecords))
         {
             Memory<byte> free = buffers[count++ % buffers.Length] ??= new byte[_pipeline.BatchRecords * RecordBytes];
             var batch = new KvEntry[inserts.Length];

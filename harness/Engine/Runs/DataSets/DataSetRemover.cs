@@ -1,7 +1,6 @@
 using System.Text;
 using Testbed.Client;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Workloads;
@@ -19,16 +18,11 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
 
     private const int ReadsAtOnce = 64;
 
-    /// <summary>Removes the data set that the options name. Returns a message that describes the outcome.</summary>
+    /// <summary>Removes a data set with its description. Returns a message that describes the outcome.</summary>
     /// <param name="force">True to remove it even if a run may be using it.</param>
     public static async Task<string> RemoveAsync(
-        RunRequest options, IRunView view, bool force, CancellationToken cancel)
+        DataSetStore store, DataSet set, IRunView view, bool force, CancellationToken cancel)
     {
-        await using var store = await ConnectAsync(options, cancel);
-        var set = await store.ReadAsync(cancel) ?? throw new UsageException(
-            $"the store has no data set '{store.Name}'; nothing was removed; if its records remain, repeat the load's "
-            + "command with --remove --prefix and the ten digits with which their keys begin", Flags.DataSet);
-        await RequireSpaceAsync(store, set, set.Load.Records, cancel);
         try
         {
             set = await store.BeginRemovalAsync(set, RequireUnused, cancel);
@@ -74,33 +68,14 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
     }
 
     /// <summary>
-    /// Deletes the records that a load with these options wrote, after the store has evicted or lost their description.
-    /// </summary>
-    public static async Task<string> RemoveByPrefixAsync(
-        RunRequest options, WorkloadSpec workload, string prefix, IRunView view, CancellationToken cancel)
-    {
-        prefix = prefix.TrimEnd(':') + ":";
-        UsageException.ThrowIf(!DataSet.IsPrefix(prefix),
-            "--prefix must be the ten hexadecimal digits with which the data set's keys begin");
-        await using var store = await ConnectAsync(options, cancel);
-        var stored = await store.ReadAsync(cancel);
-        UsageException.ThrowIf(stored?.Prefix == prefix, $"data set '{store.Name}' still exists; omit --prefix");
-
-        var set = DataSet.Empty(workload) with { Prefix = prefix };
-        await RequireSpaceAsync(store, set, set.Records, cancel);
-        await new DataSetRemover(store, set.KeysOf(), view).DeleteAsync(0, set.Records, cancel);
-        return $"deleted the first {Units.Count(set.Records, "record")} with the prefix '{prefix}', if they existed";
-    }
-
-    /// <summary>
     /// Deletes a range of records, excluding its end. The last record goes first, so that an interruption leaves no gap
     /// that would hide the remaining ones.
     /// </summary>
     public async Task DeleteAsync(long first, long end, CancellationToken cancel)
     {
         var pipeline = new BatchPipeline(store, RequestKind.Delete, keys.MaxKeyBytes);
-        var progress = new RecordProgress(view, store.Run.Time, "deleted", end - first);
-        var progressAt = store.Run.Time.GetTimestamp();
+        var progress = new RecordProgress(view, store.Time, "deleted", end - first);
+        var progressAt = store.Time.GetTimestamp();
         long deleted = 0;
         while (deleted < end - first)
         {
@@ -116,23 +91,10 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
                 }
 
                 deleted += result.Records;
-                progressAt = store.Run.Time.GetTimestamp();
+                progressAt = store.Time.GetTimestamp();
                 progress.Show(deleted);
             }
         }
-    }
-
-    private static async Task<DataSetStore> ConnectAsync(RunRequest options, CancellationToken cancel)
-    {
-        UsageException.ThrowIf(!options.System.Client.CanDelete,
-            $"the {options.System.Name} client does not support deletes; add client.delete to the store description");
-        return await DataSetStore.ConnectAsync(await StoreSurvey.MakeAsync(options, cancel), cancel);
-    }
-
-    private static async Task RequireSpaceAsync(DataSetStore store, DataSet set, long records, CancellationToken cancel)
-    {
-        using var guard = await SpaceFit.OpenGuardAsync(store.Run, cancel);
-        guard.Survey.AdmitDeletes(records, set.KeysOf().MaxKeyBytes);
     }
 
     /// <summary>Returns the number after that of the last record that exists in a range.</summary>

@@ -49,7 +49,8 @@ internal static class DataSetRules
     }
 
     /// <summary>Checks the rule that needs no connection to the store.</summary>
-    public static void Check(RunRequest run) => ThrowIf(run.Data.DataSet is not null && !run.Store.MayHoldOthersKeys,
+    public static void Check(
+        DataSettings data, StoreSetup store) => ThrowIf(data.DataSet is not null && !store.MayHoldOthersKeys,
         "--data-set needs a store that is already running; give its URL with --nodes, or use --cluster attach",
         Flags.DataSet);
 
@@ -76,15 +77,15 @@ internal static class DataSetRules
     /// Resolves the workload for a data set, which supplies the number, names and size of the records unless the user
     /// gave them, as a property file always does. Throws <see cref="UsageException"/> if the two do not match.
     /// </summary>
-    public static WorkloadSpec Fit(RunRequest run, DataSet set)
+    public static WorkloadSpec Fit(DataSettings data, DataSet set)
     {
-        var workload = Inherit(run, set).Data.Workload;
-        var has = $"data set '{run.Data.DataSet}' has";
+        var workload = Inherit(data, set).Workload;
+        var has = $"data set '{data.DataSet}' has";
         var sizes = RecordSizes.Of(workload);
         ThrowIf(sizes != set.Sizes,
             $"{has} records of {set.Sizes}, but the workload has {sizes}; use the same size, or load another data set",
             Flags.DataSet, Flags.ValueSize);
-        ThrowIf(workload.RecordCount > set.Records, OtherCount(run, set, workload), Flags.DataSet, Flags.Records);
+        ThrowIf(workload.RecordCount > set.Records, OtherCount(data, set, workload), Flags.DataSet, Flags.Records);
         foreach (var (name, value) in workload.Properties.Where(property => KeyProperties.Contains(property.Key)))
         {
             var loaded = set.Properties.GetValueOrDefault(name);
@@ -96,31 +97,30 @@ internal static class DataSetRules
         return workload with { KeyPrefix = set.Prefix };
     }
 
-    public static string OtherCount(RunRequest run, DataSet set, WorkloadSpec workload) =>
-        $"data set '{run.Data.DataSet}' has {Units.Count(set.Records, "record")}, but the workload has "
+    public static string OtherCount(DataSettings data, DataSet set, WorkloadSpec workload) =>
+        $"data set '{data.DataSet}' has {Units.Count(set.Records, "record")}, but the workload has "
         + $"{Units.Count(workload.RecordCount)}; use the same number, or load another data set";
 
-    private static RunRequest Inherit(RunRequest run, DataSet set)
+    private static DataSettings Inherit(DataSettings data, DataSet set)
     {
-        if (run.Data.IsFile)
+        if (data.IsFile)
         {
-            return run;
+            return data;
         }
 
-        var spec = run.Spec;
-        if (!spec.IsExplicit(Flags.Records) && !run.Data.Properties.ContainsKey("recordcount"))
+        if (!data.AreRecordsChosen && !data.Properties.ContainsKey("recordcount"))
         {
-            spec = spec.Without(Flags.Records).With(Flags.Records, set.Records);
+            data = data.WithRecords(set.Records);
         }
 
-        var hasSize = spec.IsExplicit(Flags.ValueSize) || SizeProperties.Any(run.Data.Properties.ContainsKey);
+        var hasSize = data.IsValueSizeChosen || SizeProperties.Any(data.Properties.ContainsKey);
         if (!hasSize)
         {
-            spec = spec.Without(Flags.ValueSize);
+            data = data.WithoutValueSize();
         }
 
         var inherited = set.Properties.Where(property => !hasSize || KeyProperties.Contains(property.Key));
-        var properties = run.Data.Properties.Concat(inherited).DistinctBy(property => property.Key).ToDictionary();
-        return run.With(spec.Without(Flags.Properties).With(Flags.Properties, properties));
+        var properties = data.Properties.Concat(inherited).DistinctBy(property => property.Key).ToDictionary();
+        return data.WithProperties(properties);
     }
 }

@@ -11,7 +11,8 @@ namespace Testbed.Harness.Runs.DataSets;
 /// A run's use of a data set. The run registers as a writer before its first request. At the end it deletes the records
 /// that it inserted, and tells later runs which of its writes are settled.
 /// </summary>
-internal sealed class DataSetRun(SurveyedRun run, DataSet set, DataSetWriter writer, long records)
+internal sealed class DataSetRun(
+    Func<CancellationToken, Task<DataSetStore>> connect, string name, DataSet set, DataSetWriter writer, long records)
 {
     /// <summary>The description at the end of the run, or null if it could not be read.</summary>
     private DataSet? _latest;
@@ -21,33 +22,27 @@ internal sealed class DataSetRun(SurveyedRun run, DataSet set, DataSetWriter wri
 
     private bool WasRemoved => _latest is not null && (_latest.IsBeingRemoved || _latest.Prefix != set.Prefix);
 
-    /// <summary>Reads the description of a run's data set, and throws if it is missing or incomplete.</summary>
-    public static async Task<DataSet> FindAsync(SurveyedRun run, CancellationToken cancel)
-    {
-        await using var store = await DataSetStore.ConnectAsync(run, cancel);
-        return DataSetRules.RequireLoaded(store.Name, await store.ReadAsync(cancel));
-    }
-
     public static async Task<DataSetRun> BeginAsync(
-        SurveyedRun run, DataSet set, WorkloadSpec workload, CancellationToken cancel)
+        Func<CancellationToken, Task<DataSetStore>> connect, DataSet set, WorkloadSpec workload, LoadSettings load,
+        TimeProvider time, CancellationToken cancel)
     {
         // Leave time for preconditioning, which is limited by the duration, and for the final read.
-        var seconds = (2 * (run.Load.WarmupNanos / 1e9)) + (3 * (run.Load.DurationNanos / 1e9)) + 120;
+        var seconds = (2 * (load.WarmupNanos / 1e9)) + (3 * (load.DurationNanos / 1e9)) + 120;
         var writer = set.NewWriter() with
         {
-            ActiveUntil = run.Time.GetUtcNow().UtcDateTime.AddSeconds(seconds),
+            ActiveUntil = time.GetUtcNow().UtcDateTime.AddSeconds(seconds),
             After = WriterOrder.Latest(set.Writers),
             InsertsFrom = workload.Weights[(int)OperationType.Insert] > 0 ? workload.RecordCount : null,
         };
-        await using var store = await DataSetStore.ConnectAsync(run, cancel);
+        await using var store = await connect(cancel);
         set = await store.UpdateAsync(set, stored => stored.With(writer), cancel);
-        return new DataSetRun(run, set, writer, workload.RecordCount);
+        return new DataSetRun(connect, store.Name, set, writer, workload.RecordCount);
     }
 
     /// <summary>Ends the use of the data set, also after Ctrl-C, and adds notes about it to the findings.</summary>
     public async Task<RunFindings> EndAsync(RunFindings found, IRunView view)
     {
-        List<string> notes = [$"data set '{run.Data.DataSet}': {set.LoadText}"];
+        List<string> notes = [$"data set '{name}': {set.LoadText}"];
         if (records < set.Records)
         {
             notes.Add($"the workload uses only the first {Units.Count(records, "record")} of the data set; --records sets the number");
@@ -67,7 +62,7 @@ internal sealed class DataSetRun(SurveyedRun run, DataSet set, DataSetWriter wri
         if (WasRemoved)
         {
             return found.With(CauseKind.DataSetRemoved,
-                $"data set '{run.Data.DataSet}' was removed during the run; load it again, and repeat the run");
+                $"data set '{name}' was removed during the run; load it again, and repeat the run");
         }
 
         if ((_latest ?? set).Writers.Concat(set.Writers).Any(MayHaveOverlapped))
@@ -97,18 +92,18 @@ internal sealed class DataSetRun(SurveyedRun run, DataSet set, DataSetWriter wri
             ended = ended with { Settled = writes.Settled, SettledFrom = writes.SettledFrom };
         }
 
-        await using var store = await DataSetStore.ConnectAsync(run, CancellationToken.None);
+        await using var store = await connect(CancellationToken.None);
         var remover = new DataSetRemover(store, set.KeysOf(writer), view);
 
         // Without a whole history, the last insert is unknown. The removal of the data set then searches for it.
-        if (isWhole && run.System.Client.CanDelete)
+        if (isWhole && store.CanDelete)
         {
             await remover.DeleteAsync(records, writes.InsertsEnd, CancellationToken.None);
             ended = ended with { InsertsFrom = null };
         }
 
         _latest = await store.SignOffAsync(set, ended);
-        if (WasRemoved && run.System.Client.CanDelete)
+        if (WasRemoved && store.CanDelete)
         {
             // The run's writes have recreated records that the removal had already deleted.
             await remover.DeleteAsync(0, records, CancellationToken.None);

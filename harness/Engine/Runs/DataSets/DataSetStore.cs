@@ -1,8 +1,8 @@
 using System.Text;
 using Testbed.Client;
-using Testbed.Clients.Connections;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
 using Testbed.Operations;
 using Testbed.Reports;
 
@@ -12,7 +12,8 @@ namespace Testbed.Harness.Runs.DataSets;
 /// A connection to the store of a data set, which reads and updates the description. Its requests are neither measured
 /// nor recorded. If they keep failing, it throws <see cref="AttachException"/>.
 /// </summary>
-internal sealed class DataSetStore(SurveyedRun run, IKvClient client) : IAsyncDisposable
+internal sealed class DataSetStore(
+    string name, SystemDescription system, LoadSettings load, IKvClient client, TimeProvider time) : IAsyncDisposable
 {
     private const string Gone = "it was removed meanwhile, or the store lost it";
 
@@ -24,13 +25,17 @@ internal sealed class DataSetStore(SurveyedRun run, IKvClient client) : IAsyncDi
 
     private int _refusals;
 
-    public SurveyedRun Run => run;
+    public TimeProvider Time => time;
+
+    public int MaxRequestsAtOnce => load.Clients;
+
+    public bool CanDelete => system.Client.CanDelete;
 
     public IKvClient Client => client;
 
-    public string Name => run.Data.DataSet!;
+    public string Name => name;
 
-    public TimeSpan Timeout { get; } = TimeSpan.FromSeconds(Math.Max(5, run.Load.TimeoutNanos / 1e9));
+    public TimeSpan Timeout { get; } = TimeSpan.FromSeconds(Math.Max(5, load.TimeoutNanos / 1e9));
 
     public string KeyText => "testbed-data-set:" + Name;
 
@@ -38,20 +43,7 @@ internal sealed class DataSetStore(SurveyedRun run, IKvClient client) : IAsyncDi
 
     // A client program need not implement compare-and-set, and does not declare whether it does.
     private bool HasCompareAndSet =>
-        run.System.Client is { CanCompareAndSet: true, Kind: not { NeedsProgram: true } };
-
-    public static async Task<DataSetStore> ConnectAsync(SurveyedRun run, CancellationToken cancel)
-    {
-        await using var cluster = await ClusterFactory.StartAsync(run.Place.Kind, run.ForCluster(), cancel);
-        var spare = run.Store.Distance?.PoolLimit(pools: 1);
-        var settings = run.ForClient(cluster) with
-        {
-            MaxValueBytes = Flags.MaxValueBytes,
-            MaxConnections = Math.Min(PoolSize.DefaultTotal, spare ?? int.MaxValue),
-        };
-        var client = run.System.Client.Connect(settings, run.Store.Settings, cluster.FurtherAddresses);
-        return new DataSetStore(run, client);
-    }
+        system.Client is { CanCompareAndSet: true, Kind: not { NeedsProgram: true } };
 
     /// <summary>Returns the description, or null if the data set does not exist.</summary>
     public async Task<DataSet?> ReadAsync(CancellationToken cancel) => Parse(await GetAsync(Key, cancel));
@@ -89,7 +81,7 @@ internal sealed class DataSetStore(SurveyedRun run, IKvClient client) : IAsyncDi
     public async Task DeleteAsync(DataSet set, CancellationToken cancel)
     {
         // Confirm by reading, because a server that lacks the delete route also responds with "not found".
-        var since = run.Time.GetTimestamp();
+        var since = time.GetTimestamp();
         while (await ReadAsync(cancel) is { } stored && stored.Prefix == set.Prefix)
         {
             var deleted = await client.DeleteAsync(Key, Timeout);
@@ -100,7 +92,7 @@ internal sealed class DataSetStore(SurveyedRun run, IKvClient client) : IAsyncDi
     /// <summary>Reads a key until the store returns its value or reports that it is absent.</summary>
     public async Task<KvResult> GetAsync(byte[] key, CancellationToken cancel)
     {
-        var since = run.Time.GetTimestamp();
+        var since = time.GetTimestamp();
         while (true)
         {
             var result = await client.GetAsync(key, Timeout).WaitAsync(cancel);
@@ -115,15 +107,15 @@ internal sealed class DataSetStore(SurveyedRun run, IKvClient client) : IAsyncDi
 
     /// <summary>Waits before a retry. Throws if the client is unusable, or if there was no progress for long.</summary>
     public Task PauseAsync(long progressAt, string problem, CancellationToken cancel) =>
-        client.Fault is null && run.Time.GetElapsedTime(progressAt) < Patience
-            ? Task.Delay(Pause, run.Time, cancel) : throw Failure(client.Fault ?? problem);
+        client.Fault is null && time.GetElapsedTime(progressAt) < Patience
+            ? Task.Delay(Pause, time, cancel) : throw Failure(client.Fault ?? problem);
 
     public ValueTask DisposeAsync() => client.DisposeAsync();
 
     // Repeating until a read shows the change covers conflicts and unknown outcomes alike.
     private async Task<DataSet> ChangeAsync(Func<DataSet?, DataSet> change, CancellationToken cancel)
     {
-        var since = run.Time.GetTimestamp();
+        var since = time.GetTimestamp();
         string? problem = null;
         while (true)
         {
@@ -174,5 +166,5 @@ internal sealed class DataSetStore(SurveyedRun run, IKvClient client) : IAsyncDi
             Flags.DataSet);
 
     private AttachException Failure(string problem) =>
-        new($"data set '{Name}': {TableLayout.Printable(run.System.Redact(problem))}");
+        new($"data set '{Name}': {TableLayout.Printable(system.Redact(problem))}");
 }

@@ -7,7 +7,7 @@ namespace Testbed.Harness.Runs;
 
 /// <summary>Stops a long run early when it is certain to be VOID, so that the user does not have to wait.</summary>
 internal sealed class FutilityWatch(
-    RunPlan run, ICluster cluster, LoadSource load, PhaseTracker faults, RunRecording recording)
+    ICluster cluster, LoadSource load, PhaseTracker faults, RunRecording recording, long warmupNanos, bool allowsOutage)
 {
     public const string OverloadAdvice = "if the store is overloaded, lower --rate or --clients, or raise --timeout";
 
@@ -64,8 +64,8 @@ internal sealed class FutilityWatch(
         }
 
         var failing = recording.Recorder.AlwaysFailing(MinFailures).Select(OperationNames.Of).ToList();
-        var mayBeWarmingUp = elapsedNanos < run.Load.WarmupNanos + IntervalNanos;
-        if (failing.Count == 0 || run.Faults.AllowOutage || mayBeWarmingUp)
+        var mayBeWarmingUp = elapsedNanos < warmupNanos + IntervalNanos;
+        if (failing.Count == 0 || allowsOutage || mayBeWarmingUp)
         {
             return null;
         }

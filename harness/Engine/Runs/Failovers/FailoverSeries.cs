@@ -12,7 +12,8 @@ namespace Testbed.Harness.Runs.Failovers;
 /// a while, and repeats. It stops at the first step that fails, since another kill could then take the store down.
 /// </summary>
 internal sealed class FailoverSeries(
-    RunPlan run, ICluster cluster, PhaseTracker tracker, RunRecording recording, IRunView view)
+    StoreFacts store, FaultSettings faults, FaultPlan schedule, long plannedNanos, TriggerCommand trigger,
+    ICluster cluster, PhaseTracker tracker, RunRecording recording, IRunView view)
 {
     private const long SecondNanos = 1_000_000_000;
 
@@ -20,10 +21,9 @@ internal sealed class FailoverSeries(
     private const int SuccessesPerFailure = 20;
 
     /// <summary>Built-in nodes answer a probe at little cost. An external store's probe may need a login.</summary>
-    private readonly long _pollNanos = run.System.UsesBundledNode ? 20_000_000 : 200_000_000;
+    private readonly long _pollNanos = store.System.UsesBundledNode ? 20_000_000 : 200_000_000;
 
-    private readonly FailoverWitness _witness = new(run, cluster);
-    private readonly TriggerCommand _trigger = new(run, recording.DirectoryPath);
+    private readonly FailoverWitness _witness = new(store, cluster, isTriggered: faults.Trigger is not null);
     private readonly List<Failover> _attempts = [];
     private long _originNanos;
     private long _untilNanos;
@@ -37,9 +37,9 @@ internal sealed class FailoverSeries(
         _attempts.FindAll(each => each.Outcome != FailoverOutcome.NobodyTookOver || _failure is not null);
 
     /// <summary>An estimate of the length of the measurement, for the progress display.</summary>
-    public long ExpectedNanos => _roundBeganNanos is not { } began ? run.Load.DurationNanos
+    public long ExpectedNanos => _roundBeganNanos is not { } began ? plannedNanos
         : Math.Max(began + FailoverPlan.TypicalNanos, Now + SecondNanos) - _originNanos
-            + ((run.Faults.Failovers - _rounds) * FailoverPlan.TypicalNanos);
+            + ((faults.Failovers - _rounds) * FailoverPlan.TypicalNanos);
 
     /// <summary>The cause for the verdict if a step failed or the run ended first, and otherwise null.</summary>
     public Cause? Shortfall
@@ -47,7 +47,7 @@ internal sealed class FailoverSeries(
         get
         {
             var done = new FailoverMetrics(0, _attempts).Completed.Count;
-            var planned = run.Faults.Failovers;
+            var planned = faults.Failovers;
             if (done == planned)
             {
                 string?[] reasons = [WhyNoFailover(_attempts[0]), _witness.Doubt, _failure];
@@ -63,11 +63,11 @@ internal sealed class FailoverSeries(
 
     private long Now => recording.Clock.NowNanos;
 
-    private long NextDeadline => Math.Min(Now + run.Faults.FailoverWaitNanos, _untilNanos);
+    private long NextDeadline => Math.Min(Now + faults.FailoverWaitNanos, _untilNanos);
 
     /// <summary>Names the limit of the wait that has just expired.</summary>
     private string Within => Now >= _untilNanos ? "before the run reached its limit (--duration)"
-        : $"within {DurationText.Format(run.Faults.FailoverWaitNanos)} (--failover-wait)";
+        : $"within {DurationText.Format(faults.FailoverWaitNanos)} (--failover-wait)";
 
     /// <summary>Cancellation may leave a node down, so always call <see cref="HealAsync"/> afterwards.</summary>
     public async Task RunAsync(long originNanos, long untilNanos, CancellationToken cancel)
@@ -79,7 +79,7 @@ internal sealed class FailoverSeries(
             _failure = $"writes did not succeed steadily {Within}";
         }
 
-        foreach (var fault in run.Schedule.Faults.TakeWhile(_ => _failure is null))
+        foreach (var fault in schedule.Faults.TakeWhile(_ => _failure is null))
         {
             _failure = await RoundAsync(fault, cancel);
         }
@@ -99,8 +99,8 @@ internal sealed class FailoverSeries(
     private string? WhyNoFailover(Failover round) => round.Outcome switch
     {
         FailoverOutcome.Restarted => $"nobody took over, since {_witness.Shown(round.Primary)} is the only node",
-        FailoverOutcome.NoPrimary when run.System.Facts.HasLeader =>
-            $"the run cannot see the leader of {run.System.Facts.Title}, so a kill may have hit a follower",
+        FailoverOutcome.NoPrimary when store.System.Facts.HasLeader =>
+            $"the run cannot see the leader of {store.System.Facts.Title}, so a kill may have hit a follower",
         _ => null,
     };
 
@@ -125,7 +125,7 @@ internal sealed class FailoverSeries(
             Fault = fault with { AtNanos = now - _originNanos, HealAtNanos = null },
             State = FaultState.Applied, RequestedNanos = now, AppliedNanos = now,
         };
-        return run.Faults.Trigger is null ? await KillAsync(record, cancel) : await TriggerAsync(record, cancel);
+        return faults.Trigger is null ? await KillAsync(record, cancel) : await TriggerAsync(record, cancel);
     }
 
     private async Task<string?> KillAsync(FaultRecord record, CancellationToken cancel)
@@ -154,7 +154,7 @@ internal sealed class FailoverSeries(
         record = await RestartAsync(record, cancel);
 
         // A user's container may need longer than its start timeout, for example to rewind its log.
-        while (record.State == FaultState.NotHealed && run.Store.Containers is not null && Now < deadline)
+        while (record.State == FaultState.NotHealed && store.Containers is not null && Now < deadline)
         {
             await DelayAsync(SecondNanos, cancel);
             record = await RestartAsync(record, cancel);
@@ -240,7 +240,7 @@ internal sealed class FailoverSeries(
 
         // Probe while the command runs, because it may return only when the cluster is complete again.
         var deadline = NextDeadline;
-        var running = _trigger.RunAsync(cancel);
+        var running = trigger.RunAsync(cancel);
         await AwaitSuccessorAsync(
             deadline, () => running is { IsCompletedSuccessfully: true, Result.Failure: not null }, cancel);
         var result = await running;
@@ -307,7 +307,7 @@ internal sealed class FailoverSeries(
             if (await _witness.WhyIncompleteAsync(cancel) is null)
             {
                 _attempts[^1] = _attempts[^1] with { RejoinedNs = _witness.SeesRejoining ? rejoined : null };
-                Tell(FormattableString.Invariant($"round {_rounds} of {run.Faults.Failovers} is complete"));
+                Tell(FormattableString.Invariant($"round {_rounds} of {faults.Failovers} is complete"));
                 return null;
             }
 

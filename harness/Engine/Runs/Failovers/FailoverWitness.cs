@@ -9,12 +9,12 @@ namespace Testbed.Harness.Runs.Failovers;
 /// Compares a cluster with its state before a failover. It uses the roles of the nodes where it can ask each of them,
 /// and otherwise the identity of the server behind the client's addresses.
 /// </summary>
-internal sealed class FailoverWitness(RunPlan run, ICluster cluster)
+internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, bool isTriggered)
 {
     private const int CountTries = 3;
 
     private readonly PrimaryProbe? _servers =
-        PrimaryProbe.Supports(run.System) ? new(run.System, cluster.Addresses) : null;
+        PrimaryProbe.Supports(store.System) ? new(store.System, cluster.Addresses) : null;
 
     private bool _usesServers;
     private int? _replicas;
@@ -35,7 +35,7 @@ internal sealed class FailoverWitness(RunPlan run, ICluster cluster)
         _usesServers ? _servers!.FormerNames : string.Join(" or ", Leaders.Select(LinkPlan.NodeName));
 
     /// <summary>Returns the name of a node's container, if it has one, and otherwise the given name.</summary>
-    public string Shown(string name) => run.Store.Containers?.Nodes
+    public string Shown(string name) => store.Containers?.Nodes
         .Where((_, node) => LinkPlan.NodeName(node) == name).FirstOrDefault()?.ShortName ?? name;
 
     /// <summary>Notes the state before a failover. Returns why none can begin yet, or null.</summary>
@@ -47,7 +47,7 @@ internal sealed class FailoverWitness(RunPlan run, ICluster cluster)
             return missing;
         }
 
-        var hasRoles = FailoverPlan.HasRoles(run.Store);
+        var hasRoles = FailoverPlan.HasRoles(store);
         Leaders = hasRoles ? LeadersOf(statuses) : [];
         if (hasRoles && Leaders.Count == 0)
         {
@@ -55,7 +55,7 @@ internal sealed class FailoverWitness(RunPlan run, ICluster cluster)
         }
 
         // If every address claims to lead, they may all be proxies for one server.
-        _usesServers = run.Faults.Trigger is not null && (!hasRoles || Leaders.Count == cluster.Count);
+        _usesServers = isTriggered && (!hasRoles || Leaders.Count == cluster.Count);
         if (_usesServers && (_servers is null || !await _servers.RememberAsync(cancel)))
         {
             return $"the server at {string.Join(" or ", cluster.Addresses)} does not say which server takes the writes";

@@ -2,6 +2,8 @@ using System.Globalization;
 using Testbed.Clients.Connections;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Reports;
 using Testbed.Results;
@@ -13,21 +15,22 @@ namespace Testbed.Harness.Runs.Failovers;
 internal sealed record TriggerResult(string? Failure, string Output);
 
 /// <summary>Runs the command of <c>--trigger</c>, and appends its output to a log without passwords.</summary>
-internal sealed class TriggerCommand(RunPlan run, RunDirectory directory)
+internal sealed class TriggerCommand(
+    FaultSettings faults, SystemDescription system, RunContext context, RunDirectory directory)
 {
     private const int ShownLines = 3;
     private const int ShownChars = 300;
 
-    private readonly string _command = ShellPasswords.Expand(run.Faults.Trigger ?? "");
+    private readonly string _command = ShellPasswords.Expand(faults.Trigger ?? "");
 
     /// <summary>Runs the command. It is killed if it takes longer than <c>--failover-wait</c>.</summary>
     public async Task<TriggerResult> RunAsync(CancellationToken cancel)
     {
-        var wait = run.Faults.FailoverWaitNanos;
-        using var limit = new TimeLimit(TimeSpan.FromTicks(wait / TimeSpan.NanosecondsPerTick), run.Time, cancel);
+        var wait = faults.FailoverWaitNanos;
+        using var limit = new TimeLimit(TimeSpan.FromTicks(wait / TimeSpan.NanosecondsPerTick), context.Time, cancel);
         try
         {
-            var result = await run.Context.Shell(_command, run.Context.DirectoryPath, limit.Token);
+            var result = await context.Shell(_command, context.DirectoryPath, limit.Token);
             var code = result.ExitCode.ToString(CultureInfo.InvariantCulture);
             var output = Redact(result.Output + result.Errors);
             new DiskGuard().Try(() => Log($"$ {Redact(_command)}\n{output}\nexit code {code}\n"));
@@ -61,7 +64,7 @@ internal sealed class TriggerCommand(RunPlan run, RunDirectory directory)
     private string Redact(string text)
     {
         text = ShellPasswords.HideIn(ColourCodes.Strip(text), _command);
-        return OutputFilter.Apply(run.System.Redact(text));
+        return OutputFilter.Apply(system.Redact(text));
     }
 
     private void Log(string text)

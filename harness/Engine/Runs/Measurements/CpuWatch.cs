@@ -31,10 +31,10 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
     /// <summary>
     /// Adds the CPU usage to the findings, which must already contain the usage of nodes and generators.
     /// </summary>
-    public RunFindings AddTo(RunFindings found, RunPlan run)
+    public RunFindings AddTo(RunFindings found, ClusterKind kind, LoadSettings load, bool waitsForFailovers)
     {
         // Activity on this machine is irrelevant if both generators and nodes run elsewhere.
-        var isHere = run.Place.Kind != ClusterKind.Kubernetes || run.Load.Generators == 0;
+        var isHere = kind != ClusterKind.Kubernetes || load.Generators == 0;
         found = found with { CpuRows = isHere ? [.. _rows] : [] };
         if (_begin is not { } begin || _end is not { } end || end.Nanos <= begin.Nanos)
         {
@@ -45,7 +45,7 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
         var from = found.MeasuredFromNanos ?? begin.Nanos;
         var unseen = isHere && OperatingSystem.IsLinux() ? 0 : found.GeneratorCpuSeconds;
         var nodes = found.Usage.Select(usage => usage.Known(NodeMetric.Cpu) / seconds).ToList();
-        var until = run.WaitsForFailovers ? end.Nanos : Math.Min(end.Nanos, from + run.Load.DurationNanos);
+        var until = waitsForFailovers ? end.Nanos : Math.Min(end.Nanos, from + load.DurationNanos);
         var disturbance = DisturbanceRule.Of(found.CpuRows, from, until);
         var throttled = end.Cpu.Machine?.ThrottledPeriods - begin.Cpu.Machine?.ThrottledPeriods;
         if (disturbance is not null && throttled > 0)
@@ -64,8 +64,8 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
                 Seconds = seconds,
                 BusiestNode = nodes.Max() ?? 0,
                 Proxy = (end.Cpu.Proxy - begin.Cpu.Proxy) / seconds,
-                AreNodesHere = run.Place.Kind == ClusterKind.Process
-                    || (run.Place.Kind == ClusterKind.Docker && !PacketRights.IsEngineElsewhere),
+                AreNodesHere = kind == ClusterKind.Process
+                    || (kind == ClusterKind.Docker && !PacketRights.IsEngineElsewhere),
                 Disturbance = disturbance,
             },
         };

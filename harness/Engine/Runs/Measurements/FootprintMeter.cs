@@ -2,13 +2,14 @@ using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Disks;
 using Testbed.Harness.Load;
+using Testbed.Harness.Slices;
 using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
 /// <summary>Collects the <see cref="Footprint"/> of a run.</summary>
-internal sealed class FootprintMeter(RunPlan run, ICluster cluster, NodeSampler sampler, RunClock clock)
+internal sealed class FootprintMeter(ICluster cluster, ClusterKind kind, NodeSampler sampler, RunClock clock)
 {
     /// <summary>Compaction makes file sizes fluctuate, so a soak needs several samples.</summary>
     private const int SoakSamples = 15;
@@ -45,26 +46,26 @@ internal sealed class FootprintMeter(RunPlan run, ICluster cluster, NodeSampler 
     /// Measures the size of the data directories after the load. In a soak round, also samples their size and the file
     /// descriptor and thread counts during the load.
     /// </summary>
-    public async Task WatchDataAsync(Task load)
+    public async Task WatchDataAsync(Task load, RoundKind round, long durationNanos)
     {
         // In a time-sliced round, listing files would disturb the other cluster, which is still under load.
-        if (Found is null || run.Place.Kind != ClusterKind.Process || run.Context.Slices is not null)
+        if (Found is null || kind != ClusterKind.Process || clock is SliceClock)
         {
             return;
         }
 
         do
         {
-            var due = run.Context.Round != RoundKind.Soak ? load
+            var due = round != RoundKind.Soak ? load
                 : clock.DelayUntilAsync(
-                    clock.NowNanos + (run.Load.DurationNanos / SoakSamples), CancellationToken.None);
+                    clock.NowNanos + (durationNanos / SoakSamples), CancellationToken.None);
             await Task.WhenAny(load, due);
             if (DataBytes(cluster.DataPaths) is { } bytes)
             {
                 Found = Found with { DataSizes = [.. Found.DataSizes, new DataSize(clock.NowNanos, bytes)] };
             }
 
-            if (run.Context.Round == RoundKind.Soak)
+            if (round == RoundKind.Soak)
             {
                 AddHandles();
             }
@@ -75,7 +76,7 @@ internal sealed class FootprintMeter(RunPlan run, ICluster cluster, NodeSampler 
     /// <summary>Adds a sample of the nodes' file descriptor and thread counts, if their processes are known.</summary>
     public void AddHandles()
     {
-        if (Found is not null && run.Place.Kind == ClusterKind.Process && CountHandles() is { } handles)
+        if (Found is not null && kind == ClusterKind.Process && CountHandles() is { } handles)
         {
             Found = Found with { Handles = [.. Found.Handles ?? [], handles] };
         }

@@ -9,7 +9,9 @@ namespace Testbed.Harness.Runs;
 
 /// <summary>Measures the network between sites: its round trips, its traffic, and who leads where.</summary>
 /// <param name="successes">Returns the number of successful operations so far.</param>
-internal sealed class NetworkMeter(RunPlan run, ICluster cluster, SiteLinks links, RunClock clock, Func<long> successes)
+/// <param name="steadyNanos">The time from the start of the measurement to the first planned disturbance.</param>
+internal sealed class NetworkMeter(
+    ICluster cluster, SiteLinks links, RunClock clock, Func<long> successes, long steadyNanos, bool isSharded)
 {
     /// <summary>A reading precedes its moment by this time, so that it ends before a fault changes the links.</summary>
     private const long LeadNanos = 30_000_000;
@@ -25,11 +27,6 @@ internal sealed class NetworkMeter(RunPlan run, ICluster cluster, SiteLinks link
 
     private SiteMap Sites => links.Network.Sites;
 
-    /// <summary>The time from the start of the measurement to the first planned disturbance.</summary>
-    private long SteadyNanos => run.Faults.UpgradeAtNanos ?? run.Schedule.Faults
-        .Where(fault => fault.Phase == FaultPhase.Measured)
-        .Min(fault => (long?)fault.AtNanos) ?? run.Load.DurationNanos;
-
     /// <summary>Takes readings at the start of the measurement, before its first fault, and at its end.</summary>
     /// <param name="running">The load, with which the measurement ends.</param>
     public async Task WatchAsync(long measuredFromNanos, Task running)
@@ -38,7 +35,7 @@ internal sealed class NetworkMeter(RunPlan run, ICluster cluster, SiteLinks link
         await Task.WhenAny(running, clock.DelayUntilAsync(measuredFromNanos - LeadNanos, ended.Token));
         _isMeasuring = true;
         _first = await ReadAsync();
-        await Task.WhenAny(running, clock.DelayUntilAsync(measuredFromNanos + SteadyNanos - LeadNanos, ended.Token));
+        await Task.WhenAny(running, clock.DelayUntilAsync(measuredFromNanos + steadyNanos - LeadNanos, ended.Token));
         _lastSteady = await ReadAsync();
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ended.CancelAsync();
@@ -51,7 +48,7 @@ internal sealed class NetworkMeter(RunPlan run, ICluster cluster, SiteLinks link
     public void AddSample()
     {
         var leader = _claims.Observe(cluster.LastStatuses);
-        if (!_isMeasuring || run.System.Facts.IsSharded || leader is not { } node)
+        if (!_isMeasuring || isSharded || leader is not { } node)
         {
             return;
         }
@@ -73,7 +70,7 @@ internal sealed class NetworkMeter(RunPlan run, ICluster cluster, SiteLinks link
         var metrics = new NetworkMetrics([.. sites], [.. roundTrips], [.. _leaders])
         {
             CrossSiteBytes = _last?.Bytes - _first?.Bytes,
-            CrossSiteBytesPerOperation = SteadyNanos > 0 && operations > 0 ? steadyBytes / operations : null,
+            CrossSiteBytesPerOperation = steadyNanos > 0 && operations > 0 ? steadyBytes / operations : null,
             CatchUps = links.CatchUps,
         };
         return found.With(CauseKind.FaultNotAsPlanned, _lastSteady?.Delays?.WhyTooLate) with

@@ -13,26 +13,25 @@ internal sealed class RunRecording : IDisposable
     private readonly DiskGuard _disk;
 
     public RunRecording(
-        RunPlan run, IWorkload workload, RunDirectory directory, RunClock clock, DiskGuard disk,
-        SharedRecords? dataSet = null)
+        LoadSettings load, IWorkload workload, RunDirectory directory, RunClock clock, DiskGuard disk,
+        bool allowsMisses, bool hasFaults, SharedRecords? dataSet)
     {
         (DirectoryPath, Clock, _disk) = (directory, clock, disk);
-        if (run.Load.FailFast)
+        if (load.FailFast)
         {
-            var allowsMisses = run.Store.Promises.AllowsMisses;
             var watch = workload.CreateWatch(allowsMisses);
             FailFast = new FailFast(dataSet is null ? watch : new DataSetWatch(dataSet, allowsMisses, watch).Take);
         }
 
         Recorder = new RunRecorder(directory, clock.StartedUtc, () => clock.NowNanos)
         {
-            KeepsOperations = run.Schedule.Faults.Count > 0 || run.Faults.UpgradeTo is not null,
-            IsClosedLoop = run.Load.Shape is LoadShape.Closed,
-            Stages = (run.Load.Shape as LoadShape.Staged)?.Stages,
+            KeepsOperations = hasFaults,
+            IsClosedLoop = load.Shape is LoadShape.Closed,
+            Stages = (load.Shape as LoadShape.Staged)?.Stages,
         };
         var spec = workload.Spec;
         var scans = spec.ScanProportion > 0
-            ? new ScanSetup(spec.OrderedKeys, spec.ZeroPadding, run.Load.Generators) : null;
+            ? new ScanSetup(spec.OrderedKeys, spec.ZeroPadding, load.Generators) : null;
         History = new HistoryWriter(directory.HistoryPath, FailFast, spec.HasTransactions, dataSet, scans);
         _nodes = new CsvAppender<NodeRow>(directory.NodesPath);
         Recorder.SetPhase(PhaseNames.Load, 0);

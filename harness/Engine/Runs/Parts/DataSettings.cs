@@ -34,7 +34,11 @@ internal sealed class DataSettings(RunSpec spec, string directory)
     /// </summary>
     public long? Records => spec.Find(Flags.Records);
 
+    public bool AreRecordsChosen => spec.IsExplicit(Flags.Records);
+
     public int? ValueBytes => (int?)spec.Find(Flags.ValueSize);
+
+    public bool IsValueSizeChosen => spec.IsExplicit(Flags.ValueSize);
 
     /// <summary>The name of the data set that the run uses, or null if it loads its own records.</summary>
     public string? DataSet => spec.Get(Flags.DataSet);
@@ -42,6 +46,14 @@ internal sealed class DataSettings(RunSpec spec, string directory)
     public bool CleansUp => spec.Get(Flags.CleanUp);
 
     public bool AllowsEvictions => spec.Get(Flags.AllowEvictions);
+
+    public DataSettings WithRecords(long records) =>
+        new(spec.Without(Flags.Records).With(Flags.Records, records), directory);
+
+    public DataSettings WithoutValueSize() => new(spec.Without(Flags.ValueSize), directory);
+
+    public DataSettings WithProperties(IReadOnlyDictionary<string, string> properties) =>
+        new(spec.Without(Flags.Properties).With(Flags.Properties, properties), directory);
 
     private (WorkloadSpec Spec, IReadOnlyList<string> Warnings) Resolved =>
         _resolved ??= WorkloadChoice.Resolve(spec, directory);

@@ -34,6 +34,12 @@ internal sealed class FaultSettings(RunSpec spec)
     /// <summary>The limit of each wait for a successor or a recovery, or 0 if the schedule does not wait.</summary>
     public long FailoverWaitNanos => AreAsked ? spec.Get(Flags.FailoverWait) : 0;
 
+    /// <summary>The value of <c>--failover-wait</c> even if there are no faults, or null if it is not set.</summary>
+    public long? GivenWaitNanos => spec.Find(Flags.FailoverWait);
+
+    /// <summary>True if the user set <c>--failover-wait</c> other than by an environment variable.</summary>
+    public bool IsWaitMeant => spec.IsMeant(Flags.FailoverWait);
+
     public bool AllowOutage => spec.Get(Flags.AllowOutage);
 
     public string? UpgradeTo => spec.Get(Flags.UpgradeTo);

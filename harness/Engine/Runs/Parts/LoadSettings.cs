@@ -10,8 +10,13 @@ internal sealed class LoadSettings(RunSpec spec)
     public static readonly Flag<long> OperationCountFlag =
         new("operationcount", Forms.Count(1, long.MaxValue), "The number of operations after which the measurement phase ends.");
 
-    public LoadShape Shape => spec.Get(Flags.Rate) is LoadShape.Staged staged
-        ? staged.Within(WarmupNanos, DurationNanos) : spec.Get(Flags.Rate);
+    public LoadShape Shape => AskedShape is LoadShape.Staged staged
+        ? staged.Within(WarmupNanos, DurationNanos) : AskedShape;
+
+    /// <summary>The value of <c>--rate</c>, before its stages are fitted to the warm-up and the duration.</summary>
+    public LoadShape AskedShape => spec.Get(Flags.Rate);
+
+    public bool IsRateChosen => spec.IsExplicit(Flags.Rate);
 
     public int Retries => spec.Get(Flags.Retries);
 
@@ -38,6 +43,8 @@ internal sealed class LoadSettings(RunSpec spec)
 
     public long DurationNanos => spec.Get(Flags.Duration);
 
+    public bool IsDurationChosen => spec.IsExplicit(Flags.Duration);
+
     public bool UntilInterrupted => spec.Get(Flags.UntilInterrupted);
 
     /// <summary>
@@ -53,9 +60,17 @@ internal sealed class LoadSettings(RunSpec spec)
 
     public long WarmupNanos => spec.Get(Flags.Warmup);
 
+    public bool IsWarmupChosen => spec.IsExplicit(Flags.Warmup);
+
     public long TimeoutNanos => spec.Get(Flags.Timeout);
+
+    public bool IsTimeoutChosen => spec.IsExplicit(Flags.Timeout);
 
     public long MaxLagNanos => spec.Get(Flags.MaxLag);
 
+    public bool IsMaxLagChosen => spec.IsExplicit(Flags.MaxLag);
+
     public bool FailFast => spec.Get(Flags.FailFast);
+
+    public LoadSettings WithDuration(long nanos) => new(spec.Derive(Flags.Duration, nanos));
 }

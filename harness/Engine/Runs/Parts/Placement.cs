@@ -18,11 +18,20 @@ internal sealed class Placement(RunSpec spec, StoreSetup store, HostOs os, Func<
     /// <summary>The running containers that the user named, or null.</summary>
     public ContainerChoice? Containers => ContainersIn(spec);
 
+    /// <summary>The network between the run's sites, or null if the user asked for none.</summary>
+    public SiteNetwork? Network => NetworkFlag is null ? null : new(
+        spec.Get(Flags.Sites) ?? SiteMap.Apart(store.Nodes), spec.Get(Flags.RoundTrip), spec.Find(Flags.Bandwidth));
+
+    /// <summary>The first option that asks for a network between sites, or null.</summary>
+    public Flag? NetworkFlag => Array.Find(Flags.In(Flags.OfNetwork), spec.Has);
+
     /// <summary>
     /// The node program of a built-in store, or null for the bundled program. External stores keep their program in
     /// their description.
     /// </summary>
     public string? NodeProgram => store.System.UsesBundledNode ? spec.Get(Flags.NodeProgram) : null;
+
+    public bool IsProgramNamed => spec.Said.Has(Flags.NodeProgram);
 
     public IReadOnlyDictionary<string, string> NamedSettings =>
         spec.Get(Flags.Setting).ToDictionary(each => each.Key, each => Passwords.Expand(each.Value));

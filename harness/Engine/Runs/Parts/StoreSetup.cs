@@ -17,6 +17,15 @@ internal record StoreSetup(
 {
     public bool IsAttached { get; private init; }
 
+    /// <summary>False if <see cref="System"/> is only the default, which attached nodes may contradict.</summary>
+    public bool IsSystemGiven { get; private init; }
+
+    /// <summary>False if <see cref="DataElements"/> only follows from the number of nodes.</summary>
+    public bool IsCodeGiven { get; private init; }
+
+    /// <summary>The store's name in messages about attaching to it.</summary>
+    public string Title => InferredTitle ?? System.Facts.Title;
+
     /// <summary>
     /// The host:port addresses of the nodes to attach to, in node order. Empty if the harness starts the nodes.
     /// </summary>
@@ -56,6 +65,8 @@ internal record StoreSetup(
     /// </summary>
     private bool IsDescribed => !IsAttached || System.File is { Path: not null, OwnsTolerance: true };
 
+    private string? InferredTitle { get; init; }
+
     public static StoreSetup Of(RunSpec spec)
     {
         var program = spec.Get(Flags.NodeProgram) ?? spec.Get(Flags.UpgradeFrom);
@@ -76,6 +87,9 @@ internal record StoreSetup(
         return new StoreSetup(system, nodes, dataElements, settings, level)
         {
             IsAttached = isAttached,
+            IsSystemGiven = spec.Has(Flags.Strategy),
+            IsCodeGiven = code is not null,
+            InferredTitle = isAttached ? NodeChoice.InferredTitle(spec) : null,
             AttachTo = named?.Addresses ?? [],
             ClientSettings = spec.Get(Flags.ClientSetting),
             ChosenPromises = spec.Get(Flags.Promises),

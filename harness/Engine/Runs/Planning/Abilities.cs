@@ -14,7 +14,8 @@ internal static class Abilities
     /// Lists the faults. A fault that causes an outage counts as supported, since the user can allow outages.
     /// </summary>
     public static IEnumerable<(FaultKind Kind, string? WhyNot)> Faults(RunRequest run) =>
-        FaultKinds.All.Select(kind => (kind, FaultSupport.WhyNot(kind, run) ?? WhyNot(() => PlanOf(kind, run))));
+        FaultKinds.All.Select(
+            kind => (kind, FaultSupport.WhyNot(kind, run.Store, run.Place) ?? WhyNot(() => PlanOf(kind, run))));
 
     /// <summary>Compiles a plan with a single fault of the given kind and default arguments.</summary>
     public static FaultPlan PlanOf(FaultKind kind, RunRequest run) =>

@@ -17,58 +17,56 @@ internal static class DistanceFit
     /// </summary>
     private const double RateShare = 0.75;
 
-    public static SurveyedRun Of(SurveyedRun run) =>
-        run.Store.Distance is { } distance ? WithLoad(WithTimeout(run, distance), distance) : run;
+    public static Adjustment? OfTimeout(Distance distance, StoreFacts store, LoadSettings load, WorkloadSpec workload)
+    {
+        var trips = workload.HasTransactions ? ConnectionPlan.TripsOf(load, store, workload) : 1;
+        var nanos = (long)Math.Ceiling(TimeoutFactor * trips * distance.Farthest.TotalSeconds) * 1_000_000_000;
+        if (nanos <= load.TimeoutNanos || load.IsTimeoutChosen)
+        {
+            return null;
+        }
+
+        return Adjustment.Of(Flags.Timeout, nanos,
+            $"the timeout is raised to {DurationText.Format(nanos)}, because the store is far away");
+    }
+
+    /// <param name="isSingle">False in a series, whose runs must have equal loads.</param>
+    public static Adjustment? OfLoad(
+        Distance distance, StoreFacts store, LoadSettings load, WorkloadSpec workload, bool isSingle)
+    {
+        var plan = ConnectionPlan.Of(load, store, workload);
+        if (plan.Shortage is null)
+        {
+            return null;
+        }
+
+        if (load.Shape is not LoadShape.Open { Peak: var rate })
+        {
+            return new Adjustment(
+                $"WARNING: {Units.Count(load.Clients, "client")} must share connections, because {plan.Shortage}");
+        }
+
+        if (rate <= plan.MaxRate)
+        {
+            return null;
+        }
+
+        var fitting = Rounded(RateShare * plan.MaxRate);
+        var roundTrip = Units.Micros(distance.RoundTrip.TotalMicroseconds);
+        var why = $"{Units.Rate(rate)} needs more connections at a round trip of {roundTrip}, and {plan.Shortage}";
+        if (load.IsRateChosen || !isSingle)
+        {
+            return new Adjustment($"WARNING: the rate of {why}, or use --rate {(long)fitting}");
+        }
+
+        return Adjustment.Of(Flags.Rate, LoadShape.Of(fitting),
+            $"the rate is lowered to {Units.Rate(fitting)}: the default of {why}");
+    }
 
     /// <summary>Rounds down to two significant digits.</summary>
     private static double Rounded(double rate)
     {
         var unit = Math.Pow(10, Math.Max(0, Math.Floor(Math.Log10(rate)) - 1));
         return Math.Max(1, Math.Floor(rate / unit) * unit);
-    }
-
-    private static SurveyedRun WithTimeout(SurveyedRun run, Distance distance)
-    {
-        var workload = run.Data.Workload;
-        var trips = workload.HasTransactions ? ConnectionPlan.TripsOf(run.Load, run.Store, workload) : 1;
-        var nanos = (long)Math.Ceiling(TimeoutFactor * trips * distance.Farthest.TotalSeconds) * 1_000_000_000;
-        if (nanos <= run.Load.TimeoutNanos || run.IsChosen(Flags.Timeout))
-        {
-            return run;
-        }
-
-        return run.Deriving(Flags.Timeout, nanos)
-            .Noting($"the timeout is raised to {DurationText.Format(nanos)}, because the store is far away");
-    }
-
-    private static SurveyedRun WithLoad(SurveyedRun run, Distance distance)
-    {
-        var plan = ConnectionPlan.Of(run.Load, run.Store, run.Data.Workload);
-        if (plan.Shortage is null)
-        {
-            return run;
-        }
-
-        if (run.Load.Shape is not LoadShape.Open { Peak: var rate })
-        {
-            return run.Noting(
-                $"WARNING: {Units.Count(run.Load.Clients, "client")} must share connections, because {plan.Shortage}");
-        }
-
-        if (rate <= plan.MaxRate)
-        {
-            return run;
-        }
-
-        var fitting = Rounded(RateShare * plan.MaxRate);
-        var roundTrip = Units.Micros(distance.RoundTrip.TotalMicroseconds);
-        var why = $"{Units.Rate(rate)} needs more connections at a round trip of {roundTrip}, and {plan.Shortage}";
-        if (run.IsChosen(Flags.Rate) || !run.Context.IsSingle)
-        {
-            return run.Noting($"WARNING: the rate of {why}, or use --rate {(long)fitting}");
-        }
-
-        return run.Deriving(Flags.Rate, LoadShape.Of(fitting))
-            .Noting($"the rate is lowered to {Units.Rate(fitting)}: the default of {why}");
     }
 }

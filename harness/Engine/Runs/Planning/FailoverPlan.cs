@@ -25,28 +25,15 @@ internal static class FailoverPlan
 
     public static FaultKind Trigger { get; } = FaultKinds.Action("trigger");
 
-    /// <summary>Fills in the defaults that must be known before the workload is read.</summary>
-    public static RunRequest WithDefaults(RunRequest run)
-    {
-        if (run.Faults.Failovers == 0)
-        {
-            return run;
-        }
+    public static long DefaultWaitNanos(StoreSetup store) =>
+        Math.Max(store.IsAttached ? AttachedWaitNanos : StartedWaitNanos, store.System.MaxFailoverNanos ?? 0);
 
-        var spec = run.Spec;
-        var wait = run.Store.IsAttached ? AttachedWaitNanos : StartedWaitNanos;
-        Default(Flags.Workload, "set");
-        Default(Flags.FailoverWait, Math.Max(wait, run.System.MaxFailoverNanos ?? 0));
-        Default(Flags.Duration, PauseNanos + (run.Faults.Failovers * TypicalNanos));
-        return run.With(spec);
-
-        void Default<T>(Flag<T> flag, T value) => spec = spec.IsExplicit(flag) ? spec : spec.Derive(flag, value);
-    }
+    public static long DefaultDurationNanos(int failovers) => PauseNanos + (failovers * TypicalNanos);
 
     /// <summary>Checks what needs no facts about the store.</summary>
-    public static void Check(RunRequest run, WorkloadSpec workload)
+    public static void Check(
+        FaultSettings faults, LoadSettings load, WorkloadSpec workload, StoreSetup store, Placement place)
     {
-        var faults = run.Faults;
         ThrowIf(faults.Trigger is not null && faults.Failovers == 0,
             "--trigger needs at least one failover; omit --failovers 0", Flags.Trigger, Flags.Failovers);
         if (faults.Failovers == 0)
@@ -57,7 +44,7 @@ internal static class FailoverPlan
         ThrowIf(!faults.Request.IsEmpty || faults.Chaos is not null || faults.UpgradeTo is not null,
             "--failovers and --trigger schedule their own faults; omit --kill, --pause, --fault, --chaos and --upgrade-to",
             Flags.Schedule);
-        ThrowIf(run.Load.UntilInterrupted || run.Load.OperationCount is not null,
+        ThrowIf(load.UntilInterrupted || load.OperationCount is not null,
             "--failovers ends the run after the last failover; omit --until-interrupted and operationcount", Flags.Failovers);
         ThrowIf(faults.FailoverWaitNanos == 0, "--failovers needs a --failover-wait above 0", Flags.FailoverWait);
         var writes = Enum.GetValues<OperationType>().Where(type => OperationNames.IsWrite(OperationNames.Of(type)));
@@ -67,7 +54,7 @@ internal static class FailoverPlan
         {
             _ = ShellPasswords.Expand(command);
         }
-        else if (FaultSupport.WhyNot(FaultKinds.Kill, run) is { } why)
+        else if (FaultSupport.WhyNot(FaultKinds.Kill, store, place) is { } why)
         {
             throw new UsageException(
                 $"--failovers cannot kill the primary: {why}; or give a command that causes a failover with --trigger",
@@ -76,28 +63,21 @@ internal static class FailoverPlan
     }
 
     /// <summary>Returns the faults. Their times are nominal, since each follows the previous one.</summary>
-    public static FaultPlan Compile(RunRequest run, StoreFacts store)
+    public static FaultPlan Compile(FaultSettings faults, LoadSettings load, StoreFacts store, ulong seed)
     {
-        var isTriggered = run.Faults.Trigger is not null;
+        var isTriggered = faults.Trigger is not null;
         ThrowIf(isTriggered && !HasRoles(store) && !PrimaryProbe.Supports(store.System),
             $"--trigger: the run could not tell whether another node of {store.System.Name} took over; "
             + "it needs the address of each node, and a 'leader' probe in the store description", Flags.Trigger);
 
-        // A user may not know that a project has no replica, and its restarts are worth measuring too.
-        var isTooSmall = store.IsAttached ? store is { Nodes: 1, Containers: null } : store.Tolerance == 0;
-        if (isTooSmall && !isTriggered)
-        {
-            throw new UsageException(WithoutSuccessor(run, store), Flags.Failovers);
-        }
-
-        var count = run.Faults.Failovers;
-        var step = run.Load.DurationNanos / ((3 * count) + 1);
-        var faults = Enumerable.Range(0, count).Select(i => new PlannedFault
+        var count = faults.Failovers;
+        var step = load.DurationNanos / ((3 * count) + 1);
+        var planned = Enumerable.Range(0, count).Select(i => new PlannedFault
         {
             Id = i + 1, Kind = isTriggered ? Trigger : FaultKinds.Kill, Target = FaultTarget.Leader,
             AtNanos = ((3 * i) + 1) * step, HealAtNanos = ((3 * i) + 3) * step,
         });
-        return new FaultPlan { Seed = run.Seed, Faults = [.. faults] };
+        return new FaultPlan { Seed = seed, Faults = [.. planned] };
     }
 
     /// <summary>Returns true if the harness can ask each node for its role.</summary>
@@ -110,35 +90,23 @@ internal static class FailoverPlan
     }
 
     /// <summary>Returns the longest measurement: the user's duration, or else two waits for each failover.</summary>
-    public static long LimitNanos(RunRequest run) => run.Spec.IsExplicit(Flags.Duration)
-        ? run.Load.DurationNanos
-        : run.Load.DurationNanos + (2 * run.Faults.Failovers * run.Faults.FailoverWaitNanos);
+    public static long LimitNanos(FaultSettings faults, LoadSettings load) => load.IsDurationChosen
+        ? load.DurationNanos
+        : load.DurationNanos + (2 * faults.Failovers * faults.FailoverWaitNanos);
 
-    /// <summary>Returns the writes of a run that reaches its limit.</summary>
-    public static WritePlan MostWrites(RunRequest run, WorkloadSpec workload, bool sharesRecords) => RunSize.Planned(
-        new LoadSettings(run.Spec.Derive(Flags.Duration, LimitNanos(run))), workload, sharesRecords).Writes;
-
-    public static string Describe(RunRequest run, StoreFacts store)
+    public static string Describe(FaultSettings faults, LoadSettings load, StoreFacts store)
     {
-        var limit = $"the measurement takes at most {DurationText.Format(LimitNanos(run))}";
-        if (run.Faults.Trigger is null && store.Nodes == 1)
+        var limit = $"the measurement takes at most {DurationText.Format(LimitNanos(faults, load))}";
+        if (faults.Trigger is null && store.Nodes == 1)
         {
-            return $"no other node can take over, so the run measures {Units.Count(run.Faults.Failovers, "restart")} "
+            return $"no other node can take over, so the run measures {Units.Count(faults.Failovers, "restart")} "
                 + $"after a kill; {limit}";
         }
 
         var kill = HasRoles(store) ? "kills the primary" : "kills the next node, since no primary is known";
-        var action = run.Faults.Trigger is { } command ? $"runs `{ShellPasswords.Hide(command)}`" : kill;
-        return $"{Units.Count(run.Faults.Failovers, "failover")}: each {action}, and waits up to "
-            + $"{DurationText.Format(run.Faults.FailoverWaitNanos)} for another node to take over, and again for the "
+        var action = faults.Trigger is { } command ? $"runs `{ShellPasswords.Hide(command)}`" : kill;
+        return $"{Units.Count(faults.Failovers, "failover")}: each {action}, and waits up to "
+            + $"{DurationText.Format(faults.FailoverWaitNanos)} for another node to take over, and again for the "
             + $"old one to rejoin, if that can be seen (--failover-wait); {limit}";
-    }
-
-    private static string WithoutSuccessor(RunRequest run, StoreFacts store)
-    {
-        var restart = run.Spec.Said.Without(Flags.Failovers, Flags.FailoverWait, Flags.DryRun)
-            .With(Flags.Workload, run.Data.WorkloadName).With(Flags.Kill, 1).With(Flags.AllowOutage, true);
-        return $"--failovers: {store.Name} has no node that could take over; to measure a restart instead, run: "
-            + $"harness run {restart}";
     }
 }

@@ -37,54 +37,54 @@ internal static class FaultSupport
     /// <summary>
     /// Returns why the fault type is unsupported for the run on this machine, or null if it is supported.
     /// </summary>
-    public static string? WhyNot(FaultKind kind, RunRequest run)
+    public static string? WhyNot(FaultKind kind, StoreSetup store, Placement place)
     {
-        if (run.Place.Containers is not null)
+        if (place.Containers is not null)
         {
             return WhyNotInUserContainers(kind);
         }
 
-        return WhyNot(kind, run.System, run.Place.Kind, run.Store.Level) ?? OsSupport.WhyNot(kind, run)
-            ?? WhyNotOnMachine(kind, run);
+        return WhyNot(kind, store.System, place.Kind, store.Level) ?? OsSupport.WhyNot(kind, store, place)
+            ?? WhyNotOnMachine(kind, store, place);
     }
 
     /// <summary>
     /// Returns true if the fault requires containers to keep their data in a bind mount instead of a volume.
     /// </summary>
-    public static bool MountsData(FaultKind kind, RunRequest run) =>
-        run.Place.Kind == ClusterKind.Docker && (kind == FaultKinds.Corrupt || NeedsFilter(kind, run.System));
+    public static bool MountsData(FaultKind kind, StoreSetup store, Placement place) =>
+        place.Kind == ClusterKind.Docker && (kind == FaultKinds.Corrupt || NeedsFilter(kind, store.System));
 
     /// <summary>Returns why the fault's arguments or trigger are unsupported, or null if they are supported.</summary>
-    public static string? WhyNot(PlannedFault fault, RunRequest run)
+    public static string? WhyNot(PlannedFault fault, StoreSetup store, Placement place)
     {
-        if (FaultKinds.FailsWrites(fault) && !run.System.UsesBundledNode)
+        if (FaultKinds.FailsWrites(fault) && !store.System.UsesBundledNode)
         {
-            return $"cannot inject write errors into {run.System.Name}, only fsync errors; use `syncs N`";
+            return $"cannot inject write errors into {store.System.Name}, only fsync errors; use `syncs N`";
         }
 
-        if (fault.Target.NamesClients && run.Store.IsAttached)
+        if (fault.Target.NamesClients && store.IsAttached)
         {
             return "the clients' links to a running store cannot be cut or slowed; name only nodes";
         }
 
-        return fault.Trigger is { } trigger ? WhyNot(trigger.Kind, run) : null;
+        return fault.Trigger is { } trigger ? WhyNot(trigger.Kind, place) : null;
     }
 
     /// <summary>Returns why the event cannot trigger a fault in this run, or null if it can.</summary>
-    public static string? WhyNot(EventKind kind, RunRequest run)
+    public static string? WhyNot(EventKind kind, Placement place)
     {
         var word = EventKinds.WordOf(kind);
-        if (kind == EventKind.NodeStart && run.Place.Kind == ClusterKind.Attach)
+        if (kind == EventKind.NodeStart && place.Kind == ClusterKind.Attach)
         {
             return $"the event '{word}' can be observed only on nodes that the harness starts; use 'end-of kill' instead";
         }
 
-        if ((kind == EventKind.LogLine || kind.IsOnFile()) && run.Place.Kind != ClusterKind.Process)
+        if ((kind == EventKind.LogLine || kind.IsOnFile()) && place.Kind != ClusterKind.Process)
         {
             return $"the event '{word}' can be observed only on nodes that run as local processes; omit --cluster";
         }
 
-        return kind.IsOnFile() ? run.Context.Os.WhyNot(OsFeature.SyncWatch) ?? SyncFilter.Refusal : null;
+        return kind.IsOnFile() ? place.Os.WhyNot(OsFeature.SyncWatch) ?? SyncFilter.Refusal : null;
     }
 
     /// <summary>
@@ -132,29 +132,29 @@ internal static class FaultSupport
     /// Returns the custom faults and actions defined in the store description. Unless the cluster is attached, a
     /// built-in fault such as <c>partition</c> takes precedence over a custom fault of the same name.
     /// </summary>
-    public static IReadOnlyList<FaultKind> DescribedOf(RunRequest run) =>
+    public static IReadOnlyList<FaultKind> DescribedOf(StoreSetup store, Placement place) =>
     [
-        .. run.System.FaultCommands.Select(each => each.Value.KindOf(each.Key)).Where(kind =>
-            kind.IsDescribed && (run.Place.Kind == ClusterKind.Attach || FaultKinds.Find(kind.Name) is null)),
-        .. run.System.File?.Actions.Keys.Select(FaultKinds.Action) ?? [],
+        .. store.System.FaultCommands.Select(each => each.Value.KindOf(each.Key)).Where(kind =>
+            kind.IsDescribed && (place.Kind == ClusterKind.Attach || FaultKinds.Find(kind.Name) is null)),
+        .. store.System.File?.Actions.Keys.Select(FaultKinds.Action) ?? [],
     ];
 
     /// <summary>Lists the durability levels that support the fault, for example <c>os or fsync</c>.</summary>
     public static string LevelsFor(FaultKind kind, SystemDescription system) => string.Join(" or ",
         Enum.GetValues<Durability>().Where(level => level >= MinLevel(kind, system)).Select(level => level.Word()));
 
-    private static string? WhyNotOnMachine(FaultKind kind, RunRequest run) => kind switch
+    private static string? WhyNotOnMachine(FaultKind kind, StoreSetup store, Placement place) => kind switch
     {
-        { ActsOnPackets: true } => TrafficControl.Missing(run.Place.Kind),
-        _ when MountsData(kind, run) && PacketRights.IsEngineElsewhere =>
+        { ActsOnPackets: true } => TrafficControl.Missing(place.Kind),
+        _ when MountsData(kind, store, place) && PacketRights.IsEngineElsewhere =>
             $"{kind} requires a Docker engine that shares this machine's file system; omit --cluster",
-        _ when MountsData(kind, run) && run.Place.NodeDiskBytes is not null =>
+        _ when MountsData(kind, store, place) && place.NodeDiskBytes is not null =>
             $"{kind} requires node data on the host's disk, so it cannot be combined with --node-disk or disk-full",
-        _ when NeedsRedirect(kind, run.System) && run.Place.Kind == ClusterKind.Process
-            && !ConnectRedirect.IsPossible(NodeUser.Of(run.System.Launcher.User)) =>
+        _ when NeedsRedirect(kind, store.System) && place.Kind == ClusterKind.Process
+            && !ConnectRedirect.IsPossible(NodeUser.Of(store.System.Launcher.User)) =>
             $"cannot redirect connections on this machine, so {kind} needs {{reach}} or {{peers}} in the store description; "
             + "in a container or under Yama, add the capability SYS_PTRACE",
-        _ when NeedsFilter(kind, run.System) => SyncFilter.Refusal,
+        _ when NeedsFilter(kind, store.System) => SyncFilter.Refusal,
         _ => null,
     };
 

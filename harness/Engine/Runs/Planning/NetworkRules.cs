@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
 using Testbed.Reports;
 using static Testbed.Harness.UsageException;
 
@@ -9,23 +10,23 @@ namespace Testbed.Harness.Runs.Planning;
 internal static class NetworkRules
 {
     /// <summary>Throws a one-line <see cref="UsageException"/> if the run cannot have its network.</summary>
-    public static void Check(RunRequest run)
+    public static void Check(StoreSetup store, Placement place)
     {
-        if (run.Network is not { Sites: var sites } network)
+        if (place.Network is not { Sites: var sites } network)
         {
             return;
         }
 
-        var flag = Array.Find(Flags.In(Flags.OfNetwork), run.Spec.Has)!;
-        ThrowIf(run.Store.MayHoldOthersKeys || run.System.Client.IsEmbedded,
+        var flag = place.NetworkFlag!;
+        ThrowIf(store.MayHoldOthersKeys || store.System.Client.IsEmbedded,
             $"{flag.Name} applies only to the links of nodes that the harness starts; omit the option", flag);
-        var unsupported = FaultSupport.WhyNot(FaultKinds.Partition, run);
+        var unsupported = FaultSupport.WhyNot(FaultKinds.Partition, store, place);
         ThrowIf(unsupported is not null, $"{flag.Name} needs the link proxy, like a partition: {unsupported}", flag);
-        ThrowIf(network.BytesPerSecond is not null && run.Place.Kind == ClusterKind.Kubernetes,
+        ThrowIf(network.BytesPerSecond is not null && place.Kind == ClusterKind.Kubernetes,
             "--bandwidth is not supported on Kubernetes, where each Pod has its own link proxy; use --cluster docker",
             Flags.Bandwidth);
-        ThrowIf(sites.Nodes != run.Store.Nodes,
-            $"--sites places {Units.Count(sites.Nodes, "node")}, but the cluster has {run.Store.Nodes}; name each node once",
+        ThrowIf(sites.Nodes != store.Nodes,
+            $"--sites places {Units.Count(sites.Nodes, "node")}, but the cluster has {store.Nodes}; name each node once",
             Flags.Sites);
         if (network.Distances is { LastSite: { } last } distances)
         {
@@ -54,14 +55,14 @@ internal static class NetworkRules
     }
 
     /// <summary>Warns of faults that model less than a user who thinks in sites may expect.</summary>
-    public static IEnumerable<string> Warnings(SurveyedRun run, FaultPlan schedule)
+    public static IEnumerable<string> Warnings(SiteNetwork? network, SystemDescription system, FaultPlan schedule)
     {
-        if (run.Network?.Distances is null && NetworkText.UndelayedClients(schedule.Faults) is { } undelayed)
+        if (network?.Distances is null && NetworkText.UndelayedClients(schedule.Faults) is { } undelayed)
         {
             yield return undelayed;
         }
 
-        if (run.Network?.Sites is not { AreNamed: true } sites)
+        if (network?.Sites is not { AreNamed: true } sites)
         {
             yield break;
         }
@@ -79,7 +80,7 @@ internal static class NetworkRules
             .Select(fault => fault.Target).ToList();
         var isSiteStopped = Enumerable.Range(0, sites.Count).Select(sites.NodesAt)
             .Any(nodes => nodes.Count > 0 && nodes.Select(FaultTarget.Node).All(stopped.Contains));
-        if (isSiteStopped && run.System.File?.Start?.Sidecars.Keys.FirstOrDefault() is { } sidecar)
+        if (isSiteStopped && system.File?.Start?.Sidecars.Keys.FirstOrDefault() is { } sidecar)
         {
             yield return $"a fault on a node spares its {sidecar}, which a lost site would not; "
                 + "to lose the whole site, use partition:SITE";

@@ -6,8 +6,8 @@ namespace Testbed.Harness.Runs.Planning;
 internal static class OsSupport
 {
     /// <summary>Returns why the operating system does not support the fault, or null if it does.</summary>
-    public static string? WhyNot(FaultKind kind, RunRequest run) =>
-        FeatureFor(kind, run) is { } feature ? run.Context.Os.WhyNot(feature) : null;
+    public static string? WhyNot(FaultKind kind, StoreSetup store, Placement place) =>
+        FeatureFor(kind, store, place) is { } feature ? place.Os.WhyNot(feature) : null;
 
     /// <summary>
     /// Returns a warning if the CPU and memory figures may omit part of the store or its client, otherwise null.
@@ -22,21 +22,21 @@ internal static class OsSupport
             : null;
     }
 
-    private static OsFeature? FeatureFor(FaultKind kind, RunRequest run)
+    private static OsFeature? FeatureFor(FaultKind kind, StoreSetup store, Placement place)
     {
         // Simulated faults and the custom fault commands of attached clusters need no special OS features.
-        if (run.Place.Kind is ClusterKind.Attach or ClusterKind.Simulated)
+        if (place.Kind is ClusterKind.Attach or ClusterKind.Simulated)
         {
             return null;
         }
 
-        var isExternal = !run.System.UsesBundledNode;
-        return run.Place.Kind switch
+        var isExternal = !store.System.UsesBundledNode;
+        return place.Kind switch
         {
             _ when kind.ActsOnPackets => OsFeature.PacketLoss,
             _ when kind.NeedsLinkProxy && isExternal => OsFeature.ExternalLinks,
-            _ when FaultSupport.NeedsFilter(kind, run.System) => OsFeature.SyncWatch,
-            ClusterKind.Docker when kind.NeedsLinkProxy || FaultSupport.MountsData(kind, run) =>
+            _ when FaultSupport.NeedsFilter(kind, store.System) => OsFeature.SyncWatch,
+            ClusterKind.Docker when kind.NeedsLinkProxy || FaultSupport.MountsData(kind, store, place) =>
                 OsFeature.ContainerFaults,
             ClusterKind.Process when kind == FaultKinds.Pause || kind == FaultKinds.Starve => OsFeature.Pause,
             ClusterKind.Process when isExternal && (kind == FaultKinds.Stop || kind == FaultKinds.Restart) =>

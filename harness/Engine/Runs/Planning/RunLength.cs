@@ -1,6 +1,5 @@
 using System.Globalization;
 using Testbed.Faults;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Planning;
@@ -11,24 +10,25 @@ namespace Testbed.Harness.Runs.Planning;
 /// <c>--duration</c> overrides the limits in a workload file. The limits in the bundled workloads are ignored, because
 /// they are YCSB's tiny examples.
 /// </summary>
-internal static class RunLength
+/// <param name="Operations">The limit of operations, or null.</param>
+/// <param name="Notes">The lines that explain when the run ends.</param>
+internal sealed record RunLength(long Nanos, long? Operations, IReadOnlyList<string> Notes)
 {
     /// <summary>
-    /// Returns the options with the duration and operation limit set, plus a message that explains when the run ends.
     /// At a fixed rate, the duration is capped at the time that the operations need, so that faults are scheduled
     /// within the run.
     /// </summary>
-    public static RunRequest Resolve(RunRequest options, WorkloadSpec workload)
+    public static RunLength Of(LoadSettings load, DataSettings data, WorkloadSpec workload)
     {
-        var isDurationTyped = options.Spec.IsExplicit(Flags.Duration) || options.Load.UntilInterrupted
-            || options.Load.Shape is LoadShape.Staged;
-        var notes = new List<string>(options.Spec.Notes);
-        if (options.Load.UntilInterrupted)
+        var isDurationTyped = load.IsDurationChosen || load.UntilInterrupted
+            || load.Shape is LoadShape.Staged;
+        List<string> notes = [];
+        if (load.UntilInterrupted)
         {
             notes.Add("Ctrl-C ends the measurement; the run then reads every key back and gives its verdict");
         }
 
-        var nanos = options.Load.DurationNanos;
+        var nanos = load.DurationNanos;
         if (workload.MaxExecutionSeconds > 0)
         {
             var max = workload.MaxExecutionSeconds * 1_000_000_000;
@@ -37,9 +37,9 @@ internal static class RunLength
             nanos = isDurationTyped ? nanos : max;
         }
 
-        long? count = options.Data.SaysOperationCount && workload.OperationCount > 0
+        long? count = data.SaysOperationCount && workload.OperationCount > 0
             ? workload.OperationCount : null;
-        if (count is { } ofFile && isDurationTyped && !options.Data.Properties.ContainsKey("operationcount"))
+        if (count is { } ofFile && isDurationTyped && !data.Properties.ContainsKey("operationcount"))
         {
             notes.Add(Overruled("operationcount", ofFile, nanos));
             count = null;
@@ -49,7 +49,7 @@ internal static class RunLength
         {
             var whole = operations.ToString("N0", CultureInfo.InvariantCulture);
             var end = DurationText.Format(nanos);
-            if (options.Load.Shape is not LoadShape.Open open)
+            if (load.Shape is not LoadShape.Open open)
             {
                 notes.Add($"the run ends after {whole} operations (operationcount) or {end}, "
                     + "whichever comes first");
@@ -66,13 +66,7 @@ internal static class RunLength
             }
         }
 
-        var spec = nanos == options.Load.DurationNanos ? options.Spec : options.Spec.Derive(Flags.Duration, nanos);
-        if (count is { } limit)
-        {
-            spec = spec.Derive(LoadSettings.OperationCountFlag, limit);
-        }
-
-        return options.With(spec.WithNotes(notes));
+        return new RunLength(nanos, count, notes);
     }
 
     private static string Overruled(string property, long value, long nanos) =>

@@ -22,28 +22,29 @@ internal static class RunNeeds
     /// <summary>
     /// Throws <see cref="ClusterStartException"/> if there is not enough memory or disk space for the run.
     /// </summary>
-    public static void Require(RunPlan run)
+    public static void Require(
+        RunSize size, StoreSetup store, ClusterKind kind, string resultsRoot, MachineCapacity room)
     {
-        if (WhyNot(run, run.Context.RoomOf(run.Output.ResultsRoot)) is { } why)
+        if (WhyNot(size, store, kind, resultsRoot, room) is { } why)
         {
             throw new ClusterStartException(why);
         }
     }
 
-    private static string? WhyNot(RunPlan run, MachineCapacity room)
+    private static string? WhyNot(
+        RunSize size, StoreSetup store, ClusterKind kind, string resultsRoot, MachineCapacity room)
     {
-        var size = run.Size;
-        var stored = StoredBytes(run);
-        var storedOnDisk = run.Store.Level == Durability.Memory ? 0 : stored;
+        var stored = StoredBytes(size, store, kind);
+        var storedOnDisk = store.Level == Durability.Memory ? 0 : stored;
         var memory = $"this machine has {Units.Bytes(room.MemoryBytes)}";
-        var disk = $"of disk space in {run.Output.ResultsRoot}, but only {Units.Bytes(room.FreeDiskBytes ?? 0)} are free; "
+        var disk = $"of disk space in {resultsRoot}, but only {Units.Bytes(room.FreeDiskBytes ?? 0)} are free; "
             + "choose another disk with --results, or";
         var records = Invariant($"{size.Records:N0} records take at least");
         var shrink = size.Records > 2 * size.Workload.InsertCount
             ? Shorten + ", since the workload inserts them" : "use fewer --records or a smaller --value-size";
-        if (stored > MaxOfNode * run.Store.Nodes)
+        if (stored > MaxOfNode * store.Nodes)
         {
-            var each = Units.Bytes(stored / run.Store.Nodes);
+            var each = Units.Bytes(stored / store.Nodes);
             return $"{records} {each} per node, but a node holds at most 32 GiB; {shrink}";
         }
 
@@ -81,10 +82,10 @@ internal static class RunNeeds
     /// the container host is unknown here, an attached cluster is already provisioned, and the needs of external stores
     /// are unknown.
     /// </summary>
-    private static double StoredBytes(RunPlan run)
+    private static double StoredBytes(RunSize size, StoreSetup store, ClusterKind kind)
     {
-        var workload = run.Workload;
-        if (run.Place.Kind != ClusterKind.Process || !run.System.UsesBundledNode)
+        var workload = size.Workload;
+        if (kind != ClusterKind.Process || !store.System.UsesBundledNode)
         {
             return 0;
         }
@@ -92,6 +93,6 @@ internal static class RunNeeds
         var fields = workload.LengthIsOfRecord ? 1 : workload.FieldCount;
         var value = Math.Max(RecordValue.HeaderBytes, workload.Length.Min * fields);
         var tinyShare = value <= KvClientOptions.WholeValueBytes ? 1 : 0;
-        return run.Size.Records * value * run.System.StoredPerByte(run.Store.Layout, tinyShare);
+        return size.Records * value * store.System.StoredPerByte(store.Layout, tinyShare);
     }
 }

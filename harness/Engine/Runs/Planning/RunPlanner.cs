@@ -22,12 +22,16 @@ internal static class RunPlanner
             throw new ClusterStartException(OfficialImages.Offer(request.System, missing));
         }
 
-        await BuildFormats.RequireAsync(request, cancel);
-        var run = await StoreSurvey.MakeAsync(request, cancel);
+        if (request.Faults.UpgradeTo is { } next)
+        {
+            await BuildFormats.RequireAsync(request.Store, request.Place.NodeProgram, next, request.Time, cancel);
+        }
+
+        var run = await SurveyAsync(request, cancel);
 
         // Even a run with keys of its own needs the data set, which gives the store its size.
-        var stored = run.Data.DataSet is null ? null : await DataSetRun.FindAsync(run, cancel);
-        using var guard = await SpaceFit.OpenGuardAsync(run, cancel);
+        var stored = run.Data.DataSet is null ? null : await FindDataSetAsync(run, cancel);
+        using var guard = await run.OpenGuardAsync(cancel);
         var plan = Plan(run, stored, guard.Survey);
         if (plan.Store.Containers is not null)
         {
@@ -37,10 +41,23 @@ internal static class RunPlanner
         return plan;
     }
 
+    /// <inheritdoc cref="StoreSurvey.FindAsync"/>
+    public static async Task<SurveyedRun> SurveyAsync(RunRequest request, CancellationToken cancel)
+    {
+        var store = await StoreSurvey.FindAsync(
+            request.Store, request.Place, request.Context.UserContainers, request.Faults.AreAsked, request.Time,
+            cancel);
+        return new SurveyedRun(request, store);
+    }
+
+    /// <summary>Returns the facts that the request's faults need, or null if they need no survey.</summary>
+    public static async Task<StoreFacts?> SurveyForFaultsAsync(RunRequest request, CancellationToken cancel) =>
+        request.AwaitsSurvey ? (await SurveyAsync(request, cancel)).Store : null;
+
     /// <summary>Throws if the cluster would fail to start. Does not start anything.</summary>
     public static Task CheckStartAsync(RunPlan plan, CancellationToken cancel)
     {
-        RunNeeds.Require(plan);
+        plan.RequireRoom();
 
         // If no certificate is given, the run generates one.
         return ClusterFactory.CheckAsync(plan.Place.Kind, plan.ForCluster(plan.Schedule) with
@@ -57,17 +74,17 @@ internal static class RunPlanner
         }
 
         var dataSet = DataSetRules.WhyNot(run.Data.Workload) is null ? stored : null;
-        run = SpaceFit.OfRun(run, WorkloadOf(run.Request, dataSet), space);
-        run = DistanceFit.Of(run);
+        run = FitToSpace(run, WorkloadOf(run.Data, dataSet), space);
+        run = FitToDistance(run);
         if (stored is not null && dataSet is null && run.System.Client.CanDelete)
         {
             run = run.Deriving(Flags.CleanUp, true);
         }
 
         var counted = WithOperationCount(run.Request);
-        var workload = WorkloadOf(counted, dataSet);
+        var workload = WorkloadOf(counted.Data, dataSet);
         var schedule = run.Request.CompileFaults(run.Store);
-        foreach (var warning in NetworkRules.Warnings(run, schedule).ToList())
+        foreach (var warning in NetworkRules.Warnings(run.Network, run.System, schedule))
         {
             run = run.Noting("WARNING: " + warning);
         }
@@ -81,11 +98,12 @@ internal static class RunPlanner
                 $"workload {workload.Name} is meant to make the store evict keys, which may be those of other applications; "
                 + "add --allow-evictions if the store holds nothing that you need", Flags.Workload);
             var writes = RunSize.Planned(run.Load, workload, sharesRecords: dataSet is not null).Writes;
-            run = SpaceFit.Admit(run, writes, space);
+            run = run.Admitting(writes, space);
             notes.Add(SpaceFit.Announce(run.Store, writes, space));
-            if (run.Faults.Failovers > 0 && !run.IsChosen(Flags.Duration))
+            if (run.Faults.Failovers > 0 && !run.Load.IsDurationChosen)
             {
-                var most = FailoverPlan.MostWrites(run.Request, workload, sharesRecords: dataSet is not null);
+                var longest = run.Load.WithDuration(FailoverPlan.LimitNanos(run.Faults, run.Load));
+                var most = RunSize.Planned(longest, workload, sharesRecords: dataSet is not null).Writes;
                 notes.Add("if the run reaches its limit, it " + SpaceFit.Announce(run.Store, most, space));
             }
         }
@@ -93,17 +111,50 @@ internal static class RunPlanner
         return new RunPlan(run, workload, schedule) { DataSet = dataSet, Notes = [.. notes, .. run.Adjustments] };
     }
 
-    private static WorkloadSpec WorkloadOf(RunRequest request, DataSet? dataSet) =>
-        dataSet is null ? request.Data.Workload : DataSetRules.Fit(request, dataSet);
+    /// <summary>Reads the description of a run's data set, and throws if it is missing or incomplete.</summary>
+    private static async Task<DataSet> FindDataSetAsync(SurveyedRun run, CancellationToken cancel)
+    {
+        await using var store = await run.ConnectToDataSetAsync(cancel);
+        return DataSetRules.RequireLoaded(store.Name, await store.ReadAsync(cancel));
+    }
+
+    /// <summary>Makes the default load small if the free space is unknown.</summary>
+    private static SurveyedRun FitToSpace(SurveyedRun run, WorkloadSpec workload, SpaceSurvey space)
+    {
+        run = run.Noting(space.Warning);
+
+        // The runs of a series must have equal loads, whatever their stores report.
+        if (!run.Context.IsSingle)
+        {
+            return run;
+        }
+
+        run = run.With(SpaceFit.SmallRate(run.Load, workload, space));
+        return run.Data.DataSet is null ? run.With(SpaceFit.FewRecords(run.Data, space)) : run;
+    }
+
+    private static SurveyedRun FitToDistance(SurveyedRun run)
+    {
+        if (run.Store.Distance is not { } distance)
+        {
+            return run;
+        }
+
+        run = run.With(DistanceFit.OfTimeout(distance, run.Store, run.Load, run.Data.Workload));
+        return run.With(DistanceFit.OfLoad(distance, run.Store, run.Load, run.Data.Workload, run.Context.IsSingle));
+    }
+
+    private static WorkloadSpec WorkloadOf(DataSettings data, DataSet? dataSet) =>
+        dataSet is null ? data.Workload : DataSetRules.Fit(data, dataSet);
 
     private static List<string> NotesOf(SurveyedRun run, WorkloadSpec workload)
     {
         List<string> notes = [.. run.Store.NodeNotes, .. run.Request.Spec.Notes];
         if (run.Faults.Failovers > 0)
         {
-            notes.Add(FailoverPlan.Describe(run.Request, run.Store));
+            notes.Add(FailoverPlan.Describe(run.Faults, run.Load, run.Store));
         }
-        else if (SlowFailover.WhyNoWait(run.Request, run.Store) is { } why)
+        else if (run.Context.IsSingle && SlowFailover.WhyNoWait(run.Faults, run.Store) is { } why)
         {
             notes.Add(why);
         }

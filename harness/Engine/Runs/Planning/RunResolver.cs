@@ -48,9 +48,9 @@ internal static class RunResolver
         var run = ResolveCluster(ThresholdFile.Load(spec, context.DirectoryPath), context);
         RunRules.CheckUpgrade(run);
         RunRules.CheckPlace(run);
-        NetworkRules.Check(run);
+        NetworkRules.Check(run.Store, run.Place);
         RunRules.CheckPlant(run);
-        run = FailoverPlan.WithDefaults(run);
+        run = WithFailoverDefaults(run);
         if (!spec.IsExplicit(Flags.Records) && WorkloadFile.Shipped(run.Data.WorkloadName) is null)
         {
             // The workload file's record count overrides a command's default.
@@ -58,12 +58,11 @@ internal static class RunResolver
         }
 
         var workload = Blaming(run, Flags.In(Flags.OfWorkload), each => each.Data.Workload);
-        run = StageRules.WithDuration(run.With(WithDefaults(run, workload)));
-        run = RunLength.Resolve(run, workload);
+        run = WithLength(run.With(WithDefaults(run, workload)), workload);
         RunRules.CheckLoad(run, workload);
-        DataSetRules.Check(run);
+        DataSetRules.Check(run.Data, run.Store);
         RunRules.CheckLyingNode(run);
-        FailoverPlan.Check(run, workload);
+        FailoverPlan.Check(run.Faults, run.Load, workload, run.Store, run.Place);
         FaultRules.CheckSyntax(run);
         return run.AwaitsSurvey ? run : FaultRules.Resolve(run, found: null);
     }
@@ -102,6 +101,23 @@ internal static class RunResolver
         return run;
     }
 
+    /// <summary>Fills in the defaults that must be known before the workload is read.</summary>
+    private static RunRequest WithFailoverDefaults(RunRequest run)
+    {
+        if (run.Faults.Failovers == 0)
+        {
+            return run;
+        }
+
+        var spec = run.Spec;
+        Default(Flags.Workload, "set");
+        Default(Flags.FailoverWait, FailoverPlan.DefaultWaitNanos(run.Store));
+        Default(Flags.Duration, FailoverPlan.DefaultDurationNanos(run.Faults.Failovers));
+        return run.With(spec);
+
+        void Default<T>(Flag<T> flag, T value) => spec = spec.IsExplicit(flag) ? spec : spec.Derive(flag, value);
+    }
+
     private static RunSpec WithDefaults(RunRequest run, WorkloadSpec workload)
     {
         var spec = run.Spec;
@@ -124,6 +140,23 @@ internal static class RunResolver
 
         void Default<T>(Flag<T> flag, T value, bool applies) =>
             spec = applies && !spec.IsExplicit(flag) ? spec.Derive(flag, value) : spec;
+    }
+
+    private static RunRequest WithLength(RunRequest run, WorkloadSpec workload)
+    {
+        if (StageRules.DurationOf(run.Load, run.Data, run.Faults) is { } ofStages)
+        {
+            run = run.With(run.Spec.Derive(Flags.Duration, ofStages));
+        }
+
+        var length = RunLength.Of(run.Load, run.Data, workload);
+        var spec = length.Nanos == run.Load.DurationNanos ? run.Spec : run.Spec.Derive(Flags.Duration, length.Nanos);
+        if (length.Operations is { } limit)
+        {
+            spec = spec.Derive(LoadSettings.OperationCountFlag, limit);
+        }
+
+        return run.With(spec.WithNotes([.. run.Spec.Notes, .. length.Notes]));
     }
 
     /// <summary>

@@ -170,7 +170,8 @@ internal static class RunRules
             $"--upgrade-to restarts nodes, but the store description of {run.System.Name} has no \"start\"", Flags.UpgradeTo);
         ThrowIf(from is not null && !File.Exists(from),
             $"--upgrade-from: file not found: {from}", Flags.UpgradeFrom);
-        var whyNoRestart = run.Faults.UpgradeTo is null ? null : OsSupport.WhyNot(FaultKinds.Restart, run);
+        var whyNoRestart = run.Faults.UpgradeTo is null ? null
+            : OsSupport.WhyNot(FaultKinds.Restart, run.Store, run.Place);
         ThrowIf(whyNoRestart is not null, $"--upgrade-to: {whyNoRestart}", Flags.UpgradeTo);
         ThrowIf(from is not null && run.Faults.UpgradeTo is null,
             "--upgrade-from needs --upgrade-to; to choose the program without an upgrade, use --node-program",
@@ -254,7 +255,7 @@ internal static class RunRules
     /// </summary>
     public static void CheckThresholds(RunRequest run, FaultPlan plan)
     {
-        var scope = RunScope.Of(run.Data.Workload, plan, run);
+        var scope = RunScope.Of(run.Data.Workload, plan, run.Faults.UpgradeAtNanos, run.Load, run.Store, run.Place);
         var errors = string.Join('\n',
             from limit in run.Thresholds.Limits
             let why = limit.WhyNotIn(scope)

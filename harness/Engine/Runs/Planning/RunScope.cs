@@ -9,9 +9,11 @@ namespace Testbed.Harness.Runs.Planning;
 /// <summary>Predicts the operations, phases and metrics of a run from its workload and fault plan.</summary>
 internal static class RunScope
 {
-    public static ThresholdScope Of(WorkloadSpec workload, FaultPlan plan, RunRequest options)
+    public static ThresholdScope Of(
+        WorkloadSpec workload, FaultPlan plan, long? upgradeAtNanos, LoadSettings load, StoreSetup store,
+        Placement place)
     {
-        var planned = PlannedPhases.Of(plan, 0, options.Load.DurationNanos, options.Faults.UpgradeAtNanos)
+        var planned = PlannedPhases.Of(plan, 0, load.DurationNanos, upgradeAtNanos)
             .Select(phase => phase.Name).ToHashSet(StringComparer.Ordinal);
 
         // Add the phases that the plan omits because it cannot predict how long a recovery or upgrade takes.
@@ -31,30 +33,31 @@ internal static class RunScope
                 .Select(OperationNames.Of)],
             [.. PhaseNames.OfMeasured.Where(planned.Contains)])
         {
-            Lacks = Lacks(options, plan),
+            Lacks = Lacks(store, place, load, hasFaults: plan.Faults.Count > 0 || upgradeAtNanos is not null),
         };
     }
 
-    private static Dictionary<MetricSource, string> Lacks(RunRequest options, FaultPlan plan)
+    private static Dictionary<MetricSource, string> Lacks(
+        StoreSetup store, Placement place, LoadSettings load, bool hasFaults)
     {
-        var facts = options.System.Facts;
+        var facts = store.System.Facts;
         Dictionary<MetricSource, string> lacks = [];
         if (facts.HidesStored)
         {
             lacks[MetricSource.Store] = $"{facts.Title} does not report the bytes that it stores and sends";
-            if (options.Store.Nodes == 0 || (options.Store.AttachTo.Count > 0 && options.Place.Containers is null))
+            if (store.Nodes == 0 || (store.AttachTo.Count > 0 && place.Containers is null))
             {
                 lacks[MetricSource.Host] = "this run starts no nodes";
             }
         }
 
-        if (options.Place.Kind == ClusterKind.Process
-            && OsSupport.WhyIncomplete(options.Store, options.Place) is { } incomplete)
+        if (place.Kind == ClusterKind.Process
+            && OsSupport.WhyIncomplete(store, place) is { } incomplete)
         {
             lacks.TryAdd(MetricSource.Host, incomplete);
         }
 
-        if (options.Network is null)
+        if (place.Network is null)
         {
             lacks[MetricSource.Network] = "this run has no --sites";
         }
@@ -64,8 +67,8 @@ internal static class RunScope
             lacks[MetricSource.Shards] = $"{facts.Title} is not configured as a sharded store";
         }
 
-        var hasSpike = options.Load.Shape is LoadShape.Staged staged && staged.Spikes().Any();
-        if (!hasSpike && plan.Faults.Count == 0 && options.Faults.UpgradeTo is null)
+        var hasSpike = load.Shape is LoadShape.Staged staged && staged.Spikes().Any();
+        if (!hasSpike && !hasFaults)
         {
             lacks[MetricSource.Incident] = "this run has no fault, and no spike in --rate";
         }

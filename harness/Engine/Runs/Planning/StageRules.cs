@@ -8,19 +8,20 @@ namespace Testbed.Harness.Runs.Planning;
 /// <summary>Checks a <c>--rate</c> with stages, and derives the duration from it.</summary>
 internal static class StageRules
 {
-    public static RunRequest WithDuration(RunRequest run)
+    /// <summary>Returns the duration that the stages imply, or null if the run keeps its own.</summary>
+    public static long? DurationOf(LoadSettings load, DataSettings data, FaultSettings faults)
     {
-        if (run.Spec.Get(Flags.Rate) is not LoadShape.Staged staged)
+        if (load.AskedShape is not LoadShape.Staged staged)
         {
-            return run;
+            return null;
         }
 
-        var endsOtherwise = run.Load.UntilInterrupted || run.Faults.Failovers > 0
-            || run.Data.Properties.GetValueOrDefault("operationcount", "0") != "0";
+        var endsOtherwise = load.UntilInterrupted || faults.Failovers > 0
+            || data.Properties.GetValueOrDefault("operationcount", "0") != "0";
         ThrowIf(endsOtherwise,
             "stages in --rate need a run of fixed length; omit --until-interrupted, --failovers and -p operationcount",
             Flags.Rate);
-        var (stages, duration) = (staged.DurationNanos, run.Load.DurationNanos);
+        var (stages, duration) = (staged.DurationNanos, load.DurationNanos);
         var lengths = $"the stages of --rate take {DurationText.Format(stages)}, but --duration is {DurationText.Format(duration)}";
         if (staged.IsOpenEnded)
         {
@@ -28,13 +29,13 @@ internal static class StageRules
         }
         else
         {
-            ThrowIf(run.Spec.IsExplicit(Flags.Duration) && duration != stages,
+            ThrowIf(load.IsDurationChosen && duration != stages,
                 $"{lengths}; omit --duration, or the length of the last stage", Flags.Rate, Flags.Duration);
             duration = stages;
         }
 
         // A duration that is only a default would let a comparison shorten its runs.
-        return run.Spec.IsExplicit(Flags.Duration) ? run : run.With(run.Spec.Derive(Flags.Duration, duration));
+        return load.IsDurationChosen ? null : duration;
     }
 
     /// <summary>Throws <see cref="UsageException"/> if a command that chooses its own rates is given stages.</summary>

@@ -15,6 +15,9 @@ namespace Testbed.Harness.Runs.Specs;
 /// </summary>
 internal sealed class EarlierRun
 {
+    /// <summary>The name of the file that holds the run's copy of the store description.</summary>
+    public const string DescriptionName = "system.json";
+
     /// <summary>Changing any of these options invalidates the recorded random faults.</summary>
     private static readonly Flag[] OfRandomFaults =
     [
@@ -90,9 +93,8 @@ internal sealed class EarlierRun
 
     /// <summary>Restores the recorded values of the environment variables that affect measurements.</summary>
     /// <param name="set">Sets a variable, or removes it.</param>
-    public void RestoreEnvironment(RunRequest options, Action<string, string?> set)
+    public void RestoreEnvironment(IReadOnlyDictionary<string, string> now, Action<string, string?> set)
     {
-        var now = RunEnvironment.Of(options);
         var then = _manifest.Environment;
         foreach (var name in now.Keys.Union(then.Keys, StringComparer.Ordinal).Where(IsOfMeasurement))
         {
@@ -124,7 +126,7 @@ internal sealed class EarlierRun
     /// </summary>
     private ExternalSystem? StoredDescription(RunDirectory run)
     {
-        var kept = run.In(RunManifest.DescriptionName);
+        var kept = run.In(DescriptionName);
         if (Recorded("system_file") is not { } path || !File.Exists(kept))
         {
             return null;
@@ -254,7 +256,7 @@ internal sealed class EarlierRun
                 $"the nodes are {BuildWords.Of(kind)}, but were {BuildWords.Of(_manifest.NodeBuild)}");
         }
 
-        if (RunManifest.BuiltFrom is { } commit && commit != _manifest.Commit)
+        if (SourceCommit.BuiltFrom is { } commit && commit != _manifest.Commit)
         {
             _differences.Add($"the harness is at commit {Short(commit)}, but was at {Short(_manifest.Commit)}");
         }

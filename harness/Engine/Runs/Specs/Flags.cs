@@ -11,7 +11,7 @@ namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>
 /// Declares every run option, in help order. To add an option, declare it here and expose it as a property of
-/// <see cref="RunRequest"/>.
+/// the part that it belongs to, such as <c>LoadSettings</c>.
 /// </summary>
 internal static class Flags
 {

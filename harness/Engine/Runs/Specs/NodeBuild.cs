@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Systems;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Runs.Specs;
@@ -37,16 +38,15 @@ internal static class NodeBuild
     }
 
     /// <summary>Says how to get faster nodes. Returns null if that would not affect this run.</summary>
-    public static string? Advice(RunRequest options)
+    public static string? Advice(SystemDescription system, Placement place, bool offersNativeNodes)
     {
-        if (!options.Context.OffersNativeNodes || !options.System.UsesBundledNode)
+        if (!offersNativeNodes || !system.UsesBundledNode)
         {
             return null;
         }
 
-        var startsLocalProgram = options.Place.Kind is ClusterKind.Process or ClusterKind.Docker
-            && !options.Spec.Has(Flags.NodeImage);
-        if (!startsLocalProgram || options.Place.NodeProgram is not null)
+        var startsLocalProgram = place.Kind is ClusterKind.Process or ClusterKind.Docker && place.NodeImage is null;
+        if (!startsLocalProgram || place.NodeProgram is not null)
         {
             return null;
         }

@@ -1,5 +1,6 @@
 using System.Collections;
 using Testbed.Faults;
+using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Runs.Specs;
@@ -14,38 +15,36 @@ internal static class RunEnvironment
         ["DOCKER_HOST", "DOCKER_CONTEXT", "DOCKER_CONFIG", "DOCKER_TLS_VERIFY", "DOCKER_CERT_PATH"];
 
     /// <summary>Returns the relevant variables, sorted by name. The node program's path is made absolute.</summary>
-    public static IReadOnlyDictionary<string, string> Of(RunRequest options) =>
-        Of(Environment.GetEnvironmentVariables(), options);
-
-    /// <summary>Selects the relevant variables from a given set, which tests can supply.</summary>
-    internal static IReadOnlyDictionary<string, string> Of(IDictionary variables, RunRequest options)
+    /// <param name="ofOptions">The variables that set options, which the run's arguments already show.</param>
+    public static IReadOnlyDictionary<string, string> Of(
+        IDictionary variables, SystemDescription system, Placement place, IReadOnlyCollection<string> ofOptions)
     {
         var found = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (DictionaryEntry variable in variables)
         {
             if (variable is { Key: string name, Value: string { Length: > 0 } value }
-                && Matters(name, options) && !IsSecret(name, value, options))
+                && Matters(name, place, ofOptions) && !IsSecret(name, value, system))
             {
-                found[name] = name == NodeProgramVariable ? options.Place.NodeProgram ?? value : value;
+                found[name] = name == NodeProgramVariable ? place.NodeProgram ?? value : value;
             }
         }
 
         return found;
     }
 
-    private static bool IsSecret(string name, string value, RunRequest options) => Secrets.IsSecretName(name)
+    private static bool IsSecret(string name, string value, SystemDescription system) => Secrets.IsSecretName(name)
         || (Placeholders.Variable + name).StartsWith(Placeholders.Secret, StringComparison.Ordinal)
         || value.Split('\n').Any(line => Passwords.Hide(line) != line || ShellPasswords.In(line).Any())
-        || options.System.File?.Secrets.AreIn(value) == true;
+        || system.File?.Secrets.AreIn(value) == true;
 
-    private static bool Matters(string name, RunRequest options) =>
+    private static bool Matters(string name, Placement place, IReadOnlyCollection<string> ofOptions) =>
         name == NodeProgramVariable
-            ? !options.Spec.Said.Has(Flags.NodeProgram)
+            ? !place.IsProgramNamed
             : (name.StartsWith("TESTBED_", StringComparison.Ordinal)
-                    && !options.Context.OptionVariables.Contains(name))
+                    && !ofOptions.Contains(name))
                 || IsOfRuntime(name)
-                || (options.Place.Kind == ClusterKind.Docker && OfEngine.Contains(name))
-                || (options.Place.Kind == ClusterKind.Kubernetes && name == KubeVariable);
+                || (place.Kind == ClusterKind.Docker && OfEngine.Contains(name))
+                || (place.Kind == ClusterKind.Kubernetes && name == KubeVariable);
 
     /// <summary>
     /// Returns true for .NET runtime settings such as DOTNET_gcServer. All-uppercase names are mostly SDK paths and are

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Reflection;
 using System.Runtime.InteropServices;
 using Testbed.Clients;
 using Testbed.Clients.Resp;
@@ -15,13 +14,10 @@ namespace Testbed.Harness.Runs.Specs;
 /// <summary>Builds <c>manifest.json</c>, which records the options, source revision and machine.</summary>
 internal static class RunManifest
 {
-    /// <summary>The name of the file that holds the run's copy of the store description.</summary>
-    public const string DescriptionName = "system.json";
-
     public static Manifest Build(RunPlan run, string runId, DateTimeOffset started, string keyPrefix)
     {
         var workload = run.Workload;
-        var (commit, dirty) = SourceCommit.OfHarness(BuiltFrom);
+        var (commit, dirty) = SourceCommit.OfHarness(SourceCommit.BuiltFrom);
         return new Manifest
         {
             RunId = runId,
@@ -32,7 +28,7 @@ internal static class RunManifest
             Spec = Stored(run.Request),
             OptionSources = run.Request.Spec.Places,
             Labels = run.Output.Labels,
-            Environment = RunEnvironment.Of(run.Request),
+            Environment = run.Request.Variables,
             Options = OptionTexts(run, keyPrefix).Concat(OwnOptionTexts(run)).ToDictionary(),
             Strategy = run.System.Name,
             SystemFacts = run.System.Facts,
@@ -59,7 +55,7 @@ internal static class RunManifest
             Dirty = dirty,
             Versions = new Dictionary<string, string>
             {
-                ["testbed"] = TestbedVersion().Split('+')[0],
+                ["testbed"] = SourceCommit.Version.Split('+')[0],
                 ["dotnet"] = Environment.Version.ToString(),
                 ["os"] = RuntimeInformation.OSDescription,
                 ["architecture"] = RuntimeInformation.OSArchitecture.ToString().ToLowerInvariant(),
@@ -171,15 +167,7 @@ internal static class RunManifest
         }
     }
 
-    /// <summary>The commit that this harness was built from, or null if the build did not record it.</summary>
-    public static string? BuiltFrom =>
-        TestbedVersion().Split('+') is [_, var commit, ..] ? commit : null;
-
     private static string Text(long value) => value.ToString(CultureInfo.InvariantCulture);
-
-    private static string TestbedVersion() =>
-        typeof(RunManifest).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
-            ?.InformationalVersion ?? "unknown";
 
     private static Dictionary<string, string> Machine() => new()
     {

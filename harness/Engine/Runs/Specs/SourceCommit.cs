@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Reflection;
 
 namespace Testbed.Harness.Runs.Specs;
 
@@ -7,6 +8,15 @@ namespace Testbed.Harness.Runs.Specs;
 internal static class SourceCommit
 {
     private static readonly TimeSpan GitTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>The version of this harness, followed by <c>+</c> and its commit if the build recorded that.</summary>
+    public static string Version =>
+        typeof(SourceCommit).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
+            ?.InformationalVersion ?? "unknown";
+
+    /// <summary>The commit that this harness was built from, or null if the build did not record it.</summary>
+    public static string? BuiltFrom =>
+        Version.Split('+') is [_, var commit, ..] ? commit : null;
 
     /// <summary>
     /// Returns the harness's commit. Queries only Testbed's own repository, since the harness may be installed inside

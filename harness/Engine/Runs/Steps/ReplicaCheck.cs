@@ -23,9 +23,9 @@ internal static class ReplicaCheck
     /// comparison starts extra instances of a client program, which may clear the store on startup. A program used with
     /// pinned clients or staleness guarantees is assumed to support multiple instances.
     /// </summary>
-    public static bool MayChangeData(RunPlan run) =>
-        run is { System.Client.Kind.NeedsProgram: true, Load.PinsClients: false }
-        && run.Store.Promises.All.All(promise =>
+    public static bool MayChangeData(StoreSetup store, bool pinsClients) =>
+        store.System.Client.Kind is { NeedsProgram: true } && !pinsClients
+        && store.Promises.All.All(promise =>
             promise is Promise.Linearizable or Promise.LinearizableScans or Promise.Cache or >= Promise.ReadCommitted);
 
     /// <summary>Returns true if a run compared no replicas because at most one node answered reads.</summary>
@@ -33,10 +33,12 @@ internal static class ReplicaCheck
         run.Replicas is { State: ReplicaState.NotCompared, AgreeWithoutLocalReads: false } replicas
         && replicas.Gaps.Count(gap => gap.Kind == ReplicaGapKind.Silent) >= Math.Max(1, run.Nodes.Count - 1);
 
+    /// <param name="hasSilentReplicas">True if an earlier run showed that followers refuse reads.</param>
     public static async Task<ReplicaComparison> RunAsync(
-        RunPlan run, ICluster cluster, LoadSource load, RunClock clock, CancellationToken cancel)
+        StoreFacts store, FaultSettings faults, bool hasSilentReplicas, ICluster cluster, LoadSource load,
+        RunClock clock, CancellationToken cancel)
     {
-        var system = run.System;
+        var system = store.System;
         if (cluster.Count < 2 || !system.Client.ReadsSingleNodes)
         {
             return ReplicaComparison.NotCompared(
@@ -45,7 +47,7 @@ internal static class ReplicaCheck
 
         // Another login could see other tables than the load did.
         var isBehindProxy = !cluster.NodeAddresses.SequenceEqual(cluster.Addresses);
-        if (isBehindProxy && run.Store.Containers!.Nodes.Any(node => node.Login is not null))
+        if (isBehindProxy && store.Containers!.Nodes.Any(node => node.Login is not null))
         {
             return ReplicaComparison.NotCompared("the nodes themselves do not accept the client's login");
         }
@@ -55,7 +57,7 @@ internal static class ReplicaCheck
             return ReplicaComparison.NotCompared("the run wrote no record");
         }
 
-        if (run.Context.HasSilentReplicas)
+        if (hasSilentReplicas)
         {
             return ReplicaComparison.NotCompared("only one node answered reads in the trial round");
         }
@@ -68,26 +70,26 @@ internal static class ReplicaCheck
 
         var gaps = all.ConvertAll(
             node => GapOf(samples[node], statuses.ElementAtOrDefault(node), leader?.IsMember(node)));
-        var settle = !run.Faults.AreAsked && run.Faults.UpgradeTo is null ? SettleNanos : SettleAfterFaultsNanos;
-        settle = Math.Max(settle, run.Store.Promises.MaxStalenessNanos ?? 0);
+        var settle = !faults.AreAsked && faults.UpgradeTo is null ? SettleNanos : SettleAfterFaultsNanos;
+        settle = Math.Max(settle, store.Promises.MaxStalenessNanos ?? 0);
         List<NodeProbe> probes =
             system.UsesBundledNode ? [.. cluster.Addresses.Select(node => new NodeProbe(node, load.Certificates))] : [];
 
         // The clients of the comparison have their own pools, and all pools together must fit the server.
-        var takesTurns = run.Store.Distance?.FreeConnections is not null;
+        var takesTurns = store.Distance?.FreeConnections is not null;
         if (takesTurns)
         {
             load.Client.CloseIdle();
         }
 
         await using var own = !isBehindProxy ? null : new Connections(
-            0, load.Client.Options with { Nodes = cluster.NodeAddresses }, run.Time,
-            options => system.Client.Connect(options, run.Store.Settings));
+            0, load.Client.Options with { Nodes = cluster.NodeAddresses }, clock.Time,
+            options => system.Client.Connect(options, store.Settings));
         try
         {
             var read = system.UsesBundledNode
                 ? ReplicaReaders.Peeking(probes) : ReplicaReaders.Through((own ?? load.Client).To);
-            if (run.Store.Promises.AllowsMisses)
+            if (store.Promises.AllowsMisses)
             {
                 read = WithoutMisses(read);
             }

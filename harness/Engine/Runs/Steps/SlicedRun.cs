@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Harness.Slices;
 using Testbed.Judging;
 using Testbed.Results;
@@ -5,7 +6,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>Handles the extra steps of a run whose load alternates with other runs in time slices.</summary>
-internal sealed class SlicedRun(RunPlan run, SliceClock clock, ClusterWatch watch)
+internal sealed class SlicedRun(
+    LoadSettings load, FaultPlan schedule, RoundKind round, SliceClock clock, ClusterWatch watch)
 {
     /// <summary>
     /// The time before a kill or restart, and after a kill, during which a run does not yield its time slice.
@@ -30,7 +32,7 @@ internal sealed class SlicedRun(RunPlan run, SliceClock clock, ClusterWatch watc
     /// </summary>
     public async Task<SliceMetrics> LeaveAsync(CancellationToken cancel)
     {
-        var loadNanos = Math.Min(clock.NowNanos - _joinedNanos, run.Load.WarmupNanos + run.Load.DurationNanos);
+        var loadNanos = Math.Min(clock.NowNanos - _joinedNanos, load.WarmupNanos + load.DurationNanos);
         var deadline = clock.NowNanos + CatchUpTimeoutNanos;
         while (IsNearFault(clock.NowNanos) && clock.NowNanos < deadline)
         {
@@ -39,7 +41,7 @@ internal sealed class SlicedRun(RunPlan run, SliceClock clock, ClusterWatch watc
 
         clock.Turns.Leave(clock);
         await clock.Turns.Over.WaitAsync(cancel);
-        var idleCpus = run.Context.Round == RoundKind.Trial ? await IdleCpusAsync(cancel) : null;
+        var idleCpus = round == RoundKind.Trial ? await IdleCpusAsync(cancel) : null;
         return new SliceMetrics(clock.TurnCount, loadNanos / clock.TurnCount, idleCpus);
     }
 
@@ -50,7 +52,7 @@ internal sealed class SlicedRun(RunPlan run, SliceClock clock, ClusterWatch watc
     private bool IsNearFault(long nowNanos)
     {
         var soon = nowNanos + AroundFaultNanos - watch.MeasuredFromNanos;
-        foreach (var fault in run.Schedule.Faults.Where(fault => fault.AtNanos <= soon))
+        foreach (var fault in schedule.Faults.Where(fault => fault.AtNanos <= soon))
         {
             var observed = watch.Tracker.Records.FirstOrDefault(record => record.Fault.Id == fault.Id)?.ObservedNanos;
             var isGoing = observed is null || nowNanos < observed + AroundFaultNanos;

@@ -23,24 +23,20 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
     /// <summary>
     /// Throws <see cref="UsageException"/> unless the old and new builds are compatible for a rolling upgrade.
     /// </summary>
-    public static async Task RequireAsync(RunRequest options, CancellationToken cancel)
+    public static async Task RequireAsync(
+        StoreSetup store, string? program, string next, TimeProvider time, CancellationToken cancel)
     {
-        if (options.Faults.UpgradeTo is not { } next)
-        {
-            return;
-        }
-
-        if (!options.System.UsesBundledNode)
+        if (!store.System.UsesBundledNode)
         {
             // External stores do not report their formats, so check only that the new program exists.
-            var missing = options.System.WithProgram(next).Launcher.Missing;
+            var missing = store.System.WithProgram(next).Launcher.Missing;
             UsageException.ThrowIf(missing is not null, $"--upgrade-to: {missing}");
             return;
         }
 
-        var before = await AskAsync(options.Place.NodeProgram, options.System.Name, options.Time, cancel);
-        var after = await AskAsync(next, options.System.Name, options.Time, cancel);
-        if (after.WhyNotAfter(before, isStored: options.Store.Level != Durability.Memory) is { } why)
+        var before = await AskAsync(program, store.System.Name, time, cancel);
+        var after = await AskAsync(next, store.System.Name, time, cancel);
+        if (after.WhyNotAfter(before, isStored: store.Level != Durability.Memory) is { } why)
         {
             throw new UsageException($"--upgrade-to {next}: {why}");
         }

@@ -11,15 +11,14 @@ namespace Testbed.Harness.Runs.Upgrades;
 /// Performs a rolling upgrade under load. Restarts one node at a time with the new build, and waits for it to catch up
 /// before restarting the next.
 /// </summary>
-/// <param name="run">The plan, in which <c>UpgradeTo</c> must be set.</param>
+/// <param name="program">The new build.</param>
+/// <param name="plan">The restarts, from <see cref="PlanOf"/>.</param>
 /// <param name="watch">Tracks which nodes have caught up.</param>
 internal sealed class RollingUpgrade(
-    RunPlan run, IStartedCluster cluster, PhaseTracker tracker, CatchUpWatch watch, Func<long> nowNanos)
+    StoreSetup store, string program, FaultPlan plan, IStartedCluster cluster, PhaseTracker tracker, CatchUpWatch watch,
+    RunClock clock)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
-
-    private readonly string _program = run.Faults.UpgradeTo
-        ?? throw new ArgumentException("there is no build to upgrade to", nameof(run));
 
     private int _upgraded;
     private long? _beganNanos;
@@ -30,25 +29,25 @@ internal sealed class RollingUpgrade(
     private string? _failure;
 
     public UpgradeMetrics Metrics =>
-        new(_from, _to, run.Store.Nodes, _upgraded, _endedNanos - _beganNanos, _slowestNanos);
+        new(_from, _to, store.Nodes, _upgraded, _endedNanos - _beganNanos, _slowestNanos);
 
     /// <summary>The reason why the upgrade did not finish, or null if it did.</summary>
-    public string? Unfinished => _upgraded == run.Store.Nodes ? null
-        : FormattableString.Invariant($"{_upgraded} of {run.Store.Nodes} nodes caught up on the new build: ")
+    public string? Unfinished => _upgraded == store.Nodes ? null
+        : FormattableString.Invariant($"{_upgraded} of {store.Nodes} nodes caught up on the new build: ")
             + (_failure ?? "the run ended too soon; use a longer --duration");
 
     /// <summary>
     /// Returns the restarts as a fault plan. The times are nominal, since each restart follows the previous one.
     /// </summary>
-    public static FaultPlan PlanOf(RunPlan run) => new()
+    public static FaultPlan PlanOf(int nodes, long atNanos, ulong seed) => new()
     {
-        Seed = run.Seed,
+        Seed = seed,
         Faults =
         [
-            .. Enumerable.Range(0, run.Store.Nodes).Select(node => new PlannedFault
+            .. Enumerable.Range(0, nodes).Select(node => new PlannedFault
             {
                 Id = node + 1, Kind = FaultKinds.Restart, Target = FaultTarget.Node(node),
-                AtNanos = run.Faults.UpgradeAtNanos ?? 0,
+                AtNanos = atNanos,
             }),
         ],
     };
@@ -56,20 +55,19 @@ internal sealed class RollingUpgrade(
     /// <summary>Runs the upgrade. No restart begins after the measurement ends.</summary>
     public async Task RunAsync(long originNanos, long untilNanos, CancellationToken cancel)
     {
-        var plan = PlanOf(run);
         await UntilAsync(originNanos + plan.Faults[0].AtNanos, () => false, cancel);
-        _from = await BuildAsync(run.System, cancel);
-        _beganNanos = nowNanos();
+        _from = await BuildAsync(store.System, cancel);
+        _beganNanos = clock.NowNanos;
         tracker.Upgrade(_beganNanos.Value, isOver: false);
         foreach (var restart in plan.Faults)
         {
-            if (nowNanos() >= untilNanos
+            if (clock.NowNanos >= untilNanos
                 || !await RestartAsync(restart, originNanos, cancel))
             {
                 return;
             }
 
-            var served = nowNanos();
+            var served = clock.NowNanos;
             await UntilAsync(untilNanos, () => watch.CaughtUpNanos(restart.Id) is not null, cancel);
             if (watch.CaughtUpNanos(restart.Id) is not { } held)
             {
@@ -80,23 +78,23 @@ internal sealed class RollingUpgrade(
             _slowestNanos = Math.Max(_slowestNanos ?? 0, held - served);
         }
 
-        _endedNanos = nowNanos();
+        _endedNanos = clock.NowNanos;
         tracker.Upgrade(_endedNanos.Value, isOver: true);
-        _to = await BuildAsync(run.System.WithProgram(_program), cancel);
+        _to = await BuildAsync(store.System.WithProgram(program), cancel);
     }
 
     /// <summary>
     /// Identifies a build by its commit for built-in stores, and otherwise by its version or program path.
     /// </summary>
     private async Task<string> BuildAsync(SystemDescription system, CancellationToken cancel) =>
-        system.Launcher.Program is { } program ? await system.Launcher.VersionAsync(cancel) ?? program
+        system.Launcher.Program is { } path ? await system.Launcher.VersionAsync(cancel) ?? path
             : await NodeBuild.SourceAsync(cluster, cancel);
 
     /// <summary>Restarts one node with the new build. Returns false on failure, which aborts the upgrade.</summary>
     private async Task<bool> RestartAsync(PlannedFault restart, long originNanos, CancellationToken cancel)
     {
         var node = restart.Target.Index;
-        var wanted = nowNanos();
+        var wanted = clock.NowNanos;
         var record = new FaultRecord
         {
             Fault = restart with { AtNanos = wanted - originNanos },
@@ -106,9 +104,9 @@ internal sealed class RollingUpgrade(
         };
         try
         {
-            cluster.UseProgram(node, _program);
+            cluster.UseProgram(node, program);
             var ended = await cluster.StopAsync(node, CancellationToken.None);
-            var gone = nowNanos();
+            var gone = clock.NowNanos;
             record = record with
             {
                 State = FaultState.Applied, AppliedNanos = wanted, ObservedNanos = gone,
@@ -118,7 +116,7 @@ internal sealed class RollingUpgrade(
             var started = await cluster.StartAsync(node, cancel);
             tracker.Updated(record with
             {
-                State = FaultState.Healed, HealedNanos = nowNanos(), HealEvidence = started + ", on the new build",
+                State = FaultState.Healed, HealedNanos = clock.NowNanos, HealEvidence = started + ", on the new build",
             });
             return true;
         }
@@ -134,9 +132,9 @@ internal sealed class RollingUpgrade(
 
     private async Task UntilAsync(long nanos, Func<bool> isEnough, CancellationToken cancel)
     {
-        while (nowNanos() < nanos && !isEnough())
+        while (clock.NowNanos < nanos && !isEnough())
         {
-            await Task.Delay(Poll, run.Time, cancel);
+            await Task.Delay(Poll, clock.Time, cancel);
         }
     }
 }

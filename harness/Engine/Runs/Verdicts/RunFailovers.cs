@@ -9,9 +9,8 @@ internal static class RunFailovers
 {
     /// <summary>Returns null if no primary was killed, and no failover was asked for.</summary>
     public static FailoverMetrics? Of(
-        RunPlan run, Summary summary, RunFindings found, RunDirectory directory, DiskGuard disk)
+        int planned, Summary summary, RunFindings found, RunDirectory directory, DiskGuard disk)
     {
-        var planned = run.Faults.Failovers;
         var attempts = planned > 0 ? found.Failovers : OfKills(found, directory, disk);
         if (attempts.Count == 0 && planned == 0)
         {

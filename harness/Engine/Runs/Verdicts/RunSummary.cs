@@ -48,7 +48,8 @@ internal static class RunSummary
         }
 
         var loss = Loss(run, found, check);
-        var judged = RunVerdict.Of(run, found with { DiskProblem = disk.Problem }, metrics, check, loss);
+        var judged = RunVerdict.Of(
+            run.Store, run.Load, run.Faults, found with { DiskProblem = disk.Problem }, metrics, check, loss);
         var promises = found.Judge(run.Store, check);
         if (promises.Counterexamples.Count > 0 || check.Isolation is { Anomalies.Count: > 0 })
         {
@@ -115,7 +116,7 @@ internal static class RunSummary
         };
         return ThresholdCheck.Judge(summary with
         {
-            Failovers = RunFailovers.Of(run, summary, found, directory, disk),
+            Failovers = RunFailovers.Of(run.Faults.Failovers, summary, found, directory, disk),
             Judgements = [.. RunJudgements.Of(summary, found.PlannedFaults, run.Store.Nodes)
                 .Select(judgement => judgement with { Because = run.System.Redact(judgement.Because) })],
             Outages = Downtime.WithLosses(summary, check),
@@ -294,7 +295,7 @@ internal static class RunSummary
                 + $"{syncs.AcknowledgedWrites:N0} writes with {syncs.Count:N0} syncs"));
         }
 
-        if (NodeBuild.Advice(run.Request) is { } advice)
+        if (NodeBuild.Advice(run.System, run.Place, run.Context.OffersNativeNodes) is { } advice)
         {
             notes.Add(advice);
         }

@@ -25,26 +25,27 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     public int ExitCode => VerdictTable.ExitCodeOf(Causes);
 
     public static RunVerdict Of(
-        RunPlan run, RunFindings found, RunMetrics metrics, HistoryCheck check, LossMetrics? loss)
+        StoreSetup store, LoadSettings load, FaultSettings faults, RunFindings found, RunMetrics metrics,
+        HistoryCheck check, LossMetrics? loss)
     {
-        var store = run.System.Facts.Title;
-        var promises = found.Judge(run.Store, check);
+        var title = store.System.Facts.Title;
+        var promises = found.Judge(store, check);
         var causes = VerdictTable.Sorted(
         [
-            .. PromiseCauses.Of(promises, store, Excuse(run.Store, found, check)),
+            .. PromiseCauses.Of(promises, title, Excuse(store, found, check)),
             .. found.Causes,
             .. found.Reactions.Where(reaction => reaction.IsStop).Select(stop => stop.ToCause()),
             .. OfEnd(found, check, promises),
             .. OfFiles(found, metrics),
-            .. OfMissingFaults(run, found),
+            .. OfMissingFaults(faults, found),
             .. FaultEffects.Unmet(metrics.Attempted == 0 ? [] : found.Faults, metrics.LastMeasuredEndNs),
             .. FaultEffects.Unhealed(found.Faults),
-            .. OfLoad(run, found.Cpus, metrics),
-            .. OfSuccess(run, found, metrics),
-            .. OfFinalRead(run, found, metrics, loss),
+            .. OfLoad(store, load, faults, found, metrics),
+            .. OfSuccess(faults, found, metrics),
+            .. OfFinalRead(store, faults, found, metrics, loss),
         ]);
         causes = [.. causes.Select(cause => WithStoresWords(cause, metrics))];
-        var reason = VerdictText.Reason(causes, promises, store, metrics.Operations);
+        var reason = VerdictText.Reason(causes, promises, title, metrics.Operations);
         if (VerdictTable.VerdictOf(causes).Counts() && PoolText.Limit(metrics.PoolWait) is { } limit)
         {
             reason += "; " + limit;
@@ -56,8 +57,8 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         }
 
         return new RunVerdict(
-            [.. causes.Select(cause => cause with { Detail = run.System.Redact(cause.Detail) })],
-            run.System.Redact(reason));
+            [.. causes.Select(cause => cause with { Detail = store.System.Redact(cause.Detail) })],
+            store.System.Redact(reason));
     }
 
     /// <summary>
@@ -135,11 +136,11 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         }
     }
 
-    private static IEnumerable<Cause> OfMissingFaults(RunPlan run, RunFindings found)
+    private static IEnumerable<Cause> OfMissingFaults(FaultSettings faults, RunFindings found)
     {
         // A series of failovers has already said why it stopped.
         var expected = found.FinalRead is null ? found.Faults : found.PlannedFaults;
-        return run.Faults.Failovers > 0 ? [] : FaultEffects.Missing(expected);
+        return faults.Failovers > 0 ? [] : FaultEffects.Missing(expected);
     }
 
     private static IEnumerable<Cause> OfFiles(RunFindings found, RunMetrics metrics) =>
@@ -152,15 +153,16 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     /// Reports whether the generator fell behind or shed operations during the measurement phase, and names the
     /// bottleneck.
     /// </summary>
-    private static IEnumerable<Cause> OfLoad(RunPlan run, CpuUsage? cpus, RunMetrics metrics)
+    private static IEnumerable<Cause> OfLoad(
+        StoreSetup store, LoadSettings load, FaultSettings faults, RunFindings found, RunMetrics metrics)
     {
-        if (run.Load.Shape is LoadShape.Closed)
+        if (load.Shape is LoadShape.Closed)
         {
             yield break;
         }
 
-        var store = run.System.Facts.Title;
-        var isLate = metrics.ScheduleLagP99Ns > run.Load.MaxLagNanos;
+        var title = store.System.Facts.Title;
+        var isLate = metrics.ScheduleLagP99Ns > load.MaxLagNanos;
         if (isLate && metrics.LongestPauseNs >= Math.Max(RunMetrics.NotablePauseNanos, metrics.ScheduleLagP99Ns ?? 0))
         {
             yield return new Cause(CauseKind.LoadLate,
@@ -169,15 +171,15 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         }
         else if (isLate)
         {
-            var why = cpus?.WhyLate(store) ?? "the generator fell behind";
+            var why = found.Cpus?.WhyLate(title) ?? "the generator fell behind";
             yield return new Cause(CauseKind.LoadLate,
                 Invariant($"{why}: schedule lag p99 {metrics.ScheduleLagP99Ns / 1e6:F1} ms, ")
-                + Invariant($"allowed {run.Load.MaxLagNanos / 1e6:F0} ms; lower --rate"));
+                + Invariant($"allowed {load.MaxLagNanos / 1e6:F0} ms; lower --rate"));
         }
 
         // Stages, and retries after a fault, are meant to cause an overload. It is then a result, and not a mistake.
-        var hasFaults = run.Schedule.Faults.Count > 0 || run.Faults.UpgradeTo is not null;
-        if (run.Load.Shape is LoadShape.Staged || (run.Load.Retries > 0 && hasFaults))
+        var hasFaults = found.Schedule.Count > 0 || faults.UpgradeTo is not null;
+        if (load.Shape is LoadShape.Staged || (load.Retries > 0 && hasFaults))
         {
             yield break;
         }
@@ -186,21 +188,21 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         var share = metrics.Offered == 0 ? 1 : (double)metrics.Attempted / metrics.Offered;
         if (share < MinAttemptedShare)
         {
-            var blame = isLate ? "" : $"{store} did not keep up: ";
+            var blame = isLate ? "" : $"{title} did not keep up: ";
             yield return new Cause(CauseKind.LoadShed,
                 Invariant($"{blame}so many operations were waiting for a response that only {share:P1} of ")
                 + "those offered were sent; lower --rate");
         }
 
         // A pool to nodes on this machine is full only if they are overloaded, which the failures then show.
-        if (run.Place.Kind == ClusterKind.Attach && metrics.PoolWait is { } wait
+        if (store.IsAttached && metrics.PoolWait is { } wait
             && wait.GaveUp > (1 - MinAttemptedShare) * wait.Operations)
         {
             yield return new Cause(CauseKind.ClientLimited, PoolText.Unsent(wait));
         }
     }
 
-    private static IEnumerable<Cause> OfSuccess(RunPlan run, RunFindings found, RunMetrics metrics)
+    private static IEnumerable<Cause> OfSuccess(FaultSettings faults, RunFindings found, RunMetrics metrics)
     {
         var endedEarly = found.MeasuredFromNanos is null && (found.Interrupted || found.Causes.Count > 0);
         if (endedEarly || found.WasGivenUp || SuccessRule.WhyNoProof(metrics.Operations) is not { } why)
@@ -209,7 +211,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         }
 
         var cause = new Cause(CauseKind.AllowedOutage, "during the measurement phase, " + why);
-        if (!run.Faults.AllowOutage)
+        if (!faults.AllowOutage)
         {
             var advice = metrics.Offered == 0
                 ? "; raise --rate or --duration" : ", and no outage was allowed; " + FutilityWatch.OverloadAdvice;
@@ -221,15 +223,15 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     }
 
     private static IEnumerable<Cause> OfFinalRead(
-        RunPlan run, RunFindings found, RunMetrics metrics, LossMetrics? loss)
+        StoreSetup store, FaultSettings faults, RunFindings found, RunMetrics metrics, LossMetrics? loss)
     {
         var unanswered = found.FinalRead?.Unfinished ?? 0;
         if (loss is not null)
         {
-            var declared = Invariant($"the cluster declared its data LOST, because {loss.EmptyNodes} of {run.Store.Nodes} ")
+            var declared = Invariant($"the cluster declared its data LOST, because {loss.EmptyNodes} of {store.Nodes} ")
                 + Invariant($"nodes came back empty and it tolerates {loss.Tolerance}: it refused ")
                 + Invariant($"{loss.RefusedKeys:N0} of {loss.RefusedKeys + loss.AnsweredKeys:N0} keys");
-            if (unanswered > 0 && !run.Faults.AllowOutage)
+            if (unanswered > 0 && !faults.AllowOutage)
             {
                 return [new Cause(CauseKind.KeysUnanswered, declared)];
             }
@@ -240,7 +242,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
 
         var stoppedOnDamage = found.Reactions.Any(
             reaction => reaction.IsStop && FaultKinds.Find(reaction.Fault)?.Harm == DataHarm.Damages);
-        if (unanswered == 0 || found.StoppedBy is not null || (run.Faults.AllowOutage && stoppedOnDamage))
+        if (unanswered == 0 || found.StoppedBy is not null || (faults.AllowOutage && stoppedOnDamage))
         {
             return [];
         }

@@ -5,7 +5,6 @@ using System.Text.RegularExpressions;
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Comparing;
@@ -141,7 +140,7 @@ internal sealed partial class CompareProgress : IDisposable
         [
             .. run.Output.Arguments, description, Environment.MachineName,
             .. run.Thresholds.All.Select(limit => limit.Text),
-            .. run.Data.Workload.Properties.Concat(RunEnvironment.Of(run))
+            .. run.Data.Workload.Properties.Concat(run.Variables)
                 .Select(pair => $"{pair.Key}={pair.Value}"),
             .. from program in programs
                where File.Exists(program)

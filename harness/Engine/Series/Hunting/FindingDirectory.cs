@@ -112,7 +112,7 @@ internal static partial class FindingDirectory
     private static RunDirectory CopyOf(RunDirectory run, string to, SystemFile? description)
     {
         string[] known = [run.FullPath, description?.Here ?? Environment.CurrentDirectory, AppContext.BaseDirectory];
-        string[] skipped = [run.SummaryTextPath, run.In(RunManifest.DescriptionName)];
+        string[] skipped = [run.SummaryTextPath, run.In(EarlierRun.DescriptionName)];
 
         // Create the log directory explicitly, because a run that starts no nodes has no logs to copy.
         Directory.CreateDirectory(Path.Combine(to, Path.GetRelativePath(run.FullPath, run.LogDirectory)));

@@ -90,8 +90,8 @@ internal sealed class HuntOptions
         {
             Settings = Run.System.Launcher.NamedSettings.Where(each => !Run.Place.NamedSettings.ContainsKey(each.Key))
                 .ToDictionary(each => each.Key, each => each.Value.Values),
-            Actions = [.. actions.Where(kind => FaultSupport.WhyNot(kind, Run) is null)],
-            Events = [.. Enum.GetValues<EventKind>().Where(kind => FaultSupport.WhyNot(kind, Run) is null)],
+            Actions = [.. actions.Where(kind => FaultSupport.WhyNot(kind, Run.Store, Run.Place) is null)],
+            Events = [.. Enum.GetValues<EventKind>().Where(kind => FaultSupport.WhyNot(kind, Run.Place) is null)],
             Jobs = _spec.Get(Jobs),
             OvertimeNanos = _spec.Get(ShrinkTime),
         };

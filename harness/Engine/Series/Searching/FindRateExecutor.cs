@@ -1,6 +1,7 @@
 using System.Globalization;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Results;
@@ -24,7 +25,7 @@ internal static class FindRateExecutor
     {
         using var series = new RunSeries("find-rate", options.Output.ResultsRoot, SeriesPurpose.Measuring, host);
         var search = new RateSearch(SearchedRun.FirstRate(options));
-        var found = await StoreSurvey.ForFaultsAsync(options, host.Cancel);
+        var found = await RunPlanner.SurveyForFaultsAsync(options, host.Cancel);
         await using var records = new SeriesRecords([options], series);
         await records.LoadAsync();
         var runs = new List<RateRun>();

@@ -25,7 +25,7 @@ internal static class ShrinkExecutor
             run = run.With(run.Spec.With(Flags.FailFast, true));
         }
 
-        var store = await StoreSurvey.ForFaultsAsync(run, host.Cancel);
+        var store = await RunPlanner.SurveyForFaultsAsync(run, host.Cancel);
         if (store is not null)
         {
             run = FaultRules.Resolve(run, store);

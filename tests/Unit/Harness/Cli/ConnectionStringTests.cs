@@ -337,7 +337,9 @@ public sealed class ConnectionStringTests : IDisposable
             ["TESTBED_MINE"] = Password, ["TESTBED_KERNEL"] = "scalar",
         };
 
-        Assert.Equal(["TESTBED_KERNEL"], RunEnvironment.Of(variables, _cli.Captured!).Keys);
+        var run = _cli.Captured!;
+        var recorded = RunEnvironment.Of(variables, run.System, run.Place, run.Context.OptionVariables);
+        Assert.Equal(["TESTBED_KERNEL"], recorded.Keys);
     }
 
     [Fact]

@@ -22,7 +22,8 @@ public sealed class FailoverOptionTests : IDisposable
         var run = _cli.Captured!;
         Assert.Equal("set", run.Data.WorkloadName);
         Assert.Equal(3, run.CompileFaults().Faults.Count);
-        Assert.EndsWith("at most 230s", FailoverPlan.Describe(run, run.KnownStore!), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "at most 230s", FailoverPlan.Describe(run.Faults, run.Load, run.KnownStore!), StringComparison.Ordinal);
     }
 
     [Theory]

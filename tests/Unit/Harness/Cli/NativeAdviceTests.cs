@@ -19,6 +19,7 @@ public sealed class NativeAdviceTests
         using var cli = new CliRun();
         var context = cli.Context(line.Split(' ')) with { OffersNativeNodes = isOffered };
         Assert.Equal(0, await CliHost.RunAsync(context, TestContext.Current.CancellationToken));
-        Assert.Equal(isAdvised, NodeBuild.Advice(cli.Captured!) is not null);
+        var run = cli.Captured!;
+        Assert.Equal(isAdvised, NodeBuild.Advice(run.System, run.Place, run.Context.OffersNativeNodes) is not null);
     }
 }

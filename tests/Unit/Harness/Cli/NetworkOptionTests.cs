@@ -1,5 +1,4 @@
 using Testbed.Harness;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 
 namespace Testbed.Tests.Unit.Cli;
@@ -38,7 +37,7 @@ public sealed class NetworkOptionTests
         Assert.Equal(0, await cli.Run("run", "--system", "redis", "--sites", "n0|n1|n2", "--fault", fault));
         var request = cli.Captured!;
 
-        var warnings = NetworkRules.Warnings(new SurveyedRun(request, request.KnownStore!), request.CompileFaults());
+        var warnings = NetworkRules.Warnings(request.Network, request.System, request.CompileFaults());
 
         Assert.Equal(warns, warnings.Any());
     }

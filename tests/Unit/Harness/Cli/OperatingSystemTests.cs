@@ -20,9 +20,10 @@ public sealed class OperatingSystemTests
         foreach (var cluster in (string[])["raft", "raft --cluster docker", "etcd", "etcd --cluster docker"])
         {
             var run = await ResolveAsync(os, "--system " + cluster);
-            var ruledOut = FaultKinds.All.Where(kind => OsSupport.WhyNot(kind, run) is not null).ToList();
+            var ruledOut = FaultKinds.All.Where(
+                kind => OsSupport.WhyNot(kind, run.Store, run.Place) is not null).ToList();
             Wording.Hold($"{cluster}: {string.Join(", ", ruledOut.Select(kind => kind.Name).DefaultIfEmpty("none"))}");
-            Assert.All(ruledOut, kind => Assert.NotNull(FaultSupport.WhyNot(kind, run)));
+            Assert.All(ruledOut, kind => Assert.NotNull(FaultSupport.WhyNot(kind, run.Store, run.Place)));
         }
     }
 

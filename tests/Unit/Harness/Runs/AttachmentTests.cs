@@ -155,7 +155,7 @@ public sealed class AttachmentTests
                     Spec = typed ?? RunSpec.Empty, Kind = ClusterKind.Attach, AttachTo = addresses,
                     Settings = SystemSettings.None.With(EccSystem.Width, width),
                 },
-                this, WaitTimeout, Cancel);
+                certificates: null, this, WaitTimeout, TimeProvider.System, Cancel);
 
         public Task<bool> IsServingAsync(string address, CancellationToken cancel) =>
             Task.FromResult(Statuses.ContainsKey(address));

@@ -67,12 +67,12 @@ public sealed class BuildFormatsTests
         using var stranger = new ScriptedNodes("echo hello");
         var options = new TestRun { Level = Durability.Os, NodeProgram = first.Program };
 
-        await BuildFormats.RequireAsync(options with { UpgradeTo = alike.Program }, Cancel);
+        await BuildFormats.RequireAsync(options, first.Program, alike.Program, options.Time, Cancel);
         var why = await Assert.ThrowsAsync<UsageException>(
-            () => BuildFormats.RequireAsync(options with { UpgradeTo = other.Program }, Cancel));
+            () => BuildFormats.RequireAsync(options, first.Program, other.Program, options.Time, Cancel));
         Wording.Hold(why.Message);
         why = await Assert.ThrowsAsync<UsageException>(
-            () => BuildFormats.RequireAsync(options with { UpgradeTo = stranger.Program }, Cancel));
+            () => BuildFormats.RequireAsync(options, first.Program, stranger.Program, options.Time, Cancel));
         Wording.Hold(why.Message);
     }
 

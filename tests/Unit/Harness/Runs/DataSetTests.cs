@@ -169,7 +169,7 @@ public sealed class DataSetTests : IDisposable
             return value;
         };
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => DataSetLoader.LoadAsync(Options("--records 500"), View, interrupt.Token));
+            () => DataSetExecutor.LoadAsync(Options("--records 500"), View, interrupt.Token));
         await RefusesAsync("of its 500 records; resume", () => RunAsync(VerdictKind.Valid, ""));
 
         await LoadAsync("");
@@ -325,7 +325,7 @@ public sealed class DataSetTests : IDisposable
         var set = await LoadAsync(load);
         var workload = Options(load).Data.Workload;
         Task RemoveBy(string prefix) =>
-            DataSetRemover.RemoveByPrefixAsync(Options(load), workload, prefix, View, Cancel);
+            DataSetExecutor.RemoveByPrefixAsync(Options(load), workload, prefix, View, Cancel);
         _store.Values[set.Prefix + "theirs"] = [1];
         await RefusesAsync("still exists", () => RemoveBy(set.Prefix));
         _store.Values.TryRemove(Description, out _);
@@ -359,10 +359,10 @@ public sealed class DataSetTests : IDisposable
         Assert.Contains(phrase, Assert.Single(refusal.Message.Split('\n')), StringComparison.Ordinal);
     }
 
-    private Task<DataSet> LoadAsync(string options) => DataSetLoader.LoadAsync(Options(options), View, Cancel);
+    private Task<DataSet> LoadAsync(string options) => DataSetExecutor.LoadAsync(Options(options), View, Cancel);
 
     private Task<string> RemoveAsync(bool force = false) =>
-        DataSetRemover.RemoveAsync(Options(""), View, force, Cancel);
+        DataSetExecutor.RemoveAsync(Options(""), View, force, Cancel);
 
     /// <summary>Executes a run, and requires the verdict from it and from a check of its history file.</summary>
     private async Task<Summary> RunAsync(VerdictKind expected, string options)

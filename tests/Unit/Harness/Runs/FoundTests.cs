@@ -143,7 +143,8 @@ public sealed class FoundTests
             Corrupt = corrupt, Reasons = [], Clamped = 0, Problem = null,
             Operations = [reads, reads with { Operation = "update", Ok = 0, Failed = failedUpdates }],
         };
-        var judged = RunVerdict.Of(options.Plan(), found, metrics, HistoryCheck.Run(history, corrupt), null);
+        var judged = RunVerdict.Of(
+            options.Store, options.Load, options.Faults, found, metrics, HistoryCheck.Run(history, corrupt), null);
         return (judged.Verdict, judged.Reason, judged.ExitCode);
     }
 

@@ -27,9 +27,10 @@ public sealed class PlannedPhaseTests
     {
         var options = new TestRun { UpgradeTo = "node", DurationNanos = 60_000_000_000 };
         Assert.Equal("warm-up -5, steady 0, upgrade 10", Planned(options));
-        var workload = options.Resolve().Data.Workload;
-        Assert.Equal(["steady", "upgrade", "recovered"],
-            RunScope.Of(workload, options.Resolve().CompileFaults(), options).Phases);
+        var run = options.Resolve();
+        var scope = RunScope.Of(
+            run.Data.Workload, run.CompileFaults(), run.Faults.UpgradeAtNanos, run.Load, run.Store, run.Place);
+        Assert.Equal(["steady", "upgrade", "recovered"], scope.Phases);
     }
 
     private static string Planned(RunRequest options) => string.Join(", ", PlannedPhases

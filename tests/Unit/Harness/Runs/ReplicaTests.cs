@@ -34,8 +34,7 @@ public sealed class ReplicaTests
             { "promises": "{{promise}}", "start": { "program": "mine" }, "client": {{client}} }
             """);
 
-        Assert.Equal(waits, ReplicaCheck.MayChangeData(
-            new TestRun { Described = store, PinsClients = isPinned }));
+        Assert.Equal(waits, ReplicaCheck.MayChangeData(new TestRun { Described = store }, isPinned));
     }
 
     [Fact]

@@ -78,14 +78,15 @@ public sealed class RollingUpgradeTests : IDisposable
 
     private (RollingUpgrade Upgrade, PhaseTracker Tracker) Upgrade(Nodes nodes, long until)
     {
-        var options = new TestRun { Nodes = 3, DataElements = 2, UpgradeTo = "new", DurationNanos = 6 };
+        var options = new TestRun { Nodes = 3, DataElements = 2 };
+        var plan = RollingUpgrade.PlanOf(options.Nodes, atNanos: 1, options.Seed);
         var watch = new CatchUpWatch(nodes, _clock);
         var tracker = new PhaseTracker(
-            RollingUpgrade.PlanOf(options), PlainView.Quiet(TextWriter.Null), (phase, _) => _phases.Add(phase),
+            plan, PlainView.Quiet(TextWriter.Null), (phase, _) => _phases.Add(phase),
             RunDirectory.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "b", PhaseNames.Upgrade),
             record => watch.Begin(record.Fault.Id, record.Node!.Value, _end.Token), () => 0);
         tracker.Begin(0, until);
-        return (new RollingUpgrade(options, nodes, tracker, watch, () => _clock.NowNanos), tracker);
+        return (new RollingUpgrade(options, "new", plan, nodes, tracker, watch, _clock), tracker);
     }
 
     /// <summary>Nodes that have caught up again the third time somebody asks.</summary>
