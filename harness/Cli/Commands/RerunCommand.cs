@@ -54,7 +54,7 @@ internal static class RerunCommand
                 var forRuns = context.ForRuns(parse) with { NodeProgram = null };
                 var run = RunResolver.Resolve(await ProjectResolver.CompleteAsync(spec, forRuns, cancel), forRuns);
                 await RunCommand.ConfirmFoundStoreAsync(run, context, cancel);
-                earlier.RestoreEnvironment(run.Variables, context.SetVariable);
+                earlier.RestoreEnvironment(run.Variables.Current, context.SetVariable);
                 return await action(directory, run, earlier.Differences, cancel);
             });
         });

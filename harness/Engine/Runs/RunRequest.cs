@@ -42,8 +42,8 @@ internal sealed class RunRequest(RunSpec spec, RunContext context)
     public bool SeedGiven => spec.Has(Flags.Seed);
 
     /// <summary>The environment variables that affect the run's measurements.</summary>
-    public IReadOnlyDictionary<string, string> Variables =>
-        RunEnvironment.Of(Environment.GetEnvironmentVariables(), System, Place, context.OptionVariables);
+    public RunEnvironment Variables =>
+        new(System, Place.Kind, Place.NodeProgram, spec.Said.Has(Flags.NodeProgram), context.OptionVariables);
 
     /// <summary>
     /// The facts about the store if the request itself determines which nodes faults can hit: the harness starts them,

@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
 
@@ -31,8 +32,6 @@ internal sealed class Placement(RunSpec spec, StoreSetup store, HostOs os, Func<
     /// </summary>
     public string? NodeProgram => store.System.UsesBundledNode ? spec.Get(Flags.NodeProgram) : null;
 
-    public bool IsProgramNamed => spec.Said.Has(Flags.NodeProgram);
-
     public IReadOnlyDictionary<string, string> NamedSettings =>
         spec.Get(Flags.Setting).ToDictionary(each => each.Key, each => Passwords.Expand(each.Value));
 
@@ -55,6 +54,10 @@ internal sealed class Placement(RunSpec spec, StoreSetup store, HostOs os, Func<
 
     /// <summary>The image that the user or the description names, or null if one is built from the program.</summary>
     public string? Image => NodeImage ?? store.System.Launcher.Image;
+
+    /// <summary>True if the nodes run the program next to the harness.</summary>
+    public bool StartsBundledProgram => store.System.UsesBundledNode
+        && Kind is ClusterKind.Process or ClusterKind.Docker && NodeImage is null && NodeProgram is null;
 
     public KubePlace Kube => new()
     {

@@ -1,7 +1,5 @@
-using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Runs.Specs;
@@ -38,15 +36,9 @@ internal static class NodeBuild
     }
 
     /// <summary>Says how to get faster nodes. Returns null if that would not affect this run.</summary>
-    public static string? Advice(SystemDescription system, Placement place, bool offersNativeNodes)
+    public static string? Advice(bool startsBundledProgram, bool offersNativeNodes)
     {
-        if (!offersNativeNodes || !system.UsesBundledNode)
-        {
-            return null;
-        }
-
-        var startsLocalProgram = place.Kind is ClusterKind.Process or ClusterKind.Docker && place.NodeImage is null;
-        if (!startsLocalProgram || place.NodeProgram is not null)
+        if (!startsBundledProgram || !offersNativeNodes)
         {
             return null;
         }

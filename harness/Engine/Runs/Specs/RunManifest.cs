@@ -28,7 +28,7 @@ internal static class RunManifest
             Spec = Stored(run.Request),
             OptionSources = run.Request.Spec.Places,
             Labels = run.Output.Labels,
-            Environment = run.Request.Variables,
+            Environment = run.Request.Variables.Current,
             Options = OptionTexts(run, keyPrefix).Concat(OwnOptionTexts(run)).ToDictionary(),
             Strategy = run.System.Name,
             SystemFacts = run.System.Facts,

@@ -295,7 +295,7 @@ internal static class RunSummary
                 + $"{syncs.AcknowledgedWrites:N0} writes with {syncs.Count:N0} syncs"));
         }
 
-        if (NodeBuild.Advice(run.System, run.Place, run.Context.OffersNativeNodes) is { } advice)
+        if (NodeBuild.Advice(run.Place.StartsBundledProgram, run.Context.OffersNativeNodes) is { } advice)
         {
             notes.Add(advice);
         }

@@ -140,7 +140,7 @@ internal sealed partial class CompareProgress : IDisposable
         [
             .. run.Output.Arguments, description, Environment.MachineName,
             .. run.Thresholds.All.Select(limit => limit.Text),
-            .. run.Data.Workload.Properties.Concat(run.Variables)
+            .. run.Data.Workload.Properties.Concat(run.Variables.Current)
                 .Select(pair => $"{pair.Key}={pair.Value}"),
             .. from program in programs
                where File.Exists(program)

@@ -337,9 +337,7 @@ public sealed class ConnectionStringTests : IDisposable
             ["TESTBED_MINE"] = Password, ["TESTBED_KERNEL"] = "scalar",
         };
 
-        var run = _cli.Captured!;
-        var recorded = RunEnvironment.Of(variables, run.System, run.Place, run.Context.OptionVariables);
-        Assert.Equal(["TESTBED_KERNEL"], recorded.Keys);
+        Assert.Equal(["TESTBED_KERNEL"], _cli.Captured!.Variables.Among(variables).Keys);
     }
 
     [Fact]

@@ -57,7 +57,7 @@ public sealed class FailoverOptionTests : IDisposable
     {
         await _cli.Run(["run", .. options.Split(' ')]);
 
-        var note = SlowFailover.WhyNoWait(_cli.Captured!, _cli.Captured!.KnownStore!);
+        var note = SlowFailover.WhyNoWait(_cli.Captured!.Faults, _cli.Captured!.KnownStore!);
         Assert.True(phrase is null ? note is null : note!.Contains(phrase, StringComparison.Ordinal));
     }
 

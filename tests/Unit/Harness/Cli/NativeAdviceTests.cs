@@ -20,6 +20,7 @@ public sealed class NativeAdviceTests
         var context = cli.Context(line.Split(' ')) with { OffersNativeNodes = isOffered };
         Assert.Equal(0, await CliHost.RunAsync(context, TestContext.Current.CancellationToken));
         var run = cli.Captured!;
-        Assert.Equal(isAdvised, NodeBuild.Advice(run.System, run.Place, run.Context.OffersNativeNodes) is not null);
+        Assert.Equal(
+            isAdvised, NodeBuild.Advice(run.Place.StartsBundledProgram, run.Context.OffersNativeNodes) is not null);
     }
 }

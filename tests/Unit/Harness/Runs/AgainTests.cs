@@ -30,8 +30,7 @@ public sealed class AgainTests
         Assert.Contains("DOCKER_HOST=unix:///run/docker.sock", Names(options with { Kind = ClusterKind.Docker }));
 
         IEnumerable<string> Names(RunRequest run) =>
-            RunEnvironment.Of(variables, run.System, run.Place, run.Context.OptionVariables)
-                .Select(v => $"{v.Key}={v.Value}");
+            run.Variables.Among(variables).Select(v => $"{v.Key}={v.Value}");
     }
 
     [Theory]
