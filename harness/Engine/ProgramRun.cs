@@ -27,6 +27,20 @@ internal static class ProgramRun
     /// </summary>
     private const string Mark = "TESTBED_COMMAND";
 
+    /// <summary>Runs a command and returns its output, or null if it fails.</summary>
+    public static async Task<string?> TryRunAsync(IReadOnlyList<string> command, CancellationToken cancel)
+    {
+        try
+        {
+            var result = await RunAsync(command, null, null, cancel);
+            return result.ExitCode == 0 ? result.Output + result.Errors : null;
+        }
+        catch (UsageException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>
     /// Runs a command. Throws <see cref="UsageException"/> if it cannot be started. Kills it and its descendants on
     /// cancellation or if it exceeds the output limit.

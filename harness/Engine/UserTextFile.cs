@@ -1,5 +1,4 @@
 using System.Globalization;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Results;
 
 namespace Testbed.Harness;
@@ -10,11 +9,11 @@ internal static class UserTextFile
     private static readonly string[] Comments = ["#", "!", ";", "//"];
 
     /// <summary>Reads the file given by an option. Throws <see cref="UsageException"/> on failure.</summary>
-    public static string Read(Flag option, string path, string directory) =>
+    public static string Read(INamedOption option, string path, string directory) =>
         Read(Path.Combine(directory, path), $"{option.Name}: {path}", 1024, option);
 
     /// <summary>Reads a file, referring to it as <paramref name="name"/> in error messages.</summary>
-    public static string Read(string path, string name, int maxKibibytes, params Flag[] about)
+    public static string Read(string path, string name, int maxKibibytes, params INamedOption[] about)
     {
         try
         {

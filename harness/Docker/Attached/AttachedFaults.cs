@@ -8,7 +8,8 @@ namespace Testbed.Harness.Clusters.Docker.Attached;
 
 /// <summary>Injects faults into a user's containers. Disposing it undoes those that are still active.</summary>
 internal sealed class AttachedFaults(
-    Engine engine, Toolbox toolbox, ClusterOptions options, IReadOnlyList<AttachedNode> nodes) : IAsyncDisposable
+    Engine engine, Toolbox toolbox, ClusterOptions options, IReadOnlyList<AttachedNode> nodes,
+    IReadOnlyList<string> coordinatorIds) : IAsyncDisposable
 {
     /// <summary>Docker's default time between the stop signal and SIGKILL.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(10);
@@ -154,7 +155,7 @@ internal sealed class AttachedFaults(
     {
         var target = index == FaultTarget.NoNode ? fault.Target : FaultTarget.Apart(index, nodes.Count);
         var away = index == FaultTarget.NoNode ? target.Away(nodes.Count) : [index];
-        var inspecting = options.Containers!.Coordinators.Select(id => UserContainer.InspectAsync(engine, id));
+        var inspecting = coordinatorIds.Select(id => UserContainer.InspectAsync(engine, id));
         var coordinators = await Task.WhenAll(inspecting);
         await Task.WhenAll(nodes.Select(node => node.RefreshAsync()));
         List<Task<Cut>> cutting = [];

@@ -22,13 +22,13 @@ internal sealed class DockerNodes : IUserNodes
     private readonly List<AttachedNode> _nodes = [];
     private readonly List<NodeTunnel> _tunnels = [];
 
-    private DockerNodes(Engine engine, ClusterOptions options)
+    private DockerNodes(Engine engine, FoundContainers found, ClusterOptions options)
     {
         _engine = engine;
         _options = options;
         _toolbox = new Toolbox(engine, options);
-        _faults = new AttachedFaults(engine, _toolbox, options, _nodes);
-        _neighbours = new NeighbourWatch(engine, options.Containers!.Others, options.Time);
+        _faults = new AttachedFaults(engine, _toolbox, options, _nodes, found.Coordinators);
+        _neighbours = new NeighbourWatch(engine, found.Others, options.Time);
     }
 
     public IReadOnlyList<string> ProbeAddresses => [.. _tunnels.Select(tunnel => tunnel.Address)];
@@ -49,12 +49,13 @@ internal sealed class DockerNodes : IUserNodes
             .Select(node => $"WARNING: Docker gave {node.First.Name} another address; restart any proxy that resolved its name only once"),
     ];
 
-    public static async Task<IUserNodes> AttachAsync(ClusterOptions options, CancellationToken cancel)
+    public static async Task<IUserNodes> AttachAsync(
+        FoundContainers found, ClusterOptions options, CancellationToken cancel)
     {
-        var nodes = new DockerNodes(await Engine.ConnectAsync(cancel), options);
+        var nodes = new DockerNodes(await Engine.ConnectAsync(cancel), found, options);
         try
         {
-            await nodes.OpenAsync(cancel);
+            await nodes.OpenAsync(found.Nodes, cancel);
             return nodes;
         }
         catch
@@ -107,9 +108,9 @@ internal sealed class DockerNodes : IUserNodes
         _engine.Dispose();
     }
 
-    private async Task OpenAsync(CancellationToken cancel)
+    private async Task OpenAsync(IReadOnlyList<FoundNode> members, CancellationToken cancel)
     {
-        foreach (var found in _options.Containers!.Nodes)
+        foreach (var found in members)
         {
             var container = await UserContainer.InspectAsync(_engine, found.Id);
             var node = new AttachedNode(_engine, container);

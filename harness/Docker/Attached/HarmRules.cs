@@ -13,9 +13,8 @@ internal static class HarmRules
     public static bool IsTemporary(string path) => path.TrimEnd('/') is "/tmp" or "/var/tmp" or "/dev/shm";
 
     /// <summary>Checks every node, since a role may move to any of them. Throws <see cref="UsageException"/>.</summary>
-    public static async Task CheckAsync(Engine engine, ClusterOptions options)
+    public static async Task CheckAsync(Engine engine, FoundContainers found, ClusterOptions options)
     {
-        var found = options.Containers!;
         UsageException.ThrowIf(
             options.Faults.Contains(FaultKinds.Partition) && found.Nodes.Count + found.Coordinators.Count == 1,
             $"partition: {found.Nodes[0].Name} has no peer among the containers; use pause to cut it off from its clients");

@@ -17,18 +17,18 @@ internal sealed class UserContainers : IUserContainers, IAsyncDisposable
         return await ContainerListing.ListAsync(await _opening, choice);
     }
 
-    public async Task CheckAsync(ClusterOptions options, CancellationToken cancel)
+    public async Task CheckAsync(FoundContainers found, ClusterOptions options, CancellationToken cancel)
     {
         using var engine = await Engine.ConnectAsync(cancel);
         ContainerFaults.RequireLimits(engine.Info, options);
-        await HarmRules.CheckAsync(engine, options);
+        await HarmRules.CheckAsync(engine, found, options);
     }
 
-    public async Task<IUserNodes> AttachAsync(ClusterOptions options, CancellationToken cancel)
+    public async Task<IUserNodes> AttachAsync(FoundContainers found, ClusterOptions options, CancellationToken cancel)
     {
         try
         {
-            return await DockerNodes.AttachAsync(options, cancel);
+            return await DockerNodes.AttachAsync(found, options, cancel);
         }
         catch (EngineException e)
         {

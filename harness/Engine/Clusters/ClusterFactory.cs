@@ -15,9 +15,9 @@ internal static class ClusterFactory
             return await Cluster.StartAsync(options, host, cancel);
         }
 
-        if (options.Containers is not null)
+        if (options.AttachToContainers is { } attach)
         {
-            return new ContainerCluster(options, await options.UserContainers!.AttachAsync(options, cancel));
+            return await attach(options, cancel);
         }
 
         return await WireCheck.MismatchAsync(
@@ -37,7 +37,8 @@ internal static class ClusterFactory
             : CommandsOf(options)?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 
     private static CommandFaults? CommandsOf(ClusterOptions options) =>
-        options is { System.File: not null, Faults.Count: > 0, Containers: null } ? new CommandFaults(options) : null;
+        options is { System.File: not null, Faults.Count: > 0, AttachToContainers: null }
+            ? new CommandFaults(options) : null;
 
     /// <summary>Returns the host factory, or null if the cluster is attached or the system has no nodes.</summary>
     private static Func<ClusterOptions, INodeHost>? HostOf(ClusterKind kind, ClusterOptions options) =>

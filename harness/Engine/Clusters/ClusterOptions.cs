@@ -21,10 +21,8 @@ internal sealed record ClusterOptions
     /// <summary>The addresses of an existing cluster, in node order. Empty if the harness starts the cluster.</summary>
     public IReadOnlyList<string> AttachTo { get; init; } = [];
 
-    /// <summary>The user's containers that run the attached store, or null if none were named.</summary>
-    public FoundContainers? Containers { get; init; }
-
-    public IUserContainers? UserContainers { get; init; }
+    /// <summary>Attaches to the user's containers that run the store. Null if none were named.</summary>
+    public Func<ClusterOptions, CancellationToken, Task<ICluster>>? AttachToContainers { get; init; }
 
     public int Nodes { get; init; } = 5;
 

@@ -86,8 +86,9 @@ internal record SurveyedRun(RunRequest Request, StoreFacts Store)
         Strategy = System.Name,
         System = System,
         AttachTo = Store.AttachTo,
-        Containers = Store.Containers,
-        UserContainers = Context.UserContainers,
+        AttachToContainers = Store.Containers is { } found
+            ? (options, cancel) => ContainerCluster.AttachAsync(Context.UserContainers!, found, options, cancel)
+            : null,
         Nodes = Store.Nodes,
         DataElements = Store.DataElements,
         Settings = Store.Settings,

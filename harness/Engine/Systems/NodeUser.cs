@@ -47,7 +47,7 @@ internal sealed record NodeUser(string Name, uint Id, uint Group, string Home)
         && await SucceedsAsync(Command(["test", "-w", directory]), cancel);
 
     private static async Task<bool> SucceedsAsync(IReadOnlyList<string> command, CancellationToken cancel) =>
-        await Probe.RunAsync(command, cancel) is not null;
+        await ProgramRun.TryRunAsync(command, cancel) is not null;
 
     private static bool IsNeeded(string? name) =>
         name is not null && !OperatingSystem.IsWindows() && Environment.IsPrivilegedProcess;

@@ -9,7 +9,7 @@ namespace Testbed.Harness.Clusters;
 /// An attached store whose nodes are a user's containers. Clients keep the user's addresses, which may be a single
 /// proxy, while probes go to each node.
 /// </summary>
-internal sealed class ContainerCluster(ClusterOptions options, IUserNodes nodes) : ICluster
+internal sealed class ContainerCluster(FoundContainers found, ClusterOptions options, IUserNodes nodes) : ICluster
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
@@ -18,7 +18,7 @@ internal sealed class ContainerCluster(ClusterOptions options, IUserNodes nodes)
     // Each node has its own probe, because the nodes may have different logins.
     private readonly AttachedCluster[] _probes =
     [
-        .. options.Containers!.Nodes.Zip(nodes.ProbeAddresses, (node, address) => new AttachedCluster(
+        .. found.Nodes.Zip(nodes.ProbeAddresses, (node, address) => new AttachedCluster(
             [address], options.Time,
             system: ServerInquiry.LoggedIn(options.System, node.Login)
                 .WithRoundTrip(options.System.RoundTrip + nodes.ProbeDelay))),
@@ -45,6 +45,10 @@ internal sealed class ContainerCluster(ClusterOptions options, IUserNodes nodes)
 
     public IReadOnlyList<NeighbourEvent>? NeighbourEvents(long nowNanos) => nodes.NeighbourEvents(nowNanos);
 
+    public static async Task<ICluster> AttachAsync(
+        IUserContainers platform, FoundContainers found, ClusterOptions options, CancellationToken cancel) =>
+        new ContainerCluster(found, options, await platform.AttachAsync(found, options, cancel));
+
     public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
         nodes.InjectAsync(fault, node, cancel);
 
@@ -63,7 +67,7 @@ internal sealed class ContainerCluster(ClusterOptions options, IUserNodes nodes)
         {
             if (time.GetElapsedTime(begun) > timeout)
             {
-                var name = options.Containers!.Nodes[node].Name;
+                var name = found.Nodes[node].Name;
                 throw new NodeControlException(
                     Invariant($"{name} was started, but not ready within {timeout.TotalSeconds} s; see: {nodes.LogCommand(node)}"));
             }

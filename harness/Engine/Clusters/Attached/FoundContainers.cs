@@ -2,11 +2,6 @@ using Testbed.Clients;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>The running containers that the user named.</summary>
-/// <param name="Project">The Compose project, or null.</param>
-/// <param name="Names">Containers, or services of the project, each with an optional <c>:port</c>.</param>
-internal sealed record ContainerChoice(string? Project, IReadOnlyList<string> Names);
-
 /// <summary>A user's container that runs a node of the store.</summary>
 /// <param name="Port">The port for clients, inside the container.</param>
 /// <param name="Address">The client's address that leads to this container without a proxy, or null.</param>

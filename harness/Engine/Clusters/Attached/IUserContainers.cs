@@ -12,9 +12,9 @@ internal interface IUserContainers
     Task<IReadOnlyList<NamedContainer>> ListAsync(ContainerChoice choice, string access, CancellationToken cancel);
 
     /// <summary>Throws <see cref="UsageException"/> if a planned fault could not be undone.</summary>
-    Task CheckAsync(ClusterOptions options, CancellationToken cancel);
+    Task CheckAsync(FoundContainers found, ClusterOptions options, CancellationToken cancel);
 
-    Task<IUserNodes> AttachAsync(ClusterOptions options, CancellationToken cancel);
+    Task<IUserNodes> AttachAsync(FoundContainers found, ClusterOptions options, CancellationToken cancel);
 }
 
 /// <summary>The containers of an attached store during a run. Disposing them undoes the active faults.</summary>

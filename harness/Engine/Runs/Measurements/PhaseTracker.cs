@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Faults;
+using Testbed.Harness.Runs.Planning;
 using Testbed.Injectors;
 using Testbed.Results;
 
@@ -17,9 +18,6 @@ internal sealed class PhaseTracker(
     FaultPlan plan, IRunView view, Action<string, long> setPhase, RunDirectory directory,
     Action<FaultRecord> healed, Func<long> successes) : IFaultLog
 {
-    /// <summary>How long the "fault" phase continues after the last fault of a group.</summary>
-    public const long TransientNanos = 1_500_000_000;
-
     /// <summary>How long goodput is observed before "recovered" is entered, backdated to that time's start.</summary>
     private const long TrialNanos = 1_000_000_000;
 
@@ -118,10 +116,10 @@ internal sealed class PhaseTracker(
         {
             // Check for recovery first. If a heal began during the "fault" phase and this tick is late, the "degraded"
             // phase must be skipped.
-            BeginRecovery(Math.Min(nowNanos, _lastAppliedNanos + TransientNanos));
-            if (Phase == PhaseNames.Fault && nowNanos >= _lastAppliedNanos + TransientNanos)
+            BeginRecovery(Math.Min(nowNanos, _lastAppliedNanos + PlannedPhases.TransientNanos));
+            if (Phase == PhaseNames.Fault && nowNanos >= _lastAppliedNanos + PlannedPhases.TransientNanos)
             {
-                Enter(PhaseNames.Degraded, _lastAppliedNanos + TransientNanos);
+                Enter(PhaseNames.Degraded, _lastAppliedNanos + PlannedPhases.TransientNanos);
             }
 
             BeginRecovery(nowNanos);

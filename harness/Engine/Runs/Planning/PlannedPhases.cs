@@ -9,6 +9,9 @@ internal readonly record struct PlannedPhase(string Name, long FromNanos);
 /// <summary>Predicts the phases of a run, assuming that faults are applied and healed on schedule.</summary>
 internal static class PlannedPhases
 {
+    /// <summary>How long the "fault" phase continues after the last fault of a group.</summary>
+    public const long TransientNanos = 1_500_000_000;
+
     /// <summary>
     /// Returns the phases in order, omitting zero-length ones. The end of an upgrade cannot be predicted.
     /// </summary>
@@ -51,9 +54,9 @@ internal static class PlannedPhases
 
         void EndTransient(long at)
         {
-            if (phases[^1].Name == PhaseNames.Fault && at > applied + PhaseTracker.TransientNanos)
+            if (phases[^1].Name == PhaseNames.Fault && at > applied + TransientNanos)
             {
-                Enter(PhaseNames.Degraded, applied + PhaseTracker.TransientNanos);
+                Enter(PhaseNames.Degraded, applied + TransientNanos);
             }
         }
 

@@ -190,7 +190,7 @@ internal static class RunPlanner
     /// <summary>Refuses faults that could do lasting harm to the user's containers.</summary>
     private static async Task CheckContainersAsync(RunPlan plan, CancellationToken cancel)
     {
-        await plan.Context.UserContainers!.CheckAsync(plan.ForCluster(plan.Schedule), cancel);
+        await plan.Context.UserContainers!.CheckAsync(plan.Store.Containers!, plan.ForCluster(plan.Schedule), cancel);
         var isInMemory = plan.Store.Attached?.Durability == Durability.Memory.Word();
         var endsNode = plan.Schedule.Faults.Any(fault => fault.Kind.EndsNode);
         UsageException.ThrowIf(isInMemory && endsNode && !plan.Faults.AllowOutage,

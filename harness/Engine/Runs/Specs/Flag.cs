@@ -7,7 +7,7 @@ namespace Testbed.Harness.Runs.Specs;
 /// Declares an option for the command line, help, config files, environment variables and manifests. Options are
 /// identified by name, so a command can reuse one with a different help text.
 /// </summary>
-internal abstract record Flag(string Name, string Help)
+internal abstract record Flag(string Name, string Help) : INamedOption
 {
     public const string VariablePrefix = "TESTBED_";
 

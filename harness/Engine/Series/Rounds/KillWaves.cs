@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Results;
 
@@ -52,8 +53,8 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
 
         // Elections take a random time, so the next one may be slower. It must fill less than half of the degraded
         // phase, or that phase's median latency would measure the election instead of the new leader.
-        var overrunNanos = Math.Max(0, (expected * 3 / 2) - PhaseTracker.TransientNanos);
-        var electionNanos = Math.Min(PhaseTracker.TransientNanos + (2 * overrunNanos), MaxElectionNanos);
+        var overrunNanos = Math.Max(0, (expected * 3 / 2) - PlannedPhases.TransientNanos);
+        var electionNanos = Math.Min(PlannedPhases.TransientNanos + (2 * overrunNanos), MaxElectionNanos);
 
         // A store that is slow to notice a death may be as slow to notice the return.
         var returnNanos = overrunNanos > 0 ? MaxReturnNanos : Math.Min(catchUpNanos + ReturnNanos, MaxReturnNanos);
@@ -64,7 +65,7 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
     /// <param name="kills">The number of followers to kill.</param>
     /// <param name="catchUpNanos">The expected time from the restart until they have caught up.</param>
     public static KillWaves UntilRecovered(int kills, long catchUpNanos) =>
-        OneWave(kills, PhaseTracker.TransientNanos, Math.Max(MinCatchUpNanos, catchUpNanos) + RecoveredNanos);
+        OneWave(kills, PlannedPhases.TransientNanos, Math.Max(MinCatchUpNanos, catchUpNanos) + RecoveredNanos);
 
     /// <summary>Returns the round's longest catch-up that is short enough to wait for, or 0 if there is none.</summary>
     public static long LongestCatchUpNanos(IEnumerable<FinishedRun> round)

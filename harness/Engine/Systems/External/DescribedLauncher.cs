@@ -80,7 +80,8 @@ internal sealed class DescribedLauncher(SystemFile file) : NodeLauncher
     public override async Task<string?> VersionAsync(CancellationToken cancel)
     {
         var text = Start.Version.Count == 0 ? null : await file.Time.WithinAsync(
-            ProbeTimeout, token => Probe.RunAsync([Program, .. file.Values([]).Expand(Start.Version)], token), cancel);
+            ProbeTimeout,
+            token => ProgramRun.TryRunAsync([Program, .. file.Values([]).Expand(Start.Version)], token), cancel);
         return text?.Trim().Split('\n')[0].TrimEnd();
     }
 

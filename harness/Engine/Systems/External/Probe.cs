@@ -129,20 +129,6 @@ internal record Probe : JsonSection
             ? $"'{TableLayout.Printable(line)}'" : $"'{TableLayout.Printable($"{line[..100]} ... {line[^100..]}")}'";
     }
 
-    /// <summary>Runs a command and returns its output, or null if it fails.</summary>
-    public static async Task<string?> RunAsync(IReadOnlyList<string> command, CancellationToken cancel)
-    {
-        try
-        {
-            var result = await ProgramRun.RunAsync(command, null, null, cancel);
-            return result.ExitCode == 0 ? result.Output + result.Errors : null;
-        }
-        catch (UsageException)
-        {
-            return null;
-        }
-    }
-
     private async Task<(string Text, string? Failure)> CommandAsync(NodeValues node, CancellationToken cancel)
     {
         var command = node.Command(Command);

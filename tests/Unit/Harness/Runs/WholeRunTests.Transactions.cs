@@ -71,7 +71,7 @@ public sealed partial class WholeRunTests
     public void What_does_not_go_with_transactions_is_refused_before_a_run()
     {
         var etcd = RunSpec.Empty.With(Flags.Strategy, KnownSystems.Of("etcd")).With(Flags.Workload, "append");
-        Flag Blamed(RunSpec spec) =>
+        INamedOption Blamed(RunSpec spec) =>
             Assert.Throws<UsageException>(() => RunResolver.Resolve(spec, new(".", ".", 1))).About[0];
 
         Assert.Equal(Isolation.StrictSerializable, RunResolver.Resolve(etcd, new(".", ".", 1)).Store.Promises.Isolation);
