@@ -45,7 +45,7 @@ internal static class DoctorCommand
         ])
         .Does(context, async (spec, parse, cancel) =>
         {
-            spec = Runs.Planning.ConnectionResolver.Resolve(spec, context.DirectoryPath);
+            spec = ConnectionResolver.Resolve(spec, context.DirectoryPath);
             if (spec.Has(Flags.Strategy))
             {
                 return await StoreDoctor.TryAsync(spec, context.ForRuns(parse), context, cancel);
@@ -57,7 +57,7 @@ internal static class DoctorCommand
             Diagnosis[] findings = spec.Get(Flags.Cluster) == ClusterKind.Kubernetes ?
             [
                 Writable(root),
-                .. (await KubeChecks.FindAsync(new RunRequest(spec, RunContext.None).Place.Kube, cancel))
+                .. (await KubeChecks.FindAsync(Placement.KubeIn(spec), cancel))
                     .Select(found => new Diagnosis(
                         found.IsOk ? Severity.Ok : found.IsFatal ? Severity.Fail : Severity.Warn, found.Text)),
             ]

@@ -53,7 +53,13 @@ internal sealed class RunSession(
             LinkProxy = run.Network is not null
                 || (run.Place.Containers is null && run.Schedule.Faults.Any(fault => fault.Kind.NeedsLinkProxy)),
         }, metrics.Corrupt);
-        return RunSummary.Build(run, directory, Reactions.Add(run.Store, found, _crashes.All), _disk);
+        var summary = new RunSummary(run.Store, run.Place, run.Load, run.Faults)
+        {
+            Adjustments = run.Adjustments,
+            IsSideBySide = run.Context.SideBySide is not null,
+            OffersNativeNodes = run.Context.OffersNativeNodes,
+        };
+        return summary.Build(directory, Reactions.Add(run.Store, found, _crashes.All), run.Thresholds, _disk);
     }
 
     /// <summary>Starts the cluster, runs all phases and tears the cluster down.</summary>

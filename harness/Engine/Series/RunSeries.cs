@@ -45,6 +45,9 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
     /// <summary>The view for runs and reports. It prints phases only with <c>--verbose</c>.</summary>
     public IRunView View { get; } = new SeriesView(host.View);
 
+    /// <summary>Executes the runs of a step, and shows them in <see cref="View"/>.</summary>
+    public SeriesHost Host => host with { View = View };
+
     public CancellationToken Cancel => host.Cancel;
 
     public TimeSpan Elapsed => host.Time.GetElapsedTime(_begun);
@@ -63,18 +66,6 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
 
     /// <summary>Continues in the directory of an earlier series.</summary>
     public void Resume(string directory) => _directory = directory;
-
-    /// <summary>Pulls the runs' images ahead, so that no download spends the budget or disturbs a run.</summary>
-    public async Task PullImagesAsync(IEnumerable<RunRequest> runs)
-    {
-        foreach (var run in runs)
-        {
-            if (run.System.Launcher.PullsImage && run.Place.Platform is { } platform)
-            {
-                await platform.PullAsync(run.Place.NodeImage ?? run.System.Launcher.Image!, View.Note, Cancel);
-            }
-        }
-    }
 
     /// <summary>
     /// Sets the time budget and restarts the clock, so that builds and other preparation do not count.
@@ -101,8 +92,7 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
         {
             var label = _budget is { } budget ? $"{Clock(Elapsed)} of {Clock(budget)}  {step.Label}" : step.Label;
             host.View.StepBegins(label);
-            var makeRuns = step.MakeRuns ?? MakeInOrderAsync;
-            var runs = await makeRuns(step.Runs(attempts - 1), View, host);
+            var runs = await step.MakeRuns(attempts - 1);
 
             var summaries = runs.Select(run => run.Summary).ToList();
             var mustEnd = step.EndsWithBudget ? IsOver : Cancel.IsCancellationRequested;
@@ -137,18 +127,6 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
             new DiskGuard().Try(() => Array.ForEach(Directory.GetDirectories(directory), RemoveIfEmpty));
             RemoveIfEmpty(directory);
         }
-    }
-
-    private static async Task<IReadOnlyList<FinishedRun>> MakeInOrderAsync(
-        IReadOnlyList<RunRequest> runs, IRunView view, SeriesHost host)
-    {
-        List<FinishedRun> finished = [];
-        foreach (var run in runs)
-        {
-            finished.Add(await host.MakeRun(run, view, host.Cancel));
-        }
-
-        return finished;
     }
 
     /// <summary>Decides whether the files of a step's last attempt are kept, moved or deleted.</summary>

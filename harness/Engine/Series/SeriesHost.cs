@@ -9,4 +9,27 @@ internal sealed record SeriesHost(IRunView View, CancellationToken Cancel)
         RunExecutor.MakeAsync;
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Pulls the runs' images ahead, so that no download spends the budget or disturbs a run.</summary>
+    public async Task PullImagesAsync(IEnumerable<RunRequest> runs)
+    {
+        foreach (var run in runs)
+        {
+            if (run.System.Launcher.PullsImage && run.Place.Platform is { } platform)
+            {
+                await platform.PullAsync(run.Place.NodeImage ?? run.System.Launcher.Image!, View.Note, Cancel);
+            }
+        }
+    }
+
+    public async Task<IReadOnlyList<FinishedRun>> MakeInOrderAsync(params IReadOnlyList<RunRequest> runs)
+    {
+        List<FinishedRun> finished = [];
+        foreach (var run in runs)
+        {
+            finished.Add(await MakeRun(run, View, Cancel));
+        }
+
+        return finished;
+    }
 }

@@ -5,22 +5,10 @@ namespace Testbed.Harness.Series;
 
 /// <summary>One step of a series: a single run, or a round of runs that are accepted or retried together.</summary>
 /// <param name="Label">The start of the step's progress line, such as <c>run 3: baseline, seed 7</c>.</param>
-/// <param name="Runs">Returns the runs for a zero-based attempt number.</param>
-internal sealed record SeriesStep(string Label, Func<int, IReadOnlyList<RunRequest>> Runs)
+/// <param name="MakeRuns">Executes the runs for a zero-based attempt number.</param>
+internal sealed record SeriesStep(string Label, Func<int, Task<IReadOnlyList<FinishedRun>>> MakeRuns)
 {
     public const int DefaultAttempts = 3;
-
-    public SeriesStep(string label, RunRequest run)
-        : this(label, _ => [run])
-    {
-    }
-
-    /// <summary>Executes the runs of an attempt, for example concurrently. If null, they run sequentially.</summary>
-    public Func<IReadOnlyList<RunRequest>, IRunView, SeriesHost, Task<IReadOnlyList<FinishedRun>>>? MakeRuns
-    {
-        get;
-        init;
-    }
 
     /// <summary>Returns true if a run produced a usable result. If it returns false, the step may be retried.</summary>
     public Func<Summary, bool> IsConclusive { get; init; } = IsJudged;

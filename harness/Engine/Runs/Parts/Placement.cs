@@ -59,14 +59,7 @@ internal sealed class Placement(RunSpec spec, StoreSetup store, HostOs os, Func<
     public bool StartsBundledProgram => store.System.UsesBundledNode
         && Kind is ClusterKind.Process or ClusterKind.Docker && NodeImage is null && NodeProgram is null;
 
-    public KubePlace Kube => new()
-    {
-        Context = spec.Get(Flags.Context),
-        Namespace = spec.Get(Flags.Namespace),
-        Image = spec.Get(Flags.HarnessImage),
-        NodeSelector = spec.Get(Flags.NodeSelector),
-        MachineWaitNanos = spec.Get(Flags.MachineWait),
-    };
+    public KubePlace Kube => KubeIn(spec);
 
     /// <summary>Test-only: the nodes that deliberately return wrong values.</summary>
     public IReadOnlyList<int> LyingNodes => spec.Get(Flags.LyingNode) switch
@@ -81,4 +74,13 @@ internal sealed class Placement(RunSpec spec, StoreSetup store, HostOs os, Func<
 
     public static ContainerChoice? ContainersIn(RunSpec spec) => spec.Has(Flags.Compose) || spec.Has(Flags.Containers)
         ? new(spec.Get(Flags.Compose), spec.Get(Flags.Containers)?.Split(',') ?? []) : null;
+
+    public static KubePlace KubeIn(RunSpec spec) => new()
+    {
+        Context = spec.Get(Flags.Context),
+        Namespace = spec.Get(Flags.Namespace),
+        Image = spec.Get(Flags.HarnessImage),
+        NodeSelector = spec.Get(Flags.NodeSelector),
+        MachineWaitNanos = spec.Get(Flags.MachineWait),
+    };
 }

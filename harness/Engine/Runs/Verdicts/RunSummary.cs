@@ -12,10 +12,18 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Runs;
 
 /// <summary>Turns the findings of a run into <c>summary.json</c>.</summary>
-internal static class RunSummary
+internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings load, FaultSettings asked)
 {
+    /// <summary>The lines that say how defaults were fitted to the store.</summary>
+    public required IReadOnlyList<string> Adjustments { get; init; }
+
+    /// <summary>True if another run's load executed at the same time.</summary>
+    public required bool IsSideBySide { get; init; }
+
+    public required bool OffersNativeNodes { get; init; }
+
     /// <summary>Builds the summary of a complete or aborted run.</summary>
-    public static Summary Build(RunPlan run, RunDirectory directory, RunFindings found, DiskGuard disk)
+    public Summary Build(RunDirectory directory, RunFindings found, Thresholds thresholds, DiskGuard disk)
     {
         var metrics = found.Metrics ?? throw new InvalidOperationException("the recorder was not finished");
 
@@ -28,7 +36,7 @@ internal static class RunSummary
 
         var check = found.Check ?? throw new InvalidOperationException("the history was not checked");
         var rows = found.FaultRows ?? [];
-        var faults = found.FaultRows is null ? [] : Faults(run, directory, disk, found, rows);
+        var faults = found.FaultRows is null ? [] : Faults(directory, disk, found, rows);
         var keyOutage = KeyOutage(disk, found, metrics, rows);
         var outsideOutages = OutsideOutages(directory, disk, found, metrics);
         var budget = Budget(directory, disk, found, metrics);
@@ -39,18 +47,18 @@ internal static class RunSummary
         }
 
         var syncs = Syncs(found, metrics);
-        var notes = Notes(run, found with { Syncs = syncs }, metrics);
-        var stored = Stored(run, directory, disk, found, metrics);
-        var bytes = RunBytes.Of(run.Store, found, metrics) with { PeakStoredPerLogical = stored?.PeakPerLogical };
+        var notes = Notes(found with { Syncs = syncs }, metrics);
+        var stored = Stored(directory, disk, found, metrics);
+        var bytes = RunBytes.Of(store, found, metrics) with { PeakStoredPerLogical = stored?.PeakPerLogical };
         if (stored?.NarrowNote(bytes.TheoryStoredPerLogical) is { } narrow)
         {
             notes.Add(narrow);
         }
 
-        var loss = Loss(run, found, check);
+        var loss = Loss(found, check);
         var judged = RunVerdict.Of(
-            run.Store, run.Load, run.Faults, found with { DiskProblem = disk.Problem }, metrics, check, loss);
-        var promises = found.Judge(run.Store, check);
+            store, load, asked, found with { DiskProblem = disk.Problem }, metrics, check, loss);
+        var promises = found.Judge(store, check);
         if (promises.Counterexamples.Count > 0 || check.Isolation is { Anomalies.Count: > 0 })
         {
             disk.Try(() => CounterexampleReport.Write(
@@ -58,7 +66,7 @@ internal static class RunSummary
         }
 
         // With concurrent runs, the CPU time of the harness and of other programs cannot be attributed to one run.
-        var cpus = run.Context.SideBySide is null ? found.Cpus : null;
+        var cpus = IsSideBySide ? null : found.Cpus;
         var summary = new Summary
         {
             RunId = directory.RunId,
@@ -74,10 +82,10 @@ internal static class RunSummary
             Phases = metrics.Phases,
             Operations = metrics.Operations,
             Stages = metrics.Stages,
-            Spikes = Spikes(run, found) is [_, ..] spikes && found.MeasuredFromNanos + metrics.MeasuredNs is { } end
+            Spikes = Spikes(found) is [_, ..] spikes && found.MeasuredFromNanos + metrics.MeasuredNs is { } end
                 ? Availability.AfterSpikes(disk.Try(directory.ReadWindows) ?? [], rows, spikes, end) : null,
-            ScheduleLagP99Ns = run.Load.Shape is LoadShape.Closed ? null : metrics.ScheduleLagP99Ns,
-            AttemptedShare = run.Load.Shape is LoadShape.Closed || metrics.Offered == 0
+            ScheduleLagP99Ns = load.Shape is LoadShape.Closed ? null : metrics.ScheduleLagP99Ns,
+            AttemptedShare = load.Shape is LoadShape.Closed || metrics.Offered == 0
                 ? null : (double)metrics.Attempted / metrics.Offered,
             Cache = found.FillsMisses || check.AllowsMisses ? Cache(directory, disk, found, metrics) : null,
             Check = check.ToMetrics() with { Counterexample = promises.Example },
@@ -87,12 +95,12 @@ internal static class RunSummary
             ReadBack = found.ReadBack,
             Replicas = found.Replicas,
             Bytes = bytes,
-            Instrument = cpus?.Of(run.Load, run.Store, metrics),
-            RoundTripNs = run.Store.IsAttached ? (long?)run.Store.Distance?.RoundTrip.TotalNanoseconds : null,
+            Instrument = cpus?.Of(load, store, metrics),
+            RoundTripNs = store.IsAttached ? (long?)store.Distance?.RoundTrip.TotalNanoseconds : null,
             Network = found.Network,
             PoolWait = metrics.PoolWait,
             Disturbance = cpus?.Disturbance,
-            IncompleteResources = OsSupport.WhyIncomplete(run.Store, run.Place),
+            IncompleteResources = OsSupport.WhyIncomplete(store, place),
             Slices = found.Slices,
             Footprint = found.Footprint,
             Load = found.Loaded,
@@ -101,7 +109,7 @@ internal static class RunSummary
             Faults = faults,
             Reactions = found.Reactions.Count == 0 ? null : found.Reactions,
             KeyOutage = keyOutage,
-            KeyAvailability = run.System.Facts.IsSharded && found.MeasuredFromNanos is { } from
+            KeyAvailability = store.System.Facts.IsSharded && found.MeasuredFromNanos is { } from
                 ? disk.Try(() => KeyShares.Of(found.History?.Parts ?? [], from, from + metrics.MeasuredNs))
                 : null,
             Budget = budget,
@@ -109,24 +117,24 @@ internal static class RunSummary
             Upgrade = found.Upgrade,
             Rebuilds = Rebuilds(found),
             DeclaredLost = loss,
-            Nodes = Nodes(run, found),
+            Nodes = Nodes(found),
             Neighbours = found.Neighbours,
             ClientCounters = found.ClientCounters,
-            Notes = [.. notes.Select(run.System.Redact)],
+            Notes = [.. notes.Select(store.System.Redact)],
         };
         return ThresholdCheck.Judge(summary with
         {
-            Failovers = RunFailovers.Of(run.Faults.Failovers, summary, found, directory, disk),
-            Judgements = [.. RunJudgements.Of(summary, found.PlannedFaults, run.Store.Nodes)
-                .Select(judgement => judgement with { Because = run.System.Redact(judgement.Because) })],
+            Failovers = RunFailovers.Of(asked.Failovers, summary, found, directory, disk),
+            Judgements = [.. RunJudgements.Of(summary, found.PlannedFaults, store.Nodes)
+                .Select(judgement => judgement with { Because = store.System.Redact(judgement.Because) })],
             Outages = Downtime.WithLosses(summary, check),
             WhileDown = metrics.Times is { } times
-                ? Downtime.WhileDown(summary, [.. rows.Where(TakesAway)], run.Store.Nodes, () => times) : null,
-        }, run.Thresholds.All);
+                ? Downtime.WhileDown(summary, [.. rows.Where(TakesAway)], store.Nodes, () => times) : null,
+        }, thresholds.All);
 
-        bool TakesAway(FaultRow row) => run.System.File?.Actions.ContainsKey(row.Kind) != true
-            && run.Faults.Trigger is null
-            && run.System.FaultCommands.GetValueOrDefault(row.Kind)?.Away != false;
+        bool TakesAway(FaultRow row) => store.System.File?.Actions.ContainsKey(row.Kind) != true
+            && asked.Trigger is null
+            && store.System.FaultCommands.GetValueOrDefault(row.Kind)?.Away != false;
     }
 
     private static IReadOnlyList<CalmLatency>? OutsideOutages(
@@ -136,15 +144,15 @@ internal static class RunSummary
             : null;
 
     /// <summary>Returns the spikes on the run's clock, or null if no load with stages was measured.</summary>
-    private static List<Period>? Spikes(RunPlan run, RunFindings found) =>
-        run.Load.Shape is LoadShape.Staged staged && found.MeasuredFromNanos is { } origin
+    private List<Period>? Spikes(RunFindings found) =>
+        load.Shape is LoadShape.Staged staged && found.MeasuredFromNanos is { } origin
             ? [.. staged.Spikes().Select(spike => new Period(origin + spike.FromNanos, origin + spike.UntilNanos))]
             : null;
 
-    private static StoredSamples? Stored(
-        RunPlan run, RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
+    private StoredSamples? Stored(
+        RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
     {
-        if (!run.System.UsesBundledNode || found.MeasuredFromNanos is not { } from)
+        if (!store.System.UsesBundledNode || found.MeasuredFromNanos is not { } from)
         {
             return null;
         }
@@ -179,21 +187,21 @@ internal static class RunSummary
             ? disk.Try(() => KeyOutages.Longest(history.Operations, Math.Max(first, from), from + metrics.MeasuredNs))
             : null;
 
-    private static List<FaultMetrics> Faults(
-        RunPlan run, RunDirectory directory, DiskGuard disk, RunFindings found, IReadOnlyList<FaultRow> rows)
+    private List<FaultMetrics> Faults(
+        RunDirectory directory, DiskGuard disk, RunFindings found, IReadOnlyList<FaultRow> rows)
     {
         disk.Try(() => CsvRows.Write(directory.FaultsPath, rows));
         return [.. Availability.Compute(
             disk.Try(directory.ReadWindows) ?? [], rows,
             row => FaultKinds.AwayFrom(row.Kind, row.AppliedNs, row.ObservedNs), found.Metrics?.Times,
-            row => found.CatchUps.GetValueOrDefault(row.Id).AtNanos, found.Metrics?.Outages, Spikes(run, found))
+            row => found.CatchUps.GetValueOrDefault(row.Id).AtNanos, found.Metrics?.Outages, Spikes(found))
             .Select(f => f with
             {
                 // Attribute the snapshot to this fault only if the node restarted. Otherwise it may predate the fault.
                 BySnapshot = FaultKinds.Find(f.Kind) is { EndsNode: true }
                     && found.CatchUps.GetValueOrDefault(f.Id).BySnapshot,
                 Deviation = FaultEffects.Deviation(
-                    found.Faults.FirstOrDefault(record => record.Fault.Id == f.Id), run.Place.Kind,
+                    found.Faults.FirstOrDefault(record => record.Fault.Id == f.Id), place.Kind,
                     found.Metrics?.ProxyPauses),
             })];
     }
@@ -249,19 +257,19 @@ internal static class RunSummary
     /// Returns the data loss that the cluster declared, or null if it declared none. The tolerance here is the number
     /// of node losses that the data survives, regardless of the write quorum.
     /// </summary>
-    private static LossMetrics? Loss(RunPlan run, RunFindings found, HistoryCheck check) =>
+    private LossMetrics? Loss(RunFindings found, HistoryCheck check) =>
         found is { IsLost: true, FinalRead: { } final }
             ? new LossMetrics(
                 found.FinalSample.Count(r => r.IsEmpty),
-                run.System.Survives(run.Store.Nodes, run.Store.DataElements),
+                store.System.Survives(store.Nodes, store.DataElements),
                 final.Unfinished, final.Ok + final.NotFound,
                 final.Ok + final.NotFound == 0 ? check.Result.Counts.AcknowledgedWrites : 0)
             : null;
 
-    private static List<NodeTotals> Nodes(RunPlan run, RunFindings found)
+    private List<NodeTotals> Nodes(RunFindings found)
     {
         var list = new List<NodeTotals>();
-        for (var i = 0; i < run.Store.Nodes; i++)
+        for (var i = 0; i < store.Nodes; i++)
         {
             var usage = found.Usage.ElementAtOrDefault(i);
             var restarts = found.Faults.Count(r =>
@@ -280,27 +288,27 @@ internal static class RunSummary
         return list;
     }
 
-    private static List<string> Notes(RunPlan run, RunFindings found, RunMetrics metrics)
+    private List<string> Notes(RunFindings found, RunMetrics metrics)
     {
-        var notes = run.Store.Notes.Concat(run.Adjustments).Concat(found.Notes).ToList();
+        var notes = store.Notes.Concat(Adjustments).Concat(found.Notes).ToList();
         if (found.StoppedBy is { } violation)
         {
             notes.Add("stopped by --fail-fast: " + FailFast.Describe(violation, found.MeasuredFromNanos));
         }
 
-        if (run.Store.Level == Durability.Fsync && found.Syncs is { } syncs && syncs.AreMissing(metrics.MeasuredNs))
+        if (store.Level == Durability.Fsync && found.Syncs is { } syncs && syncs.AreMissing(metrics.MeasuredNs))
         {
             notes.Add(string.Create(CultureInfo.InvariantCulture,
-                $"WARNING: {run.System.Name} does not honor level fsync: it acknowledged "
+                $"WARNING: {store.System.Name} does not honor level fsync: it acknowledged "
                 + $"{syncs.AcknowledgedWrites:N0} writes with {syncs.Count:N0} syncs"));
         }
 
-        if (NodeBuild.Advice(run.Place.StartsBundledProgram, run.Context.OffersNativeNodes) is { } advice)
+        if (NodeBuild.Advice(place.StartsBundledProgram, OffersNativeNodes) is { } advice)
         {
             notes.Add(advice);
         }
 
-        if (OsSupport.WhyIncomplete(run.Store, run.Place) is { } incomplete)
+        if (OsSupport.WhyIncomplete(store, place) is { } incomplete)
         {
             notes.Add(incomplete);
         }
@@ -328,12 +336,12 @@ internal static class RunSummary
                 $"{metrics.Clamped} timings were outside 1 ns .. 1 h and were clamped"));
         }
 
-        if (run.Load.Shape is LoadShape.Closed)
+        if (load.Shape is LoadShape.Closed)
         {
             var kind = metrics.PoolWait is { ClientLimited: true }
                 ? "include the wait for a connection" : "are service times, without queueing";
             notes.Add($"closed loop: latencies {kind}; do not compare them with an open loop");
-            notes.AddRange(ConnectionsNote(run, found) is { } connections ? [connections] : []);
+            notes.AddRange(ConnectionsNote(found) is { } connections ? [connections] : []);
         }
 
         notes.AddRange(found.GeneratorNote is { } generators ? [generators] : []);
@@ -371,16 +379,16 @@ internal static class RunSummary
         .Where(pause => pause.Length >= RunMetrics.NotablePauseNanos).Max(pause => (long?)pause.Length);
 
     /// <summary>Says how many connections carried the load, since YCSB's users expect one for each client.</summary>
-    private static string? ConnectionsNote(RunPlan run, RunFindings found)
+    private string? ConnectionsNote(RunFindings found)
     {
-        var clients = Units.Count(run.Load.Clients, "client");
+        var clients = Units.Count(load.Clients, "client");
         if (found.ClientCounters.TryGetValue(ConnectionUse.Counter, out var peak))
         {
             return $"{clients} used up to {Units.Count(peak, "connection")} at once";
         }
 
-        var each = run.System.Client.SharedConnections;
-        var connections = Units.Count(each * run.Load.Connections * Math.Max(1, run.Load.Generators), "connection");
+        var each = store.System.Client.SharedConnections;
+        var connections = Units.Count(each * load.Connections * Math.Max(1, load.Generators), "connection");
         return each > 0 ? $"{clients} used {connections} per node; --connections changes that" : null;
     }
 }

@@ -23,11 +23,11 @@ internal static class BudgetAdvice
             return Of(budgetNanos, trial, Seconds(RoundKind.Main));
         }
 
-        var declared = kills.HitsLeader ? plan.Sides.Sum(side => side.System.MaxFailoverNanos ?? 0) / 1e9 : 0;
+        var declared = kills.HitsLeader ? plan.DeclaredFailoverNanos / 1e9 : 0;
         var failovers = ComparedKills.MinWaves * FailoverShare * declared;
         return Of(budgetNanos, trial + Seconds(RoundKind.Main), Seconds(RoundKind.Kill) + failovers);
 
-        double Seconds(RoundKind kind) => plan.Sides.Sum(side => SecondsOf(plan.Shape(side, kind, index: 0)));
+        double Seconds(RoundKind kind) => plan.FirstLoadsOf(kind).Sum(SecondsOf);
     }
 
     /// <param name="startSeconds">The time at which the first of the deciding rounds begins.</param>
@@ -45,6 +45,6 @@ internal static class BudgetAdvice
     }
 
     /// <summary>An operation count can end a run long before its duration.</summary>
-    private static double SecondsOf(RunRequest run) =>
-        SetupSeconds + ((run.Load.WarmupNanos + (run.Load.OperationCount is null ? run.Load.DurationNanos : 0)) / 1e9);
+    private static double SecondsOf(LoadSettings load) =>
+        SetupSeconds + ((load.WarmupNanos + (load.OperationCount is null ? load.DurationNanos : 0)) / 1e9);
 }

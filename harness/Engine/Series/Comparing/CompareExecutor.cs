@@ -39,7 +39,7 @@ internal static class CompareExecutor
                 summary => Held(summary, options.Run.Thresholds), rules, view.Painter));
         }
 
-        await series.PullImagesAsync(options.Cells.SelectMany(cell => cell));
+        await series.Host.PullImagesAsync(options.Cells.SelectMany(cell => cell));
         await using var records = new SeriesRecords([.. options.Cells.SelectMany(cell => cell)], series);
         options = options.WithEachRun(records.Supply);
         if (options.Rounds is { } rounds)
@@ -60,7 +60,7 @@ internal static class CompareExecutor
         await records.CleanUpAsync();
         var worst = runs.Select(run => run.Run.Summary.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
         var goesOn = runs.RemoveAll(run => IsInterrupted(run.Run)) > 0 && progress.Count > 0
-            && CompareProgress.CanGoOn(options);
+            && options.CanGoOn;
         if (goesOn)
         {
             view.Note("interrupted; run the same command to resume");
@@ -238,7 +238,7 @@ internal static class CompareExecutor
                 var seed = FirstSeed(options, cell, side, progress.Seed);
                 var run = options.RunOf(cell, side, Turns.SeedOfPair(seed, round));
                 var label = $"run {i + 1} of {count}: {plan.NameOf(cell, side)}: {run.Store.Name}, seed {run.Seed}";
-                var made = await series.MakeAsync(new SeriesStep(label, run));
+                var made = await series.MakeAsync(new SeriesStep(label, _ => series.Host.MakeInOrderAsync(run)));
                 attempts = made.Attempts;
                 data = made.Run.Run;
                 if (!IsInterrupted(data))

@@ -67,6 +67,14 @@ internal sealed record CompareOptions
 
     public bool Force => Run.Spec.Get(CompareFlags.Force);
 
+    /// <summary>
+    /// True if the comparison can be resumed. False if it refers to a container image by name, because
+    /// the image may have changed in the meantime.
+    /// </summary>
+    public bool CanGoOn => !Cells.SelectMany(cell => cell).Any(run =>
+        run.Place.Kind == ClusterKind.Kubernetes
+        || (run.Place.Kind == ClusterKind.Docker && (run.Place.NodeImage ?? run.System.Launcher.Image) is not null));
+
     private long SoakNanos
     {
         get
@@ -163,6 +171,19 @@ internal sealed record CompareOptions
     /// <summary>Returns these options with a change that applies to every run.</summary>
     public CompareOptions WithEachRun(Func<RunRequest, RunRequest> change) =>
         this with { RunOf = (cell, side, seed) => change(RunOf(cell, side, seed)) };
+
+    /// <summary>
+    /// Lists everything that affects the results: options, file contents, environment, machine and binaries.
+    /// </summary>
+    public string Identity() => string.Join('\n', Cells.SelectMany(cell => cell.SelectMany(IdentityOf).Append("")));
+
+    private static IEnumerable<string> IdentityOf(RunRequest run) =>
+    [
+        .. run.Output.Arguments, StoreIdentity.DescriptionOf(run.System), Environment.MachineName,
+        .. run.Thresholds.All.Select(limit => limit.Text),
+        .. run.Data.Workload.Properties.Concat(run.Variables.Current).Select(pair => $"{pair.Key}={pair.Value}"),
+        .. StoreIdentity.FilesOf(run.System, run.Place.NodeProgram, run.Faults.UpgradeTo),
+    ];
 
     /// <summary>Returns the store that the user named, or else the one that a URL or YCSB's login implies.</summary>
     private static SystemDescription StoreOf(RunSpec spec, Variant[] cell, Variant side, RunContext context)

@@ -1,10 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.RegularExpressions;
-using Testbed.Faults;
-using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Runs;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Comparing;
@@ -14,7 +10,7 @@ namespace Testbed.Harness.Series.Comparing;
 /// everything that affects the measurements, and the first seed. Each further line names a run. The file is locked so
 /// that two commands cannot resume the same comparison, and is deleted when the comparison finishes.
 /// </summary>
-internal sealed partial class CompareProgress : IDisposable
+internal sealed class CompareProgress : IDisposable
 {
     public const string FileName = "progress.txt";
 
@@ -30,22 +26,13 @@ internal sealed partial class CompareProgress : IDisposable
 
     public int Count => _runs.Count;
 
-    /// <summary>
-    /// Returns true if the comparison can be resumed. Returns false if it refers to a container image by name, because
-    /// the image may have changed in the meantime.
-    /// </summary>
-    public static bool CanGoOn(CompareOptions options) => !options.Cells.SelectMany(cell => cell).Any(run =>
-        run.Place.Kind == ClusterKind.Kubernetes
-        || (run.Place.Kind == ClusterKind.Docker && (run.Place.NodeImage ?? run.System.Launcher.Image) is not null));
-
     /// <summary>Resumes the newest unfinished comparison with the same runs, or else begins a new one.</summary>
     public static CompareProgress Open(CompareOptions options, RunSeries series) =>
         ResultsException.Guard(options.Run.Output.ResultsRoot, () =>
         {
             var root = Directory.CreateDirectory(options.Run.Output.ResultsRoot).FullName;
-            var identity = string.Join('\n', options.Cells.SelectMany(cell => cell.SelectMany(Identity).Append("")));
-            var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)));
-            if (CanGoOn(options) && FindUnfinished(root, hash) is { } earlier)
+            var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(options.Identity())));
+            if (options.CanGoOn && FindUnfinished(root, hash) is { } earlier)
             {
                 series.Resume(earlier.DirectoryPath);
                 return earlier;
@@ -123,59 +110,5 @@ internal sealed partial class CompareProgress : IDisposable
         return progress;
     }
 
-    /// <summary>
-    /// Lists everything that affects a run's results: options, file contents, environment, machine and binaries.
-    /// </summary>
-    private static IEnumerable<string> Identity(RunRequest run)
-    {
-        var here = Path.GetDirectoryName(run.System.File?.Path) ?? "";
-        var description = DescriptionOf(run);
-        string?[] programs =
-        [
-            Path.Combine(AppContext.BaseDirectory, "Testbed.Engine.dll"), run.Faults.UpgradeTo,
-            run.System.Launcher.Program ?? run.Place.NodeProgram ?? Path.Combine(NodeProgram.DirectoryOf("node"), "testbed-node.dll"),
-            .. Paths().Matches(description).Select(path => Path.Combine(here, path.Groups["path"].Value)),
-        ];
-        return
-        [
-            .. run.Output.Arguments, description, Environment.MachineName,
-            .. run.Thresholds.All.Select(limit => limit.Text),
-            .. run.Data.Workload.Properties.Concat(run.Variables.Current)
-                .Select(pair => $"{pair.Key}={pair.Value}"),
-            .. from program in programs
-               where File.Exists(program)
-               let target = File.ResolveLinkTarget(program, returnFinalTarget: true)?.FullName ?? program
-               from file in Directory.EnumerateFiles(Path.GetDirectoryName(Path.GetFullPath(target))!, "*.dll")
-                   .Order(StringComparer.Ordinal).Append(target)
-               select $"{file} {File.GetLastWriteTimeUtc(file).Ticks}",
-        ];
-    }
-
-    /// <summary>
-    /// Returns the text of the store description with its variables expanded, because their values may be file paths.
-    /// </summary>
-    private static string DescriptionOf(RunRequest run)
-    {
-        if (run.System.File is not { } store)
-        {
-            return "";
-        }
-
-        var text = new StringBuilder(store.Text);
-        foreach (var (name, value) in store.Variables)
-        {
-            // Also append the value, because the variable may appear only in a store description that this one extends.
-            text.Replace($"{{{name}}}", value).Append('\n').Append(value);
-        }
-
-        return text.ToString();
-    }
-
     private void Write(string text) => _disk.Try(() => _file.Write(Encoding.UTF8.GetBytes(text)));
-
-    /// <summary>
-    /// Matches the words in a store description that may be file paths, such as a script passed to a program.
-    /// </summary>
-    [GeneratedRegex("""(\{here\}/)?(?<path>[^\s"'{}\\]+)""", RegexOptions.ExplicitCapture)]
-    private static partial Regex Paths();
 }

@@ -1,5 +1,6 @@
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
 using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Reports;
@@ -71,7 +72,7 @@ internal static class GateExecutor
         {
             Margins = options.AllowedCosts, Thresholds = options.Run.Thresholds.All,
         },
-        Unmeasured = [.. SharedParts(options.Run)],
+        Unmeasured = [.. SharedParts(options.Run.System)],
         Allowed = options.Allowed,
         BudgetSeconds = options.BudgetNanos / 1e9,
         Seconds = 0,
@@ -80,11 +81,11 @@ internal static class GateExecutor
     /// <summary>
     /// Lists the code and files shared by the baseline and the candidate. The gate cannot detect regressions in them.
     /// </summary>
-    private static IEnumerable<string> SharedParts(RunRequest run)
+    private static IEnumerable<string> SharedParts(SystemDescription system)
     {
-        if (run.System.File is not { } store)
+        if (system.File is not { } store)
         {
-            var encodes = run.System.Facts.Redundancy == Redundancy.ErasureCoding;
+            var encodes = system.Facts.Redundancy == Redundancy.ErasureCoding;
             return [$"the speed of each build's own client{(encodes ? ", which encodes the values" : "")} (both use the harness's)"];
         }
 
@@ -100,7 +101,7 @@ internal static class GateExecutor
             NodeBuild.RequireSameKind(baseline.Program, candidate.Program);
         }
 
-        await series.PullImagesAsync([options.RunOf(baseline), options.RunOf(candidate)]);
+        await series.Host.PullImagesAsync([options.RunOf(baseline), options.RunOf(candidate)]);
         series.StartBudget(options.BudgetNanos);
         var findings = Begin(options, baseline, candidate);
         findings = isBuiltIn ? await CountAsync(findings, options, series)

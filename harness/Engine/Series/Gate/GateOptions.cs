@@ -14,6 +14,8 @@ internal sealed record GateOptions
     /// <summary>The idle time before the final read. It is short because nothing is measured then.</summary>
     private const long QuietNanos = 200_000_000;
 
+    public static readonly string[] Sides = ["baseline", "candidate"];
+
     /// <summary>Path of a node program, an image, or <c>git:REF</c>.</summary>
     public required string Baseline { get; init; }
 
@@ -132,6 +134,23 @@ internal sealed record GateOptions
         {
             IsGate = true, Soak = Soak, HasLeaderRounds = IsOn(GateChecks.LeaderStall), Connections = ManyConnections(),
         };
+
+    /// <summary>Returns the rounds of two builds. Each run takes the lag limit that applies when it starts.</summary>
+    public RoundSeries RoundsOf(
+        IReadOnlyList<GateBuild> builds, LagLimit lag, RunSeries series, Action<IReadOnlyList<FinishedRun>> beforeRetry)
+    {
+        var plan = RoundsOf(RunIn(0, 0), RunIn(1, 0));
+        return new RoundSeries(plan, RunIn, series) { MaxAttempts = LagLimit.Attempts, BeforeRetry = beforeRetry };
+
+        RunRequest RunIn(int side, int round)
+        {
+            var spec = RunOf(builds[side]).Spec.With(Flags.MaxLag, lag.Nanos, Run.Spec.OriginOf(Flags.MaxLag));
+            var context = Run.Context with { TestArguments = side == 0 ? [] : TestCandidate };
+            return new RunRequest(spec, context)
+                .WithSeed(Run.Seed + (ulong)round)
+                .KeptIn(Path.Combine(series.DirectoryPath, Sides[side]));
+        }
+    }
 
     public static string NoBuild(SystemFile store) =>
         $"the description of {store.Name} does not say how it is built; add "

@@ -1,6 +1,4 @@
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
@@ -10,15 +8,12 @@ namespace Testbed.Harness.Series.Gate;
 /// <summary>Runs the rounds that <see cref="SeriesJudge"/> asks for, until it gives a verdict.</summary>
 internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries series)
 {
-    private static readonly string[] Sides = ["baseline", "candidate"];
-
-    private readonly LagLimit _lag = new(options.Run);
+    private readonly LagLimit _lag = new(options.Run.Load);
     private TimeSpan _attemptBegan;
 
     public async Task<GateFindings> MakeAsync()
     {
-        var plan = options.RoundsOf(RunOf(0, 0), RunOf(1, 0));
-        var rounds = new RoundSeries(plan, RunOf, series) { MaxAttempts = LagLimit.Attempts, BeforeRetry = Discard };
+        var rounds = options.RoundsOf([gate.Baseline, gate.Candidate], _lag, series, Discard);
         if (await rounds.MakeTrialAsync() is [_, ..] trial && Take(trial) is { } failed)
         {
             return failed;
@@ -89,7 +84,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     {
         series.Cancel.ThrowIfCancellationRequested();
         gate = gate.Ran(isBaseline: true, round[0].Run.Manifest).Ran(isBaseline: false, round[1].Run.Manifest);
-        var wrongFirst = round.Select(run => run.Summary).Zip(Sides)
+        var wrongFirst = round.Select(run => run.Summary).Zip(GateOptions.Sides)
             .OrderBy(each => each.First.ExitCode != ExitCodes.Invalid);
         foreach (var (run, side) in wrongFirst)
         {
@@ -112,14 +107,4 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
         ExitCodes.Undecided => GateVerdict.Undecided,
         _ => GateVerdict.Void,
     };
-
-    private RunRequest RunOf(int side, int round)
-    {
-        var spec = options.RunOf(side == 0 ? gate.Baseline : gate.Candidate).Spec
-            .With(Flags.MaxLag, _lag.Nanos, options.Run.Spec.OriginOf(Flags.MaxLag));
-        var context = options.Run.Context with { TestArguments = side == 0 ? [] : options.TestCandidate };
-        return new RunRequest(spec, context)
-            .WithSeed(options.Run.Seed + (ulong)round)
-            .KeptIn(Path.Combine(series.DirectoryPath, Sides[side]));
-    }
 }

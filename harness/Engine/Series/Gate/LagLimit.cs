@@ -1,5 +1,4 @@
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Gate;
@@ -9,7 +8,7 @@ namespace Testbed.Harness.Series.Gate;
 /// limit, the machine is assumed to be permanently busy and the limit is raised. The resulting runs are noisier, but
 /// the statistics account for that. A limit set by the user is never changed.
 /// </summary>
-internal sealed class LagLimit(RunRequest run)
+internal sealed class LagLimit(LoadSettings load)
 {
     /// <summary>
     /// The maximum number of attempts: enough to raise the default lag limit to its maximum, plus two attempts at that
@@ -25,16 +24,15 @@ internal sealed class LagLimit(RunRequest run)
 
     private const int LateAttemptsPerDoubling = 2;
 
-    private readonly bool _isExplicit = run.Spec.IsExplicit(Flags.MaxLag);
     private int _lateAttempts;
 
-    public long Nanos { get; private set; } = run.Load.MaxLagNanos;
+    public long Nanos { get; private set; } = load.MaxLagNanos;
 
     /// <summary>Records an attempt that is about to be retried.</summary>
     public void Add(IReadOnlyList<FinishedRun> attempt)
     {
         var isLate = attempt.SelectMany(each => each.Summary.Causes).Any(cause => cause.Kind == CauseKind.LoadLate);
-        if (_isExplicit || !isLate)
+        if (load.IsMaxLagChosen || !isLate)
         {
             return;
         }

@@ -7,20 +7,24 @@ using Testbed.Harness.Systems.External;
 using Testbed.Harness.Workloads;
 using Testbed.Reports;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>Exports a run as a directory for the store's maintainers, without secrets or local paths.</summary>
-internal static partial class FindingDirectory
+internal sealed partial class FindingDirectory(
+    StoreSetup store, WorkloadSpec workload, FinishedRun result, HuntView view)
 {
     /// <summary>Writes the directory, and returns the finding for the hunt's summary.</summary>
-    public static Finding Write(
-        string directory, HuntedRun found, FindingName name, Examination examination, ChartPainter? painter)
+    /// <param name="argumentsIn">Returns the run's arguments, and adds the files that they name.</param>
+    public Finding Write(
+        string directory, Func<StoreFiles, string[]> argumentsIn, FindingName name, Examination examination,
+        ChartPainter? painter)
     {
-        var description = found.Options.System.File;
+        var description = store.System.File;
         var files = new StoreFiles(Path.Combine(directory, StoreFiles.Name), description);
-        var arguments = Arguments(found.Options, description, files);
-        var run = CopyOf(RunDirectory.Open(found.Result.DirectoryPath), Path.Combine(directory, "run"), description);
+        var arguments = argumentsIn(files);
+        var run = CopyOf(RunDirectory.Open(result.DirectoryPath), Path.Combine(directory, "run"), description);
         run.Write(run.ReadManifest() with
         {
             Argv = arguments, Arguments = null, Spec = null, Environment = new Dictionary<string, string>(),
@@ -31,11 +35,11 @@ internal static partial class FindingDirectory
         using var history = HistoryReader.Read(run.HistoryPath);
 
         // Read the failure details from the copied run, because local paths have been removed from it.
-        var cause = data.Summary.Causes[found.Result.Summary.Causes.ToList().IndexOf(examination.Cause)];
+        var cause = data.Summary.Causes[result.Summary.Causes.ToList().IndexOf(examination.Cause)];
         var command = string.Join(' ', arguments.Select(ShellWord.Quote).Prepend("harness"));
         var finding = new Finding(name.ToString(), cause, data, examination.Recurrence, command)
         {
-            Example = ExampleOf(cause, found, history.InRun(run, data.Summary), data),
+            Example = ExampleOf(cause, history.InRun(run, data.Summary), data),
             Stop = Suspects.StopOf(cause, data.Summary),
             LastWrites = FindingEvidence.LastWrites(data.Summary.Replicas, history.Operations),
             Needs =
@@ -52,7 +56,7 @@ internal static partial class FindingDirectory
                    where !string.IsNullOrWhiteSpace(line.Item)
                    select new LogLine(
                        Path.GetFileNameWithoutExtension(log),
-                       found.View.SecondsOf(Path.GetFileName(log), line.Index), line.Item),
+                       view.SecondsOf(Path.GetFileName(log), line.Index), line.Item),
             ],
         };
         FindingReport.Write(finding, directory, painter);
@@ -60,9 +64,9 @@ internal static partial class FindingDirectory
     }
 
     /// <summary>Returns true if the finding would be reported as a lost write. Checks the history again.</summary>
-    public static bool ShowsLostWrite(HuntedRun found, Cause cause)
+    public bool ShowsLostWrite(Cause cause)
     {
-        var summary = found.Result.Summary;
+        var summary = result.Summary;
         if (cause is not { Kind: CauseKind.PromiseBroken, Promise: { } broken })
         {
             return false;
@@ -73,18 +77,17 @@ internal static partial class FindingDirectory
             return summary.Check.LostWrites > 0;
         }
 
-        var run = RunDirectory.Open(found.Result.DirectoryPath);
+        var run = RunDirectory.Open(result.DirectoryPath);
         using var history = HistoryReader.Read(run.HistoryPath);
-        var example = ExampleOf(cause, found, history.InRun(run, summary), found.Result.Run);
+        var example = ExampleOf(cause, history.InRun(run, summary), result.Run);
         return example?.Violation.Kind is ViolationKind.LostAcknowledgedWrite or ViolationKind.LostDelete;
     }
 
-    private static Counterexample? ExampleOf(Cause cause, HuntedRun found, History history, RunData data)
+    private Counterexample? ExampleOf(Cause cause, History history, RunData data)
     {
-        var workload = KnownWorkloads.Of(found.Options.Data.Workload);
-        var check = workload.Check(history) with { CorruptReads = data.Summary.Check.CorruptReads };
+        var check = KnownWorkloads.Of(workload).Check(history) with { CorruptReads = data.Summary.Check.CorruptReads };
         var promises = new PromiseCheck(
-            check, found.Options.Store.Promises, data.Summary.Replicas,
+            check, store.Promises, data.Summary.Replicas,
             PromiseCheck.WhyNotReadBack(data.Summary.ReadBack));
         if (FindingEvidence.ExampleOf(cause, promises) is not { } example)
         {
@@ -92,20 +95,8 @@ internal static partial class FindingDirectory
         }
 
         var violation = FindingEvidence.AsLossIfGone(
-            example.Violation, history.Operations, data.Faults, found.Options.Store.Nodes);
+            example.Violation, history.Operations, data.Faults, store.Nodes);
         return example with { Violation = violation };
-    }
-
-    /// <summary>Returns the run's command-line arguments, with paths relative to the finding's directory.</summary>
-    private static string[] Arguments(RunRequest run, SystemFile? description, StoreFiles files)
-    {
-        var spec = run.Spec.OfRun.Without(Flags.Results, Flags.Strategy, Flags.BasePort);
-        spec = spec.Get(Flags.NodeProgram) is { } program ? spec.With(Flags.NodeProgram, In(files.Add(program))) : spec;
-        spec = WorkloadChoice.Names.Contains(run.Data.WorkloadName) || !File.Exists(run.Data.WorkloadName) ? spec
-            : spec.With(Flags.Workload, In(files.Add(Path.GetFullPath(run.Data.WorkloadName))));
-        return ["run", "--system", description?.Path is null ? run.System.Name : In(files.AddDescription()), .. spec.Arguments];
-
-        static string In(string name) => $"{StoreFiles.Name}/{name}";
     }
 
     /// <summary>Copies a run and removes local paths. A run's files are already free of secrets.</summary>

@@ -160,16 +160,9 @@ internal sealed class HuntExecutor : IDisposable
     private async Task TryAsync(BegunTrial begun)
     {
         var trial = begun.Trial;
-        var ahead = begun.Run;
         _steps++;
-        var step = new SeriesStep(Invariant($"run {_steps}: {trial}"), attempt => [_options.RunOf(trial, attempt)])
+        var step = new SeriesStep(Invariant($"run {_steps}: {trial}"), MakeRunAsync)
         {
-            MakeRuns = async (runs, view, host) =>
-            {
-                var run = ahead ?? host.MakeRun(runs[0], view, host.Cancel);
-                ahead = null;
-                return [await run];
-            },
             IsConclusive = run => HasPassed(run) || Suspects.In(run).Any(),
 
             // Retry only fault-free runs, such as the first one. The battery schedules its own retries, and in the
@@ -204,6 +197,9 @@ internal sealed class HuntExecutor : IDisposable
         }
 
         _order.Battery.Record(trial, made.Summary, _counted.ElementAtOrDefault(countedBefore), _known);
+
+        async Task<IReadOnlyList<FinishedRun>> MakeRunAsync(int attempt) => attempt == 0 && begun.Run is { } ahead
+            ? [await ahead] : await _series.Host.MakeInOrderAsync(_options.RunOf(trial, attempt));
     }
 
     /// <summary>

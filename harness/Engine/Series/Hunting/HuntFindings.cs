@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Results;
 using static System.FormattableString;
@@ -14,6 +15,22 @@ internal sealed record HuntedRun(RunRequest Options, FinishedRun Result, HuntVie
     /// that matches this run.
     /// </summary>
     public IReadOnlyList<Cause> KnownLosses { get; init; } = [];
+
+    public FindingDirectory Export => new(Options.Store, Options.Data.Workload, Result, View);
+
+    /// <summary>Returns the run's command-line arguments, with paths relative to the finding's directory.</summary>
+    public string[] ArgumentsIn(StoreFiles files)
+    {
+        var spec = Options.Spec.OfRun.Without(Flags.Results, Flags.Strategy, Flags.BasePort);
+        spec = spec.Get(Flags.NodeProgram) is { } program ? spec.With(Flags.NodeProgram, In(files.Add(program))) : spec;
+        var workload = Options.Data.WorkloadName;
+        spec = WorkloadChoice.Names.Contains(workload) || !File.Exists(workload) ? spec
+            : spec.With(Flags.Workload, In(files.Add(Path.GetFullPath(workload))));
+        var system = Options.System.File?.Path is null ? Options.System.Name : In(files.AddDescription());
+        return ["run", "--system", system, .. spec.Arguments];
+
+        static string In(string name) => $"{StoreFiles.Name}/{name}";
+    }
 }
 
 /// <summary>Collects the distinct failures of a hunt. Each is saved to disk before it is repeated or shrunk.</summary>
@@ -46,7 +63,7 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
         // The history is read now, because the series may later move or remove the run's files.
         var summary = run.Result.Summary;
         var suspects = FindingName.OfLostWrite(summary).Exists(IsKnown) ? Suspects.In(summary) : [];
-        var losses = suspects.Where(suspect => FindingDirectory.ShowsLostWrite(run, suspect)).ToList();
+        var losses = suspects.Where(suspect => run.Export.ShowsLostWrite(suspect)).ToList();
         _runsByPath[run.Result.DirectoryPath] = run with { KnownLosses = losses };
     }
 
@@ -157,8 +174,8 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
     {
         var examination = entry.Examination;
         var draft = Path.Combine(series.DirectoryPath, "draft");
-        entry.Written = FindingDirectory.Write(
-            draft, _runsByPath[examination.Shown.DirectoryPath], entry.Name, examination, painter);
+        var shown = _runsByPath[examination.Shown.DirectoryPath];
+        entry.Written = shown.Export.Write(draft, shown.ArgumentsIn, entry.Name, examination, painter);
         if (entry.DirectoryPath is { } former)
         {
             Directory.Delete(former, recursive: true);

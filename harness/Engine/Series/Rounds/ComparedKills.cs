@@ -1,5 +1,7 @@
+using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
 using Testbed.Judging;
 using Testbed.Reports;
 
@@ -9,8 +11,9 @@ namespace Testbed.Harness.Series.Rounds;
 /// Plans the kill rounds of a comparison. Starting and checking a cluster takes longer than a failover, so a round has
 /// several waves of kills, each as soon as the cluster has recovered. The round is still only one sample.
 /// </summary>
+/// <param name="HasLeader">True if the store of any side has a leader.</param>
 /// <param name="WaveNanos">The time that one wave last took on all sides together, or null if unknown.</param>
-internal sealed record ComparedKills(IReadOnlyList<RunRequest> Sides, long? WaveNanos)
+internal sealed record ComparedKills(int Sides, string KillRole, bool HasLeader, long? WaveNanos)
 {
     public const int MinWaves = 2;
 
@@ -33,44 +36,45 @@ internal sealed record ComparedKills(IReadOnlyList<RunRequest> Sides, long? Wave
         Planned = HitsBothRoles ? FollowerRounds[^1] + 1 : MinRounds, Required = 1,
     };
 
-    public bool HitsLeader => Sides[0].Faults.Request.KillRole != "follower" && Sides.Any(side => side.System.Facts.HasLeader);
+    public bool HitsLeader => KillRole != "follower" && HasLeader;
 
-    private bool HitsBothRoles => HitsLeader && Sides[0].Faults.Request.KillRole == "any";
+    private bool HitsBothRoles => HitsLeader && KillRole == "any";
 
     /// <summary>Returns true if waves can hit the requested role. A wave kills at most one leader.</summary>
-    public static bool CanHitRole(IReadOnlyList<RunRequest> sides) => sides.All(side =>
-        side.Faults.Request.KillRole == sides[0].Faults.Request.KillRole && side.Faults.Request is not { KillRole: "leader", Kill: > 1 });
+    public static bool CanHitRole(IReadOnlyList<FaultRequest> sides) => sides.All(side =>
+        side.KillRole == sides[0].KillRole && side is not { KillRole: "leader", Kill: > 1 });
 
     /// <summary>Returns the new value of <see cref="WaveNanos"/> after the round with the given index.</summary>
     public long? WaveNanosAfter(int index, IEnumerable<RunData> round) =>
         SparesLeader(index) ? WaveNanos : round.Sum(run => run.Summary.MeasuredNs) / WavesOf(index);
 
-    public RunSpec AddTo(RunSpec healthy, RunRequest run, int index)
+    public RunSpec AddTo(RunSpec healthy, SystemDescription system, LoadSettings load, FaultSettings faults, int index)
     {
         var killsLeader = HitsLeader && !SparesLeader(index);
-        var waves = KillWaves.Single(run.Faults.Request.Kill, failoverNanos: killsLeader ? null : 0, catchUpNanos: 0);
-        if (killsLeader && CanRestartEarly(run))
+        var waves = KillWaves.Single(faults.Request.Kill, failoverNanos: killsLeader ? null : 0, catchUpNanos: 0);
+        if (killsLeader && CanRestartEarly(system, faults))
         {
-            waves = KillWaves.Shortest(run.Faults.Request.Kill);
+            waves = KillWaves.Shortest(faults.Request.Kill);
         }
 
-        if (!run.System.UsesBundledNode && !run.Spec.IsExplicit(Flags.MaxLag))
+        if (!system.UsesBundledNode && !load.IsMaxLagChosen)
         {
             healthy = healthy.With(Flags.MaxLag, MaxLagNanos);
         }
 
-        return (waves with { Count = WavesOf(index) }).AddTo(healthy, run, killsLeader)
-            .With(Flags.FailoverWait, WaitNanos(run));
+        return (waves with { Count = WavesOf(index) })
+            .AddTo(healthy, faults.Request.Kill, system.Facts.HasLeader, killsLeader)
+            .With(Flags.FailoverWait, WaitNanos(system, faults));
     }
 
     /// <summary>
     /// Returns false if nothing shows the end of the store's failover, which an early restart could then cut short.
     /// </summary>
-    private static bool CanRestartEarly(RunRequest run) => WaitNanos(run) > 0
-        && (run.System.UsesBundledNode || run.System.Facts is { HasLeader: true, IsSharded: false });
+    private static bool CanRestartEarly(SystemDescription system, FaultSettings faults) => WaitNanos(system, faults) > 0
+        && (system.UsesBundledNode || system.Facts is { HasLeader: true, IsSharded: false });
 
-    private static long WaitNanos(RunRequest run) =>
-        run.Spec.Find(Flags.FailoverWait) ?? Math.Max(run.System.MaxFailoverNanos ?? 0, DefaultWaitNanos);
+    private static long WaitNanos(SystemDescription system, FaultSettings faults) =>
+        faults.GivenWaitNanos ?? Math.Max(system.MaxFailoverNanos ?? 0, DefaultWaitNanos);
 
     private bool SparesLeader(int index) => HitsBothRoles && FollowerRounds.Contains(index);
 
@@ -82,6 +86,6 @@ internal sealed record ComparedKills(IReadOnlyList<RunRequest> Sides, long? Wave
         }
 
         return WaveNanos > 0
-            ? (int)Math.Clamp(Sides.Count * NanosPerSide / WaveNanos.Value, MinWaves, MaxWaves) : MinWaves;
+            ? (int)Math.Clamp(Sides * NanosPerSide / WaveNanos.Value, MinWaves, MaxWaves) : MinWaves;
     }
 }

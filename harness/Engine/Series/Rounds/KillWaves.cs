@@ -90,16 +90,15 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
     /// Adds the kills to a spec. The leader is killed last, because followers can be identified only while there is a
     /// leader.
     /// </summary>
-    public RunSpec AddTo(RunSpec healthy, RunRequest run, bool killsLeader)
+    public RunSpec AddTo(RunSpec healthy, int kills, bool hasLeader, bool killsLeader)
     {
-        var kills = run.Faults.Request.Kill;
         List<string> faults = [];
         for (var wave = 0; wave < Count; wave++)
         {
             for (var i = 0; i < kills; i++)
             {
                 var role = killsLeader && i == kills - 1 ? "leader" : "follower";
-                var target = run.System.Facts.HasLeader ? role : "any";
+                var target = hasLeader ? role : "any";
                 var at = DurationText.Format(FirstKillNanos + (wave * PeriodNanos(kills)) + (i * BetweenKillsNanos));
 
                 // The first wave is still a sample if the cluster does not recover in time for another.

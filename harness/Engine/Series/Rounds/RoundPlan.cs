@@ -47,8 +47,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     /// <summary>
     /// The reason why the compared configurations run sequentially, or null if they alternate in time slices.
     /// </summary>
-    public string? WhyWhole { get => field ?? WhyWholeWithKills(); init; } =
-        SliceRules.WhyNot(Sides, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+    public string? WhyWhole { get => field ?? WhyWholeWithKills(); init; } = WhyNotSliced(Sides);
 
     /// <summary>The default length of the measurement phase in a main round that is not time-sliced.</summary>
     public long WholeRunNanos { get; init; } = WholeNanos;
@@ -60,7 +59,11 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     public long? WaveNanos { get; init; }
 
     /// <summary>The kill rounds of a comparison. Null for a gate, and if there are none.</summary>
-    public ComparedKills? Kills => HasKillRounds && !IsGate ? new ComparedKills(Sides, WaveNanos) : null;
+    public ComparedKills? Kills => !HasKillRounds || IsGate ? null : new ComparedKills(
+        Sides.Count, Sides[0].Faults.Request.KillRole, Sides.Any(side => side.System.Facts.HasLeader), WaveNanos);
+
+    /// <summary>The sum of the longest failovers that the stores of all sides declare.</summary>
+    public long DeclaredFailoverNanos => Sides.Sum(side => side.System.MaxFailoverNanos ?? 0);
 
     /// <summary>
     /// The longest failover so far, or null if the latest is unknown. The built-in stores are known to be quick.
@@ -129,7 +132,8 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     private bool HasShortRounds => IsLengthFree && (HasKillRounds || Sides.All(side => side.Faults.Request.IsEmpty));
 
     private Flag[] FlagsOfKillRounds =>
-        !IsGate && ComparedKills.CanHitRole(Sides) ? [Flags.Kill, Flags.KillRole] : [Flags.Kill];
+        !IsGate && ComparedKills.CanHitRole([.. Sides.Select(side => side.Faults.Request)])
+            ? [Flags.Kill, Flags.KillRole] : [Flags.Kill];
 
     /// <summary>The kinds of rounds that give samples.</summary>
     public IEnumerable<RoundKind> Kinds => Shares.Select(share => share.Kind);
@@ -179,20 +183,34 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
         // The first rounds are short, to find a large regression early. Later ones measure for half of their time.
         var wantedNanos = index < SeriesJudge.MinGateRounds ? 0 : OverheadNanos;
         var slicedNanos = Math.Clamp(wantedNanos, SlicedNanos, WholeNanos);
+        var (kills, hasLeader) = (run.Faults.Request.Kill, run.System.Facts.HasLeader);
         var spec = kind switch
         {
             RoundKind.Trial => healthy.With(Flags.Duration, Math.Min(run.Load.DurationNanos, SlicedNanos)),
-            RoundKind.Kill => Kills?.AddTo(healthy, run, index)
-                ?? KillWaves.UntilRecovered(run.Faults.Request.Kill, CatchUpNanos)
-                    .AddTo(healthy, run, killsLeader: false),
-            RoundKind.Soak => Soak!.AddTo(healthy, run),
-            RoundKind.LeaderKill => KillWaves.Single(run.Faults.Request.Kill, FailoverNanos, CatchUpNanos)
-                .AddTo(healthy, run, killsLeader: true),
+            RoundKind.Kill => Kills?.AddTo(healthy, run.System, run.Load, run.Faults, index)
+                ?? KillWaves.UntilRecovered(kills, CatchUpNanos)
+                    .AddTo(healthy, kills, hasLeader, killsLeader: false),
+            RoundKind.Soak => Soak!.AddTo(healthy, run.Store, run.Load, run.Data),
+            RoundKind.LeaderKill => KillWaves.Single(kills, FailoverNanos, CatchUpNanos)
+                .AddTo(healthy, kills, hasLeader, killsLeader: true),
             RoundKind.Saturation => Saturated(healthy, wantedNanos),
             RoundKind.Connections => Saturated(healthy, wantedNanos).With(Flags.Connections, Connections),
             _ => healthy.With(Flags.Duration, isSliced ? slicedNanos : WholeRunNanos),
         };
         return new RunRequest(spec, run.Context with { QuietNanos = QuietNanos });
+    }
+
+    /// <summary>Returns the load of each side in the first round of a kind.</summary>
+    public IEnumerable<LoadSettings> FirstLoadsOf(RoundKind kind) =>
+        Sides.Select(side => Shape(side, kind, index: 0).Load);
+
+    private static string? WhyNotSliced(IReadOnlyList<RunRequest> sides)
+    {
+        var reasons = sides.Select(side =>
+            SliceRules.WhyNot(side.Store, side.Place, side.Load) ?? SliceRules.WhyNot(side.CompileFaults()));
+        var sizes = sides.Select(side => (side.Data.Workload, side.Store.Nodes));
+        return reasons.OfType<string>().FirstOrDefault()
+            ?? SliceRules.WhyNot(sizes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
     }
 
     private static RunRequest AtRate(RunRequest run, double rate) =>

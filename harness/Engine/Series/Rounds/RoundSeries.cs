@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Judging;
+using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Workloads;
@@ -125,7 +126,10 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
     {
         if (kind == RoundKind.Soak && Soaks == 0)
         {
-            var soak = _plan.Soak!.After(_runs.ConvertAll(each => each.Sides), _plan.Sides, Environment.ProcessorCount);
+            var loads = _plan.Sides.Select(side => side.Load.Shape).ToList();
+            var usesFsync = _plan.Sides.Any(side => side.Store.Level == Durability.Fsync);
+            var rounds = _runs.ConvertAll(each => each.Sides);
+            var soak = _plan.Soak!.After(rounds, loads, usesFsync, Environment.ProcessorCount);
             _plan = _plan with { Soak = soak };
         }
 
@@ -225,14 +229,8 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
         var sides = _plan.Sides.Count;
         var order = Enumerable.Range(CountOf(kind) * sides, sides)
             .Select(run => Turns.SideOf(run, sides)).ToList();
-        var step = new SeriesStep(label, _ => order.ConvertAll(side => RunOf(side, kind)))
+        var step = new SeriesStep(label, _ => MakeRunsAsync(kind, order.ConvertAll(side => RunOf(side, kind))))
         {
-            MakeRuns = kind switch
-            {
-                RoundKind.Soak when _plan.Soak!.IsSideBySide => SideBySideRound.MakeAsync,
-                _ when IsSliced && !IsInRealTime(kind) => SlicedRound.MakeAsync,
-                _ => null,
-            },
             MaxAttempts = kind == RoundKind.Trial ? 1 : MaxAttempts,
             ToleratesDisturbance = runs => kind switch
             {
@@ -250,6 +248,25 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
 
         FinishedRun[] BySide(IReadOnlyList<FinishedRun> runs) =>
             [.. Enumerable.Range(0, sides).Select(side => runs[order.IndexOf(side)])];
+    }
+
+    private Task<IReadOnlyList<FinishedRun>> MakeRunsAsync(RoundKind kind, List<RunRequest> runs)
+    {
+        if (kind == RoundKind.Soak && _plan.Soak!.IsSideBySide)
+        {
+            return SideBySideRound.MakeAsync(runs.Count, series.View,
+                (i, place, view) => MakeOneAsync(runs[i].With(runs[i].Context with { SideBySide = place }), view));
+        }
+
+        if (IsSliced && !IsInRealTime(kind))
+        {
+            return SlicedRound.MakeAsync(runs.Count, runs[0].Seed, series.Time, series.View,
+                (i, clock, view) => MakeOneAsync(runs[i].With(runs[i].Context with { Slices = clock }), view));
+        }
+
+        return series.Host.MakeInOrderAsync(runs);
+
+        Task<FinishedRun> MakeOneAsync(RunRequest run, IRunView view) => series.Host.MakeRun(run, view, series.Cancel);
     }
 
     private RunRequest RunOf(int side, RoundKind kind)

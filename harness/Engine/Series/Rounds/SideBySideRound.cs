@@ -8,17 +8,18 @@ namespace Testbed.Harness.Series.Rounds;
 /// </summary>
 internal static class SideBySideRound
 {
+    /// <param name="makeRun">Executes the run with the given index.</param>
     public static async Task<IReadOnlyList<FinishedRun>> MakeAsync(
-        IReadOnlyList<RunRequest> runs, IRunView view, SeriesHost host)
+        int count, IRunView view, Func<int, SideBySide, IRunView, Task<FinishedRun>> makeRun)
     {
         var allReady = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var screen = new Lock();
         List<Task<FinishedRun>> running = [];
-        foreach (var run in runs)
+        for (var index = 0; index < count; index++)
         {
             var place = new SideBySide(allReady.Task, Task.WhenAll(running));
-            var own = new SideView(view, screen, showsProgress: running.Count == 0);
-            running.Add(host.MakeRun(run.With(run.Context with { SideBySide = place }), own, host.Cancel));
+            var own = new SideView(view, screen, showsProgress: index == 0);
+            running.Add(makeRun(index, place, own));
             await Task.WhenAny(place.Ready, running[^1]);
         }
 

@@ -2,6 +2,7 @@ using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Reports;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Rounds;
 
@@ -23,9 +24,37 @@ internal static class SliceRules
     private const double MemoryPerStoredByte = 4;
 
     /// <summary>Returns the reason why time slicing cannot be used with these options, or null if it can.</summary>
-    public static string? WhyNot(IReadOnlyList<RunRequest> sides, long memoryBytes) =>
-        sides.Select(WhyNot).FirstOrDefault(reason => reason is not null)
-        ?? (sides.Sum(MemoryOf) > memoryBytes ? "the clusters may not fit into memory together" : null);
+    public static string? WhyNot(StoreSetup store, Placement place, LoadSettings load) => (store, place, load) switch
+    {
+        { place.Kind: ClusterKind.Kubernetes } => "the nodes run on Kubernetes",
+        { place.Kind: ClusterKind.Attach } => "the sides may share a running store, which must serve only one at a time",
+        { place.Network: not null } => "operations between sites may outlast a slice",
+        { load.Generators: > 0 } => "the load comes from --generators",
+        { place.BasePort: > 0 } => "--base-port gives all clusters the same ports",
+        { place.NodeCpus: not null } => "an idle node would accumulate unused --node-cpus quota",
+        { store.Nodes: 0 } => $"{store.System.Name} has no nodes, so its work cannot be separated from that of the other configurations",
+        { load.OperationCount: not null } => "the run length is set by 'operationcount'",
+        { store.Promises.MaxStalenessNanos: not null } => "a staleness bound must be checked in real time",
+        _ => null,
+    };
+
+    public static string? WhyNot(FaultPlan schedule)
+    {
+        if (schedule.Faults.Any(fault => fault.Trigger is not null))
+        {
+            return "a fault is triggered by an event";
+        }
+
+        return schedule.Faults.Any(fault => fault.Kind != FaultKinds.Kill || fault.Phase != FaultPhase.Measured)
+            ? "time slicing supports only kills during the measurement, and there are other faults" : null;
+    }
+
+    public static string? WhyNot(IEnumerable<(WorkloadSpec Workload, int Nodes)> sides, long memoryBytes)
+    {
+        var needed = sides.Sum(side =>
+            MemoryPerStoredByte * side.Workload.InsertCount * side.Workload.MaxValueBytes * side.Nodes);
+        return needed > memoryBytes ? "the clusters may not fit into memory together" : null;
+    }
 
     /// <summary>
     /// Checks the results of a trial round. Returns the reason why time slicing cannot be used, or null if it can.
@@ -64,27 +93,4 @@ internal static class SliceRules
     /// </summary>
     private static bool IsFailureAloneToo(Cause cause) => cause.Blame == Blame.Store && !MayBeCrowding(cause)
         && cause.Kind is not (CauseKind.KeysUnanswered or CauseKind.NeverSucceeded);
-
-    private static string? WhyNot(RunRequest run) => run switch
-    {
-        { Place.Kind: ClusterKind.Kubernetes } => "the nodes run on Kubernetes",
-        { Place.Kind: ClusterKind.Attach } => "the sides may share a running store, which must serve only one at a time",
-        { Network: not null } => "operations between sites may outlast a slice",
-        { Load.Generators: > 0 } => "the load comes from --generators",
-        { Place.BasePort: > 0 } => "--base-port gives all clusters the same ports",
-        { Place.NodeCpus: not null } => "an idle node would accumulate unused --node-cpus quota",
-        { Store.Nodes: 0 } => $"{run.System.Name} has no nodes, so its work cannot be separated from that of the other configurations",
-        { Load.OperationCount: not null } => "the run length is set by 'operationcount'",
-        { Store.Promises.MaxStalenessNanos: not null } => "a staleness bound must be checked in real time",
-        _ when run.CompileFaults().Faults.Any(f => f.Trigger is not null) => "a fault is triggered by an event",
-        _ when run.CompileFaults().Faults.Any(f => f.Kind != FaultKinds.Kill || f.Phase != FaultPhase.Measured) =>
-            "time slicing supports only kills during the measurement, and there are other faults",
-        _ => null,
-    };
-
-    private static double MemoryOf(RunRequest run)
-    {
-        var workload = run.Data.Workload;
-        return MemoryPerStoredByte * workload.InsertCount * workload.MaxValueBytes * run.Store.Nodes;
-    }
 }

@@ -8,16 +8,18 @@ namespace Testbed.Harness.Series.Rounds;
 /// </summary>
 internal static class SlicedRound
 {
+    /// <param name="makeRun">Executes the run with the given index.</param>
     public static async Task<IReadOnlyList<FinishedRun>> MakeAsync(
-        IReadOnlyList<RunRequest> runs, IRunView view, SeriesHost host)
+        int count, ulong seed, TimeProvider time, IRunView view,
+        Func<int, SliceClock, IRunView, Task<FinishedRun>> makeRun)
     {
-        var turns = new SliceTurns(runs.Count, runs[0].Seed, host.Time);
+        var turns = new SliceTurns(count, seed, time);
         var screen = new Lock();
         List<Task<FinishedRun>> running = [];
-        foreach (var run in runs)
+        for (var index = 0; index < count; index++)
         {
             var clock = turns.Add();
-            running.Add(MakeOneAsync(run, clock, new SideView(view, screen, showsProgress: running.Count == 0)));
+            running.Add(MakeOneAsync(index, clock, new SideView(view, screen, showsProgress: index == 0)));
 
             // Start the clusters one at a time. Concurrent startup makes nodes look slow, which affects elections and
             // data placement.
@@ -26,12 +28,11 @@ internal static class SlicedRound
 
         return await Task.WhenAll(running);
 
-        async Task<FinishedRun> MakeOneAsync(RunRequest run, SliceClock clock, IRunView own)
+        async Task<FinishedRun> MakeOneAsync(int index, SliceClock clock, IRunView own)
         {
             try
             {
-                var sliced = run.With(run.Context with { Slices = clock });
-                return await host.MakeRun(sliced, own, host.Cancel);
+                return await makeRun(index, clock, own);
             }
             finally
             {

@@ -82,29 +82,30 @@ internal sealed record SoakPlan(long Nanos)
     /// <summary>
     /// Calibrates the plan from the completed rounds. Each round has one run per compared configuration.
     /// </summary>
-    public SoakPlan After(IReadOnlyList<IReadOnlyList<Summary>> rounds, IReadOnlyList<RunRequest> sides, int cpus)
+    public SoakPlan After(
+        IReadOnlyList<IReadOnlyList<Summary>> rounds, IReadOnlyList<LoadShape> loads, bool usesFsync, int cpus)
     {
         // Do not run clusters concurrently with fsync: they share the disk queue, so one stall would affect them all.
         var canShare = rounds[^1].All(run => run.Slices is not null)
-            && sides.All(side => side is { Load.Shape: LoadShape.Open, Store.Level: not Durability.Fsync });
+            && !usesFsync && loads.All(load => load is LoadShape.Open);
         var operations = (long)(rounds.Max(round => round.Min(MachineLoad.Goodput)) * Nanos / 1e10);
         return this with
         {
-            IsSideBySide = canShare && rounds.Any(round => ShowsRoomForAll(round, sides, cpus)),
+            IsSideBySide = canShare && rounds.Any(round => ShowsRoomForAll(round, loads, cpus)),
             Affordable = Math.Min(MaxPrecondition, operations / 100 * 100),
         };
     }
 
-    /// <param name="healthy">The spec of <paramref name="run"/> without faults and thresholds.</param>
-    public RunSpec AddTo(RunSpec healthy, RunRequest run)
+    /// <param name="healthy">The run's spec without faults and thresholds.</param>
+    public RunSpec AddTo(RunSpec healthy, StoreSetup store, LoadSettings load, DataSettings data)
     {
         var spec = healthy.With(Flags.Duration, Nanos);
-        if (!run.Spec.IsExplicit(Flags.MaxLag))
+        if (!load.IsMaxLagChosen)
         {
             spec = spec.With(Flags.MaxLag, MaxLagNanos);
         }
 
-        if (run.Load.OperationCount is not null)
+        if (load.OperationCount is not null)
         {
             spec = spec.Without(LoadSettings.OperationCountFlag).With(
                 Flags.Properties, new Dictionary<string, string>(spec.Get(Flags.Properties)) { ["operationcount"] = "0" });
@@ -112,12 +113,12 @@ internal sealed record SoakPlan(long Nanos)
 
         if (Ages)
         {
-            spec = Aged(spec, run);
+            spec = Aged(spec, load, data);
         }
 
-        var keepsData = run.Store.Tolerance > 0 || run.Store.Level != Durability.Memory;
-        return Recovers && keepsData && run is { Store.Nodes: > 0, Load.Shape: LoadShape.Open }
-            ? WithKill(spec, run) : spec;
+        var keepsData = store.Tolerance > 0 || store.Level != Durability.Memory;
+        return Recovers && keepsData && store.Nodes > 0 && load.Shape is LoadShape.Open
+            ? WithKill(spec, store) : spec;
     }
 
     /// <summary>
@@ -125,26 +126,26 @@ internal sealed record SoakPlan(long Nanos)
     /// light load is mostly thread wake-up overhead, so only a round at maximum throughput reveals all the spare
     /// capacity.
     /// </summary>
-    private static bool ShowsRoomForAll(IReadOnlyList<Summary> round, IReadOnlyList<RunRequest> sides, int cpus)
+    private static bool ShowsRoomForAll(IReadOnlyList<Summary> round, IReadOnlyList<LoadShape> loads, int cpus)
     {
-        var shareOfCapacity = sides
-            .Zip(round, (side, run) => (side.Load.Shape as LoadShape.Open)?.Peak / MachineLoad.Goodput(run)).Sum();
+        var shareOfCapacity = loads
+            .Zip(round, (load, run) => (load as LoadShape.Open)?.Peak / MachineLoad.Goodput(run)).Sum();
         var busyCpus = round.Sum(run => MachineLoad.BusyCpus(run) ?? double.PositiveInfinity);
         return shareOfCapacity <= 0.5 || busyCpus <= MachineLoad.MaxBusyCpus(cpus);
     }
 
-    private RunSpec Aged(RunSpec spec, RunRequest run)
+    private RunSpec Aged(RunSpec spec, LoadSettings load, DataSettings data)
     {
-        var workload = run.Data.Workload;
+        var workload = data.Workload;
         var scale = Math.Min(1, UsualValueBytes / workload.MaxValueBytes);
         var records = Math.Min(Affordable, (long)(scale * MaxRecords));
-        var isOurChoice = !run.Spec.IsExplicit(Flags.Records) && workload.InsertCount == run.Spec.Get(Flags.Records);
+        var isOurChoice = !data.AreRecordsChosen && workload.InsertCount == spec.Get(Flags.Records);
         if (isOurChoice && records > workload.InsertCount)
         {
             spec = spec.With(Flags.Records, records);
         }
 
-        if (!run.Spec.IsExplicit(Flags.Warmup))
+        if (!load.IsWarmupChosen)
         {
             spec = spec.With(Flags.Warmup, WarmupNanos);
         }
@@ -156,10 +157,10 @@ internal sealed record SoakPlan(long Nanos)
     /// Adds a node kill at the end of the soak round. The node restarts after the workload stops and before the keys
     /// are read back for verification.
     /// </summary>
-    private RunSpec WithKill(RunSpec spec, RunRequest run)
+    private RunSpec WithKill(RunSpec spec, StoreSetup store)
     {
-        var target = run.Store.Tolerance > 0 && run.System.Facts.HasLeader ? "follower" : "any";
+        var target = store.Tolerance > 0 && store.System.Facts.HasLeader ? "follower" : "any";
         spec = spec.WithFaults([$"kill:{target}@{DurationText.Format(Nanos)}"]).With(Flags.Duration, Nanos + AfterKillNanos);
-        return run.Store.Tolerance > 0 ? spec : spec.With(Flags.AllowOutage, true);
+        return store.Tolerance > 0 ? spec : spec.With(Flags.AllowOutage, true);
     }
 }

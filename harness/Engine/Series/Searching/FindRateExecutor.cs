@@ -44,7 +44,10 @@ internal static class FindRateExecutor
             var label = string.Create(CultureInfo.InvariantCulture, $"run {runs.Count + 1}: {rate:#,0.##} operations/s");
             var run = SearchedRun.At(options, rate, runs.Count, Path.Combine(series.DirectoryPath, "runs"), found);
             run = records.Supply(run);
-            var step = new SeriesStep(label, run) { IsConclusive = summary => ResultOf(summary, runs) is not null };
+            var step = new SeriesStep(label, _ => series.Host.MakeInOrderAsync(run))
+            {
+                IsConclusive = summary => ResultOf(summary, runs) is not null,
+            };
             FinishedRun made;
             try
             {

@@ -48,9 +48,11 @@ internal sealed class Repeater(
         var isWhole = faults.Count == Whole.Count;
         var cutAt = isWhole ? CutOfWhole() : CutOf(faults);
         var isOriginal = isWhole && cutAt is null;
-        var options = isOriginal ? run : ShortRun.Of(run, faults, cutAt);
+        var options = isOriginal ? run
+            : run.With(ShortRun.Of(run.Load, run.Faults.FailoverWaitNanos, faults, cutAt).ApplyTo(run.Spec));
         _repeats++;
-        var step = new SeriesStep(Invariant($"repeat {_repeats}: {faults.Count} of {Whole.Count} faults"), options)
+        var label = Invariant($"repeat {_repeats}: {faults.Count} of {Whole.Count} faults");
+        var step = new SeriesStep(label, _ => series.Host.MakeInOrderAsync(options))
         {
             IsConclusive = summary => shows(summary) || SeriesStep.IsJudged(summary)
                 || (!isWhole && HasWaitedInVain(summary, options.CompileFaults(found))),

@@ -5,30 +5,36 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Shrinking;
 
-/// <summary>Creates a shortened run that injects only a subset of the original faults.</summary>
-internal static class ShortRun
+/// <summary>A shortened run that injects only a subset of the original faults.</summary>
+internal sealed record ShortRun(IReadOnlyList<PlannedFault> Faults, long DurationNanos, long FailoverWaitNanos)
 {
     private const long CalmNanos = 3_000_000_000;
     private const long RecoveryNanos = 5_000_000_000;
     private const long WithoutFaultsNanos = 30_000_000_000;
 
     /// <param name="cutAtNanos">The time at which the original run can be cut off, or null to keep its end.</param>
-    public static RunRequest Of(RunRequest run, IReadOnlyList<PlannedFault> faults, long? cutAtNanos = null)
+    public static ShortRun Of(
+        LoadSettings load, long failoverWaitNanos, IReadOnlyList<PlannedFault> faults, long? cutAtNanos = null)
     {
         // Moving a fault would change the stage that it meets.
-        var keepsTimes = run.Load.Shape is LoadShape.Staged;
-        var end = keepsTimes ? run.Load.DurationNanos : Math.Min(run.Load.DurationNanos, cutAtNanos ?? long.MaxValue);
+        var keepsTimes = load.Shape is LoadShape.Staged;
+        var end = keepsTimes ? load.DurationNanos : Math.Min(load.DurationNanos, cutAtNanos ?? long.MaxValue);
         var ending = faults.Select(fault =>
             fault.Phase == FaultPhase.Measured && fault.HealAtNanos > end ? fault with { HealAtNanos = end } : fault);
         var (placed, nanos) = keepsTimes ? (faults, end) : Shorten([.. ending], end);
-        var spec = run.Spec.WithFaults([.. placed.Select(FaultText.Of)]);
-        if (run.Faults.FailoverWaitNanos > 0)
+        return new ShortRun(placed, nanos, failoverWaitNanos);
+    }
+
+    public RunSpec ApplyTo(RunSpec spec)
+    {
+        spec = spec.WithFaults([.. Faults.Select(FaultText.Of)]);
+        if (FailoverWaitNanos > 0)
         {
             // The printed command must name a wait that was only derived from --kill.
-            spec = spec.With(Flags.FailoverWait, run.Faults.FailoverWaitNanos);
+            spec = spec.With(Flags.FailoverWait, FailoverWaitNanos);
         }
 
-        return run.With(spec.With(Flags.Duration, nanos));
+        return spec.With(Flags.Duration, DurationNanos);
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using CsCheck;
 using Testbed.Checker;
 using Testbed.Faults;
+using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Harness.Series.Shrinking;
 using Testbed.Results;
@@ -55,17 +56,20 @@ public sealed class ShrinkTests
         {
             Faults = new FaultRequest { Kill = 2, NoRestart = true }, RatePerSecond = 300,
             DurationNanos = 600 * Second, FailFast = true,
-        };
-        var made = ShortRun.Of(run, [Fault(9, 100, 102), Fault(12, 110, 111)]);
+        }.Resolve();
+        var made = Shortened([Fault(9, 100, 102), Fault(12, 110, 111)]);
         Assert.Equal(
             "run --rate 300 --duration 19s --fail-fast --fault kill:n1@3s for 2s --fault kill:n1@13s for 1s",
             string.Join(' ', made.Output.Arguments));
         Assert.Equal(19 * Second, made.Load.DurationNanos);
         Assert.Equal([3 * Second, 13 * Second], made.CompileFaults().Faults.Select(fault => fault.AtNanos));
 
-        Assert.Equal(30 * Second, ShortRun.Of(run, []).Load.DurationNanos);
+        Assert.Equal(30 * Second, Shortened([]).Load.DurationNanos);
         var open = Fault(1, 100, 101) with { HealAtNanos = null };
-        Assert.Equal(503 * Second, ShortRun.Of(run, [open]).Load.DurationNanos);
+        Assert.Equal(503 * Second, Shortened([open]).Load.DurationNanos);
+
+        RunRequest Shortened(PlannedFault[] faults) =>
+            run.With(ShortRun.Of(run.Load, run.Faults.FailoverWaitNanos, faults).ApplyTo(run.Spec));
     }
 
     [Fact]

@@ -186,10 +186,11 @@ public sealed class RoundTests : IDisposable
     [Fact]
     public void Clusters_that_do_not_fit_into_memory_together_are_not_sliced()
     {
-        var run = new TestRun { Records = 1_000_000 };
+        var run = new TestRun { Records = 1_000_000 }.Resolve();
+        var side = (run.Data.Workload, run.Store.Nodes);
 
-        Assert.NotNull(SliceRules.WhyNot([run, run], memoryBytes: 16L << 30));
-        Assert.Null(SliceRules.WhyNot([run, run], memoryBytes: 64L << 30));
+        Assert.NotNull(SliceRules.WhyNot([side, side], memoryBytes: 16L << 30));
+        Assert.Null(SliceRules.WhyNot([side, side], memoryBytes: 64L << 30));
     }
 
     [Theory]

@@ -12,8 +12,6 @@ public sealed class RunSeriesTests : IDisposable
 
     private TestRun Run => new() { ResultsRoot = _runs.Root };
 
-    private SeriesStep Step => new("a run", Run);
-
     public void Dispose() => _runs.Dispose();
 
     [Theory]
@@ -37,7 +35,7 @@ public sealed class RunSeriesTests : IDisposable
     public async Task A_measurement_is_made_again_only_if_the_store_is_not_to_blame(int made, params CauseKind[] causes)
     {
         using var series = Begin(_ => causes);
-        await series.MakeAsync(Step);
+        await series.MakeAsync(StepOf(series));
 
         Assert.Equal(made, _runs.Made.Count);
         Assert.Single(RunDirectory.List(_runs.Root));
@@ -50,7 +48,7 @@ public sealed class RunSeriesTests : IDisposable
     public async Task A_round_is_made_again_as_a_whole_unless_one_of_its_runs_is_invalid(CauseKind other, string stand)
     {
         using var series = Begin(_ => [_runs.Made.Count == 1 ? CauseKind.LoadLate : other]);
-        var round = await series.MakeAsync(new SeriesStep("a round", _ => [Run, Run]));
+        var round = await series.MakeAsync(new SeriesStep("a round", _ => series.Host.MakeInOrderAsync(Run, Run)));
 
         Assert.Equal(stand, string.Join(' ', round.Runs.Select(run => run.Summary.RunId)));
     }
@@ -75,7 +73,7 @@ public sealed class RunSeriesTests : IDisposable
         List<string> kept = [];
         while (_runs.Made.Count < machine.Length)
         {
-            kept.Add((await series.MakeAsync(Step)).Run.Summary.RunId);
+            kept.Add((await series.MakeAsync(StepOf(series))).Run.Summary.RunId);
         }
 
         Assert.Equal(counted, string.Join(' ', kept));
@@ -92,7 +90,7 @@ public sealed class RunSeriesTests : IDisposable
         _runs.Change = run => Disturbed(run) with { Check = run.Check with { LostWrites = lost } };
         using var series = Begin(_ => [cause]);
 
-        Assert.Equal(made, (await series.MakeAsync(Step)).Attempts);
+        Assert.Equal(made, (await series.MakeAsync(StepOf(series))).Attempts);
     }
 
     [Fact]
@@ -102,7 +100,7 @@ public sealed class RunSeriesTests : IDisposable
         series.StartBudget(25_000_000_000);
         while (!series.IsOver)
         {
-            await series.MakeAsync(Step with { EndsWithBudget = true });
+            await series.MakeAsync(StepOf(series) with { EndsWithBudget = true });
         }
 
         string[] lines =
@@ -118,7 +116,7 @@ public sealed class RunSeriesTests : IDisposable
     public async Task A_verbose_series_shows_the_phases_of_its_runs()
     {
         using var series = new RunSeries("test", _runs.Root, SeriesPurpose.Measuring, _runs.Host(_ => [], true));
-        await series.MakeAsync(Step);
+        await series.MakeAsync(StepOf(series));
 
         Assert.Equal(["phase: start", "a run: VALID"], _runs.Progress[^2..]);
     }
@@ -128,10 +126,10 @@ public sealed class RunSeriesTests : IDisposable
     {
         using (var series = Begin(_ => _runs.Made.Count > 2 ? [CauseKind.LoadShed] : [], SeriesPurpose.FindingFailures))
         {
-            series.Keep((await series.MakeAsync(Step)).Run);
+            series.Keep((await series.MakeAsync(StepOf(series))).Run);
             while (_runs.Made.Count < 10)
             {
-                await series.MakeAsync(Step);
+                await series.MakeAsync(StepOf(series));
             }
 
             Assert.Equal(5, RunDirectory.List(Path.Combine(series.DirectoryPath, RunSeries.VoidDirectory)).Count);
@@ -153,6 +151,8 @@ public sealed class RunSeriesTests : IDisposable
 
     private static Summary Disturbed(Summary run) =>
         run with { Disturbance = new(2, 1.5, 0, [new(0, 1_000_000_000, 1.5, 0)]) };
+
+    private SeriesStep StepOf(RunSeries series) => new("a run", _ => series.Host.MakeInOrderAsync(Run));
 
     private RunSeries Begin(Func<RunRequest, CauseKind[]> causesOf, SeriesPurpose purpose = SeriesPurpose.Measuring) =>
         new("test", _runs.Root, purpose, _runs.Host(causesOf));

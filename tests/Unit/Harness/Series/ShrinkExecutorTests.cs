@@ -130,7 +130,7 @@ public sealed class ShrinkExecutorTests : IDisposable
             Phases = [new PhaseSpan(PhaseNames.Steady, 10 * Second, 30 * Second)],
             Faults = [AppliedAt(1, 12), AppliedAt(2, 16)],
         };
-        var first = (await series.MakeAsync(new SeriesStep("first", run))).Run;
+        var first = (await series.MakeAsync(new SeriesStep("first", _ => series.Host.MakeInOrderAsync(run)))).Run;
         RunDirectory.Open(first.DirectoryPath)
             .Write(HistoryCheck.Run([]).ToFile() with { Violations = [WrongAt(18), WrongAt(13)] });
         first = first with { Run = first.Run with { Anomalies = [new AnomalyRow(11 * Second, "n0", 0, 0, 1)] } };

@@ -4,8 +4,8 @@ using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Series;
 using Testbed.Harness.Series.Rounds;
+using Testbed.Harness.Slices;
 using Testbed.Results;
 using Testbed.Tests.Unit.Clusters;
 using Testbed.Tests.Unit.Results;
@@ -129,13 +129,12 @@ public sealed class SlicedRoundTests : IDisposable
     private List<Summary> Round(Func<TestRun, TestRun> change)
     {
         List<RunRequest> sides = [change(OptionsOf(0)), change(OptionsOf(1))];
-        var host = new SeriesHost(new PlainView(TextWriter.Null, TextWriter.Null), _ctrlC.Token)
-        {
-            Time = _time,
-            MakeRun = (run, view, cancel) => RunExecutor.MakeAsync(
-                run, view, _ => _hosts[sides.FindIndex(side => side.System == run.System)], cancel),
-        };
-        return [.. _time.Run(() => SlicedRound.MakeAsync(sides, host.View, host)).Select(run => run.Summary)];
+        var view = new PlainView(TextWriter.Null, TextWriter.Null);
+        var runs = _time.Run(() => SlicedRound.MakeAsync(sides.Count, sides[0].Seed, _time, view, MakeAsync));
+        return [.. runs.Select(run => run.Summary)];
+
+        Task<FinishedRun> MakeAsync(int side, SliceClock clock, IRunView own) => RunExecutor.MakeAsync(
+            sides[side].With(sides[side].Context with { Slices = clock }), own, _ => _hosts[side], _ctrlC.Token);
     }
 
     private TestRun OptionsOf(int side)
