@@ -219,8 +219,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
             return "volume freed; the node had kept running";
         }
 
-        // Only the built-in nodes have a dedicated exit code for disk failures.
-        if (cluster.Options.System.UsesBundledNode && exit.Code != NodeEnd.DiskFailed)
+        if (cluster.Options.System.Launcher.DiskFailedCode is { } expected && exit.Code != expected)
         {
             cluster.ReportCrash(
                 $"{node.Name} exited while its disk was full, but for another reason: {exit}", node.Index);

@@ -63,7 +63,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     ];
 
     public string? NodeBuild =>
-        options.System.UsesBundledNode && _image is { Build.Length: > 0 } ? _image.Build : null;
+        options.System.Admin.ReportsBuild && _image is { Build.Length: > 0 } ? _image.Build : null;
 
     public bool PortWasTaken { get; private set; }
 
@@ -71,7 +71,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     /// Whether the harness intercepts the nodes' fsync calls. False for built-in nodes, which inject sync faults
     /// in-process and therefore also work with a remote Docker engine.
     /// </summary>
-    public bool WatchesSyncs => !options.System.UsesBundledNode;
+    public bool WatchesSyncs => !options.System.Admin.InjectsFaults;
 
     public Engine Engine => _containers!.Engine;
 
@@ -85,7 +85,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     /// True if each node gets a sandbox container. When the link proxy is used, every node of an external store needs a
     /// sandbox, because the harness lists the node's open sockets from inside it.
     /// </summary>
-    private bool HasSandboxes => !options.System.UsesBundledNode && (!FitsOneContainer || _cluster!.Launch.LinkProxy);
+    private bool HasSandboxes => !FitsOneContainer || (!Launcher.TakesOwnLinks && _cluster!.Launch.LinkProxy);
 
     /// <summary>An official image may lack the <c>cat</c> that a sandbox runs, so files alone get it none.</summary>
     private bool FitsOneContainer =>
@@ -162,7 +162,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             _image = await FindImageAsync(cancel);
             options.Tell($"{Engine.Name} runs image {_image.Name}, "
                 + (_image.LoadedIn is null ? "already present" : "just built"));
-            if (HasSandboxes || (!options.System.UsesBundledNode && options.NodeDiskBytes is not null))
+            if (HasSandboxes || (!Launcher.CanIdle && options.NodeDiskBytes is not null))
             {
                 // Idle containers run cat. Build an image with the local cat binary, because the store's image may not
                 // include it. Fall back to the store's image if that is not possible.
@@ -180,7 +180,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             string[] direct = [.. _ids.Select((_, node) => At(_network.AddressOf(node), ClientPort))];
             var inside = Places(options.System, direct);
             var plan = !launch.LinkProxy ? null
-                : options.System.UsesBundledNode ? new LinkPlan(direct, LinkAt)
+                : Launcher.TakesOwnLinks ? new LinkPlan(direct, LinkAt)
                 : LinkPlan.Shared(inside, Launcher.ReachedPorts, LinkAt);
             inside = plan?.Places is [_, ..] reached ? reached : inside;
             _access.Expose(
@@ -214,7 +214,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             var life = await (_local?.StartAsync(node.Node, id) ?? RunningContainer.StartAsync(Engine, id));
             if (!life.CountsBufferedWrites)
             {
-                life.ReportsOwnDiskBytes = options.System.UsesBundledNode;
+                life.ReportsOwnDiskBytes = options.System.Admin.ReportsBytes;
                 _missesBufferedWrites = !life.ReportsOwnDiskBytes && !options.IsVolatile;
             }
 
@@ -272,7 +272,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         (_pulledImage ?? GivenImage) is { } given
             ? NodeImage.GivenAsync(Engine, given)
             : NodeImage.EnsureAsync(
-                Engine, Files, options.System.UsesBundledNode ? NodeImage.Repository : "testbed-" + options.System.Name,
+                Engine, Files, Launcher.Repository ?? "testbed-" + options.System.Name,
                 cancel);
 
     private CreateContainerParameters IdlePlan(string part)
@@ -303,7 +303,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         }
 
         _local?.Share(plan, node.Node);
-        if (!options.System.UsesBundledNode)
+        if (Launcher.NeedsManyFiles)
         {
             // Docker 29 allows only 1,024 open files by default. A rootless engine cannot exceed its user's limit.
             var files = long.TryParse(FileHandles.Allowed, CultureInfo.InvariantCulture, out var own)

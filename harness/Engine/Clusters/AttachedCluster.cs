@@ -42,7 +42,7 @@ internal sealed class AttachedCluster : ICluster
         }
 
         _said = new NodeStatus?[addresses.Count];
-        HasStorageMetrics = system is not { UsesBundledNode: false };
+        HasStorageMetrics = system is not { Admin.ReportsBytes: false };
         _probe = probe ?? system?.CreateProbe(NodePlace.Of(addresses), certificates)
             ?? new GrpcNodeProbe(certificates);
         _ownProbe = probe is null ? _probe as IDisposable : null;

@@ -121,7 +121,7 @@ internal sealed class Cluster : IStartedCluster
 
     public IReadOnlyList<ProcessStat> ProcessesOf(int node) => _nodes[node].Running?.Tree?.Known ?? [];
 
-    public bool HasStorageMetrics => Options.System.UsesBundledNode;
+    public bool HasStorageMetrics => Options.System.Admin.ReportsBytes;
 
     public IReadOnlyList<NodeStatus?> LastStatuses => _said;
 
@@ -220,7 +220,7 @@ internal sealed class Cluster : IStartedCluster
     public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
     {
         var status = await StatusIfUpAsync(node, cancel);
-        return status is null || Options.System.UsesBundledNode ? status
+        return status is null || Options.System.Admin.ReportsProgress ? status
             : await status.WithReadinessAsync(
                 Probe, Site.Nodes[node].Address, Options.ProbeTimeout, Options.Time, cancel);
     }
@@ -337,14 +337,14 @@ internal sealed class Cluster : IStartedCluster
             await (formsCluster ? SetUpAsync(stage, cancel) : ReadyAsync(stage, cancel));
         }
 
-        if (!system.UsesBundledNode)
+        await Host.StartSidecarsAsync(cancel);
+        if (!system.Launcher.StaysReady)
         {
-            await Host.StartSidecarsAsync(cancel);
             await ReadyAsync(members, cancel);
         }
 
         StartTime = Options.Time.GetElapsedTime(begun);
-        if (system.UsesBundledNode)
+        if (system.Admin.ReportsBuild)
         {
             ThrowIf(await WireCheck.MismatchAsync(Probe, [Site.Nodes[0].Address], any: false, cancel));
 

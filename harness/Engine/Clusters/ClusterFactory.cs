@@ -37,8 +37,7 @@ internal static class ClusterFactory
             : CommandsOf(options)?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 
     private static CommandFaults? CommandsOf(ClusterOptions options) =>
-        options is { System.File: not null, Faults.Count: > 0, AttachToContainers: null }
-            ? new CommandFaults(options) : null;
+        options is { System.File: { } file, Faults.Count: > 0, AttachToContainers: null } ? new(options, file) : null;
 
     /// <summary>Returns the host factory, or null if the cluster is attached or the system has no nodes.</summary>
     private static Func<ClusterOptions, INodeHost>? HostOf(ClusterKind kind, ClusterOptions options) =>

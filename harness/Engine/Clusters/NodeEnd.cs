@@ -6,12 +6,6 @@ namespace Testbed.Harness.Clusters;
 /// <param name="Code">The exit code, or null if it is unknown.</param>
 internal sealed record NodeEnd(int? Code) : FaultEvidence
 {
-    /// <summary>The exit code of a built-in node whose port is in use. Does not apply to external stores.</summary>
-    public const int PortInUse = 69;
-
-    /// <summary>Exit code of a built-in node whose disk failed.</summary>
-    public const int DiskFailed = 74;
-
     public const int Killed = 137;
     public const int Terminated = 143;
 

@@ -16,7 +16,7 @@ internal static class WireCheck
         SystemDescription system, IEnumerable<string> addresses, string? certificates, bool any,
         CancellationToken cancel)
     {
-        if (!system.UsesBundledNode)
+        if (!system.Admin.ReportsBuild)
         {
             return null;
         }

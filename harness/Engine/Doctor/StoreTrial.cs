@@ -55,7 +55,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         try
         {
             await TryAsync(options);
-            if (IsStarted && !Store.UsesBundledNode)
+            if (IsStarted && Store.NeedsTrial)
             {
                 var trial = new FaultTrial(Run.Store, Run.Place, options, Limits, report, cancel)
                 {
@@ -240,7 +240,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         _ = await cluster.StartAsync(node, cancel);
 
         // A built-in node serves before it has caught up. Wait, or the next kill could destroy the last copy.
-        while (Store.UsesBundledNode
+        while (Store.Admin.ReportsProgress
             && !(await cluster.StatusAsync(node, cancel) is { } status && Store.Admin.Serves(status)))
         {
             Require(Elapsed < Store.Launcher.StartTimeout ? null : $"{cluster[node].Name} restarted but did not catch up");

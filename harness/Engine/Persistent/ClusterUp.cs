@@ -89,7 +89,7 @@ internal static class ClusterUp
             $"{system.Name} is an embedded store, which cannot outlive the harness; use harness run");
         UsageException.ThrowIf(system.MaxNodes == 0,
             $"the store description of {system.Name} has no \"start\", so there is no cluster to start");
-        if (system.File is { Start.Sidecars.Count: > 0 })
+        if (system.Launcher.Sidecars.Any())
         {
             run.Context.Os.Require(OsFeature.KeptSidecars);
         }
@@ -122,7 +122,7 @@ internal static class ClusterUp
         Cluster = NewName(),
         StartedUtc = run.Time.GetUtcNow().ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
         Strategy = run.System.Name,
-        Description = run.System.File?.Path,
+        Description = run.System.Source.Path,
         Marks = ProcessMark.NewPrefix(),
         DataElements = run.Store.DataElements,
         Settings = run.Store.Settings,
@@ -161,7 +161,7 @@ internal static class ClusterUp
             Durability = level?.Word() ?? state.Durability,
             Settings = state.Settings.With(run.Store.Settings),
             Seed = run.SeedGiven ? run.Seed : state.Seed,
-            Description = run.System.File?.Path,
+            Description = run.System.Source.Path,
             Marks = ProcessMark.NewPrefix(),
             NodeProgram = run.Spec.Get(Flags.NodeProgram) ?? state.NodeProgram,
             Tls = run.Place.Tls || state.Tls,

@@ -181,8 +181,8 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     /// description does not define the requested command.
     /// </summary>
     private DescribedMembers? Described(string key, Func<MembersSection, Probe?> step) =>
-        System.File is not { } store || step(store.Members) is not null ? cluster.Members.Described
-            : throw new UsageException($"the store description of {store.Name} does not define this operation; add members.{key}");
+        cluster.Members.Described?.Defines(step) != false ? cluster.Members.Described
+            : throw new UsageException($"the store description of {System.Name} does not define this operation; add members.{key}");
 
     private MemberChanges Changes() => System.Admin.ChangesMembers ? cluster.Members.Changes
         : throw new UsageException(
@@ -196,7 +196,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
 
         // Wait for init to reap the zombie. A store that checks a pid file would mistake it for a live process.
         var begun = Time.GetTimestamp();
-        while (!System.UsesBundledNode && ProcessStat.Read(pid) is { IsAlive: false }
+        while (System.Launcher.MayLeaveFiles && ProcessStat.Read(pid) is { IsAlive: false }
             && Time.GetElapsedTime(begun) < ReapTimeout)
         {
             await Task.Delay(Poll, Time, cancel);

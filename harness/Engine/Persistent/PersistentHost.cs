@@ -187,7 +187,7 @@ internal sealed class PersistentHost(string path, ClusterState state, TimeProvid
     private static ClusterState WithFreePorts(ClusterState state, int basePort)
     {
         var (former, system) = (state.Ports, state.System);
-        var written = !system.UsesBundledNode ? former.Count
+        var written = system.Launcher.KeepsAddresses ? former.Count
             : system.Admin.ChangesMembers && state.Members.Any(member => member.Joins) ? state.Members.Count : 0;
         var wanted = basePort > 0 ? Ports.From(basePort, former.Count) : former;
         var others = new Queue<int>(Ports.Choose(former.Count));
@@ -195,7 +195,7 @@ internal sealed class PersistentHost(string path, ClusterState state, TimeProvid
         var left = former.Take(written).Where((port, i) => port != free[i]).FirstOrDefault();
         return left == 0 ? state.WithPorts(free)
             : throw new ClusterStartException(
-                $"cannot change the addresses of {(system.UsesBundledNode ? "a cluster whose members changed" : system.Cluster)}; "
+                $"cannot change the addresses of {(system.Launcher.KeepsAddresses ? system.Cluster : "a cluster whose members changed")}; "
                 + (basePort > 0 ? "omit --base-port" : $"stop the process that is listening on {Ports.Loopback(left)}"));
     }
 

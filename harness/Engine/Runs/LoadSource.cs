@@ -6,7 +6,6 @@ using Testbed.Harness.Load;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Slices;
 using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
 using Testbed.Results;
 using Testbed.Workloads;
 
@@ -159,15 +158,14 @@ internal class LoadSource : IAsyncDisposable
     private static GeneratorJob JobOf(
         RunPlan run, WorkloadSpec workload, ICluster cluster, KvClientOptions client, LoadOptions load) => new()
     {
-        SystemName = run.System.File?.Path is { } file ? Path.GetFullPath(file) : run.System.Name,
-        Description = run.System.File is { Path: not null, Secrets.Exist: false } described ? described.Text : null,
+        SystemName = run.System.Source.Path is { } file ? Path.GetFullPath(file) : run.System.Name,
+        Description = run.System.Source.PortableText,
         Settings = KnownSystems.Options.Where(option => run.Store.Settings.Said(option) is not null)
             .ToDictionary(option => option.Key, option => run.Store.Settings.Said(option)!),
         Client = client,
 
         // A generator cannot know the password that this process has generated.
-        ClientSettings = run.System.File is { IsOfficialImage: true } image
-            ? image.CommonClientSettings() : run.Store.ClientSettings,
+        ClientSettings = run.System.Client.GeneratedSettings ?? run.Store.ClientSettings,
         Further = cluster.FurtherAddresses,
         Workload = workload,
         Load = load,

@@ -65,7 +65,7 @@ internal static class RunExecutor
             CodecKernel = run.System.Facts.Redundancy == Redundancy.ErasureCoding ? CodecKernel.OfClients() : null,
         };
         directory.Write(manifest);
-        run.System.File?.Save(directory.In(EarlierRun.DescriptionName));
+        run.System.Source.Save(directory.In(EarlierRun.DescriptionName));
         view.RunBegins(directory, run.Seed);
         if (run.Store.MayHoldOthersKeys)
         {
@@ -83,7 +83,7 @@ internal static class RunExecutor
         }
         finally
         {
-            warnings.AddRange(run.System.File?.Secrets.RedactLogs(directory.In("logs")) ?? []);
+            warnings.AddRange(run.System.Source.RedactLogs(directory.In("logs")));
         }
 
         return Report(run.Output, manifest, summary with { Notes = [.. warnings, .. summary.Notes] }, directory, view);

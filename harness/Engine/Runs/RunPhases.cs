@@ -151,7 +151,7 @@ internal sealed class RunPhases(
     /// </summary>
     private async Task<bool> TryFirstRecordsAsync(CancellationToken cancel)
     {
-        if (run.System.UsesBundledNode || load.Own.Spec.InsertCount == 0)
+        if (!run.System.NeedsTrial || load.Own.Spec.InsertCount == 0)
         {
             return true;
         }

@@ -38,7 +38,7 @@ internal sealed class SeriesRecords(IReadOnlyList<RunRequest> runs, RunSeries se
         // A client setting may select another database, so each variant is tried. A loaded data set is left as it is.
         var loads = runs.Where(run => NeedsRecords(run) && WhyNotShared(run, runs) is null).Select(Supply)
             .OrderByDescending(run => run.Load.Clients)
-            .DistinctBy(run => (run.Data.DataSet, run.System.File?.Path,
+            .DistinctBy(run => (run.Data.DataSet, run.System.Source.Path,
                 string.Join(',', run.Store.AttachTo), string.Join(',', run.Store.ClientSettings)));
         foreach (var run in loads)
         {

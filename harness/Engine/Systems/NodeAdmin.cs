@@ -14,6 +14,30 @@ internal class NodeAdmin
     /// </summary>
     public virtual bool CanReset => false;
 
+    /// <summary>True if a node reports the bytes that it stores, writes and sends.</summary>
+    public virtual bool ReportsBytes => false;
+
+    /// <summary>True if a node's status says whether it serves, and how far it has caught up.</summary>
+    public virtual bool ReportsProgress => false;
+
+    /// <summary>True if the nodes report their cluster's members, redundancy and durability.</summary>
+    public virtual bool ReportsLayout => false;
+
+    /// <summary>True if the program reports how it was built, and its wire and disk formats.</summary>
+    public virtual bool ReportsBuild => false;
+
+    /// <summary>True if a node shows its own copy of a key without a client.</summary>
+    public virtual bool CanPeek => false;
+
+    /// <summary>True if a node can delay or fail its own writes and syncs, and shift its own clock.</summary>
+    public virtual bool InjectsFaults => false;
+
+    /// <summary>True if a node that has lost its data rejoins without help.</summary>
+    public virtual bool RejoinsEmpty => false;
+
+    /// <summary>True if a node answers a probe at once, without a login or a question to its peers.</summary>
+    public virtual bool AnswersAtOnce => false;
+
     /// <summary>
     /// Returns true if a node with this status is a voter that has all the state it ever acknowledged.
     /// </summary>

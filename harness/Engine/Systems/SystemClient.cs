@@ -27,6 +27,33 @@ internal sealed record SystemClient(ClientFactory Connect)
     /// <inheritdoc cref="ClientKind.ReadsSingleNodes"/>
     public bool ReadsSingleNodes { get; init; } = true;
 
+    /// <summary>The configured settings, whose placeholders are not yet expanded.</summary>
+    public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The names of the settings that the client accepts.</summary>
+    public IReadOnlyList<string> KnownSettings { get; init; } = [];
+
+    /// <summary>The settings with a password that this process has generated, or null if it generated none.</summary>
+    public IReadOnlyDictionary<string, string>? GeneratedSettings { get; init; }
+
+    /// <summary>The port of a host that is named without one, or null if there is no usual one.</summary>
+    public int? DefaultPort { get; init; }
+
+    /// <summary>True if each connection is a process of its own.</summary>
+    public bool RunsProgram { get; init; }
+
+    /// <summary>True if the load may use up space that a server's other users need.</summary>
+    public bool NeedsSpaceGuard { get; init; }
+
+    /// <summary>Connects probes to the server at an address. Null if the client cannot query one.</summary>
+    public Func<string, INodeQueries>? OpenQueries { get; init; }
+
+    /// <inheritdoc cref="ClientKind.CaveatsOf"/>
+    public Func<int, IReadOnlyList<Caveat>> CaveatsOf { get; init; } = _ => [];
+
+    /// <summary>Names the part of the servers at these addresses that the client writes to, or returns null.</summary>
+    public Func<IReadOnlyList<string>, string?> PlaceAt { get; init; } = _ => null;
+
     public bool CanTransact => Kind is { CanTransact: true };
 
     /// <inheritdoc cref="ClientKind.IsEmbedded"/>

@@ -1,4 +1,5 @@
 using Testbed.Client;
+using Testbed.Clients;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Reports;
@@ -25,9 +26,11 @@ internal abstract class SystemDescription
     /// <summary>The store description with its secrets, or null for a built-in store.</summary>
     public virtual SystemFile? File => null;
 
+    public SystemSource Source => new(File);
+
     /// <summary>
-    /// True if nodes run <c>testbed-node</c>. Only such nodes have the status RPC, report storage metrics, inject disk
-    /// and clock faults themselves, accept the certificates of <c>--tls</c>, and rejoin by themselves after a wipe.
+    /// True if nodes run <c>testbed-node</c>. This only decides which program or build an option names. For what the
+    /// nodes can do, ask <see cref="Launcher"/> and <see cref="Admin"/>.
     /// </summary>
     public bool UsesBundledNode => Launcher.Program is null;
 
@@ -78,6 +81,24 @@ internal abstract class SystemDescription
     /// <summary>The longest time that the store may take to replace its leader, or null if it declares none.</summary>
     public virtual long? MaxFailoverNanos => null;
 
+    /// <summary>True if a cluster is known to start, fail over and be checked within moments.</summary>
+    public virtual bool IsQuick => false;
+
+    /// <summary>True if only a trial shows which operations and faults work as described.</summary>
+    public virtual bool NeedsTrial => true;
+
+    /// <summary>True if a full store may drop keys to make room.</summary>
+    public virtual bool MayEvict => true;
+
+    /// <summary>True if faults can reach nodes that the harness did not start.</summary>
+    public virtual bool TakesFaultsWhenAttached => true;
+
+    /// <summary>True if there is a way to take a node back after it has lost its data.</summary>
+    public virtual bool CanReadmit => true;
+
+    /// <summary>The names of the store's own actions, such as a compaction.</summary>
+    public virtual IEnumerable<string> Actions => [];
+
     /// <summary>The corresponding simulator strategy, or null if the store cannot be simulated.</summary>
     public virtual SimulatedStrategy? Simulated => null;
 
@@ -98,6 +119,23 @@ internal abstract class SystemDescription
 
     /// <summary>Returns a copy whose client and probes use these settings in place of the description's.</summary>
     public virtual SystemDescription WithClient(IReadOnlyDictionary<string, string> settings) => this;
+
+    /// <summary>Returns a copy that pulls and runs this image, or null if the store has no published images.</summary>
+    public virtual SystemDescription? WithImage(string image) => null;
+
+    /// <summary>Returns a copy with a leader probe, if the servers can say that they accept writes.</summary>
+    public virtual SystemDescription WithRoles() => this;
+
+    /// <summary>Returns a copy with the shards and roles of running nodes, which a description cannot know.</summary>
+    public virtual SystemDescription WithWriters(WriterLayout writers, IReadOnlyList<string> addresses) => this;
+
+    /// <summary>Returns true if these addresses suffice to ask for roles. NATS needs a further port.</summary>
+    public virtual bool CanAskRoles(IReadOnlyList<string> addresses) => Facts.HasLeader;
+
+    /// <summary>Runs one of the <see cref="Actions"/> on a node, and says what happened.</summary>
+    public virtual Task<(bool IsDone, string Text)> ActAsync(
+        string action, IReadOnlyList<NodePlace> places, int node, TimeProvider time, CancellationToken cancel) =>
+        Task.FromResult((false, $"{Name} has no such action"));
 
     /// <summary>Returns the given timeout, or <see cref="StatusTimeout"/> if that is longer.</summary>
     public TimeSpan StatusTimeoutOrAtLeast(TimeSpan timeout) => StatusTimeout > timeout ? StatusTimeout : timeout;

@@ -47,14 +47,14 @@ public sealed class RedisTests
         var address = StartedNode.FreeAddresses(1)[0];
         using var server = new RealStore(
             "redis-server", "--bind", "127.0.0.1", "--save", "", "--port", address.Split(':')[1], "--requirepass", password);
-        var redis = ExternalSystems.Find("redis")!.File!;
+        var redis = ExternalSystems.Find("redis")!;
         var cancel = TestContext.Current.CancellationToken;
 
         string? response = null;
         using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         for (var poll = 0; poll < 600 && response is null && await polls.WaitForNextTickAsync(cancel); poll++)
         {
-            response = await ServerIdentity.ReadAsync(redis, address, redis.Client.Kind.Server!.Greeting, cancel);
+            response = await ServerIdentity.ReadAsync(redis, address, redis.Client.Kind!.Server!.Greeting, cancel);
         }
 
         Assert.Equal(greeting, response);

@@ -52,10 +52,10 @@ internal sealed class CommandFaults : IAsyncDisposable
     /// Validates the commands. Throws <see cref="ClusterStartException"/> if a planned fault could not be injected or
     /// undone.
     /// </summary>
-    public CommandFaults(ClusterOptions options)
+    public CommandFaults(ClusterOptions options, SystemFile file)
     {
         var system = options.System;
-        (_system, _file, _options) = (system, system.File!, options);
+        (_system, _file, _options) = (system, file, options);
         _undo = new UndoLog(options.Warn) { IsParallel = true };
         var (places, names) = (NodePlace.Of(options.AttachTo), _file.Names);
         Require(names.Count == 0 || names.Count == places.Count,

@@ -10,7 +10,7 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
     private static readonly int[] UsualProxyPorts = [5000, 6432, 6033, 6446];
 
     private readonly KnownServer _server = system.Client.Kind!.Server!;
-    private readonly ServerInquiry _inquiry = new(ServerInquiry.WithRoles(system), new ContainerNames(all), null, time);
+    private readonly ServerInquiry _inquiry = new(system.WithRoles(), new ContainerNames(all), null, time);
 
     /// <summary>Returns true if a Patroni among the containers keeps its state in etcd.</summary>
     public static async Task<bool> EtcdServesPatroniAsync(IEnumerable<NamedContainer> all)
@@ -63,7 +63,7 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
         var ports = (
             from proxy in all
             where proxy.IsProxy && !proxy.Runs(_server.Programs)
-            from port in proxy.Ports.Union([system.File!.DefaultPort ?? 0, .. UsualProxyPorts]).Order()
+            from port in proxy.Ports.Union([system.Client.DefaultPort ?? 0, .. UsualProxyPorts]).Order()
             where port > 0
             select (Proxy: proxy, Port: port)).ToList();
         var behind = await Task.WhenAll(

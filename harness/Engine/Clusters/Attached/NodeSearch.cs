@@ -23,7 +23,7 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
         Dictionary<string, ServerIdentity> entries = [];
         foreach (var address in addresses)
         {
-            entries[address] = await ServerIdentity.AskAsync(system.File!, address, cancel);
+            entries[address] = await ServerIdentity.AskAsync(system, address, cancel);
         }
 
         var inquiry = new ServerInquiry(system, new ContainerNames(all), addresses[0], time);
@@ -64,7 +64,7 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
     private FoundNode NodeOf(NamedContainer named)
     {
         var port = named.GivenPort ?? named.ConfiguredPort(Programs) ?? addresses.Min(named.Door.PortBehind)
-            ?? system.File?.DefaultPort
+            ?? system.Client.DefaultPort
             ?? throw new UsageException($"the port of {named.Name} is unknown; use --containers {named.Name}:PORT");
         var own = addresses.FirstOrDefault(address => named.Door.PortBehind(address) == port);
         return new FoundNode(named.Id, named.Name, port, own) { ShortName = named.ShortName };

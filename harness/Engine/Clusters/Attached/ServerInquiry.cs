@@ -13,18 +13,6 @@ internal sealed class ServerInquiry(
 
     private KnownServer? Server => system.Client.Kind?.Server;
 
-    /// <summary>Returns the system with a leader probe, if its servers can say that they accept writes.</summary>
-    public static SystemDescription WithRoles(SystemDescription system)
-    {
-        if (system.File is not { Leader: null, Client.Kind.Server.Primary: { } primary } file)
-        {
-            return system;
-        }
-
-        var probed = file with { Leader = Probe.Of<LeaderProbe>(primary) };
-        return new ExternalSystem(probed) { RoundTrip = system.RoundTrip };
-    }
-
     /// <summary>Returns the system with a login, for questions that need no particular database.</summary>
     public static SystemDescription LoggedIn(SystemDescription system, FoundLogin? login)
     {
@@ -81,12 +69,12 @@ internal sealed class ServerInquiry(
 
         // The port may lead to a web server, which would log a password as a bad request.
         if (Server!.Greeting is { } greeting
-            && await ServerIdentity.ReadAsync(system.File!, tunnel.Address, greeting, cancel) is null)
+            && await ServerIdentity.ReadAsync(system, tunnel.Address, greeting, cancel) is null)
         {
             return null;
         }
 
-        return await ServerIdentity.ReadAsync(LoggedIn(system, login).File!, tunnel.Address, Server.Self, cancel);
+        return await ServerIdentity.ReadAsync(LoggedIn(system, login), tunnel.Address, Server.Self, cancel);
     }
 
     private async Task<List<FoundLogin>> LoginsOfAsync(NamedContainer container)
@@ -108,17 +96,16 @@ internal sealed class ServerInquiry(
             return Silent(node, (probe.FailureAt(address) ?? ProbeFailure.Late).Why);
         }
 
-        var file = asking.File!;
-        var identity = await ServerIdentity.AskAsync(file, address, cancel);
+        var identity = await ServerIdentity.AskAsync(asking, address, cancel);
         var status = await NodeStatus.AskAsync(probe, address, Timeout, time, cancel);
         if (container.HasTemporaryTmpfs && Server is not null)
         {
-            var directory = await ServerIdentity.ReadAsync(file, address, Server.DataDirectory, cancel);
+            var directory = await ServerIdentity.ReadAsync(asking, address, Server.DataDirectory, cancel);
             node = node with { DataDirectory = directory ?? container.ConfiguredDirectory(Server) };
         }
 
         var source = identity.Group is not null || Server?.Source is null ? null
-            : await ServerIdentity.ReadAsync(file, address, Server.Source, cancel)
+            : await ServerIdentity.ReadAsync(asking, address, Server.Source, cancel)
                 ?? Server.SourceVariables.Select(container.Variable).OfType<string>().FirstOrDefault();
         return new Candidate(node, identity, status is { IsLeader: true })
         {

@@ -15,18 +15,14 @@ internal sealed record ContainerCommand(
         var system = options.System;
         var environment = node.Recipe.Environment.Where(variable => variable.Value is not null)
             .ToDictionary(variable => variable.Key, variable => variable.Value!);
-        if (!system.UsesBundledNode)
-        {
-            // Override the entry point of a user-supplied image, because the arguments are meant for this program.
-            var isGiven = (options.NodeImage ?? system.Launcher.Image) is not null;
-            return new(isGiven ? Path.GetFileName(system.Launcher.Program) : null, node.Arguments, environment);
-        }
-
-        if (CodecKernel.Forced is { } kernel)
+        if (system.UsesBundledNode && CodecKernel.Forced is { } kernel)
         {
             environment[CodecKernel.Variable] = kernel;
         }
 
-        return new(null, [.. node.Arguments, "--listen", "*"], environment);
+        // Override the entry point of a user-supplied image, because the arguments are meant for this program.
+        var isGiven = (options.NodeImage ?? system.Launcher.Image) is not null;
+        var program = isGiven ? Path.GetFileName(system.Launcher.Program) : null;
+        return new(program, [.. node.Arguments, .. system.Launcher.ContainerArguments], environment);
     }
 }

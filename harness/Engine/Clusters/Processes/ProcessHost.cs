@@ -98,12 +98,10 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     /// True if another program took one of the ports. Valid only after all cluster processes have exited.
     /// </summary>
     public bool PortWasTaken => options.BasePort == 0 && (!_ports.All(Ports.IsFree)
-        || (IsBuiltIn && _processes.Values.Any(process => process.Ended?.Code == NodeEnd.PortInUse)));
+        || _processes.Values.Any(process => Launcher.IsPortTaken(process.Ended?.Code)));
 
     /// <summary>The link proxy's process, or null if there is no proxy.</summary>
     public NodeProcess? Proxy => _processes.GetValueOrDefault("links");
-
-    private bool IsBuiltIn => options.System.UsesBundledNode;
 
     private NodeLauncher Launcher => options.System.Launcher;
 
@@ -141,13 +139,13 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         string[] Take(int count) => [.. Enumerable.Range(0, count).Select(_ => free.Dequeue())];
         var direct = Take(options.Nodes);
         var metrics = Take(options.Metrics ? options.Nodes : 0);
-        NodePlace[] places = IsBuiltIn ? []
+        NodePlace[] places = Launcher.TakesOwnLinks ? []
             : [.. direct.Select((at, node) => PlaceOf(node, at, Take(Launcher.MorePorts.Count)))];
         LinkPlan? plan = null;
         if (launch.LinkProxy)
         {
             var listeners = Take(free.Count);
-            plan = IsBuiltIn ? new LinkPlan(direct, i => listeners[i])
+            plan = Launcher.TakesOwnLinks ? new LinkPlan(direct, i => listeners[i])
                 : LinkPlan.Shared(places, Launcher.ReachedPorts, i => listeners[i], redirects: WatchesSyncs);
             places = [.. plan.Places];
             await StartProxyAsync(plan, listeners[^1], cancel);
@@ -258,7 +256,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         var nodes = options.Nodes;
         var count = (nodes * ((options.Metrics ? 2 : 1) + Launcher.MorePorts.Count))
             + (!launch.LinkProxy
-                ? 0 : 1 + (IsBuiltIn ? LinkPlan.CountFor(nodes)
+                ? 0 : 1 + (Launcher.TakesOwnLinks ? LinkPlan.CountFor(nodes)
                     : LinkPlan.SharedCountFor(nodes, Launcher.ReachedPorts.Count)));
         return options.BasePort == 0 ? reservation.Take(count) : Ports.From(options.BasePort, count);
     }
@@ -352,7 +350,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
                 _links = new LinkController(connection, plan.Nodes, options.Time)
                 {
                     MirrorsPorts = mirrorsPorts,
-                    Bypasses = IsBuiltIn ? null
+                    Bypasses = Launcher.TakesOwnLinks ? null
                         : new BypassWatch(plan.Places, () => Task.FromResult(Sockets()), options.Time)
                     {
                         WasRedirectDenied = node =>
@@ -389,7 +387,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         if (node is not null)
         {
             options.Tell($"{node.Name}: {string.Join(' ', words.Select(options.System.Redact).Select(ShellWord.Quote))}");
-            if (!IsBuiltIn)
+            if (Launcher.MayLeaveFiles)
             {
                 info.WorkingDirectory = node.Start.DataDirectory;
                 info.Environment[NodeVariable] = node.Name;

@@ -18,6 +18,8 @@ internal sealed class DescribedMembers(Cluster cluster, SystemFile file)
 
     private MembersSection Steps => file.Members;
 
+    public bool Defines(Func<MembersSection, Probe?> step) => step(Steps) is not null;
+
     /// <summary>
     /// Removes a member. Each attempt first checks that the member still exists, because an earlier attempt may have
     /// succeeded without a response.

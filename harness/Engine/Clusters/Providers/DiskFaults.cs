@@ -101,14 +101,14 @@ internal sealed class DiskFaults(Cluster cluster)
 
     private FaultProvider DiskError(FaultProvider within)
     {
-        var isBuiltIn = cluster.Options.System.UsesBundledNode;
+        var injectsItself = cluster.Options.System.Admin.InjectsFaults;
         return new(within.Kind, InjectAsync, HealAsync)
         {
-            Prepare = launch => Watch(isBuiltIn ? within.Prepare(launch) : launch),
+            Prepare = launch => Watch(injectsItself ? within.Prepare(launch) : launch),
         };
 
         Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-            isBuiltIn && (FaultKinds.FailsWrites(fault) || cluster.Options.Durability != Durability.Fsync)
+            injectsItself && (FaultKinds.FailsWrites(fault) || cluster.Options.Durability != Durability.Fsync)
                 ? within.Inject(fault, node, cancel) : FailSyncsAsync(fault, cluster[node], cancel);
 
         // Kill the node if it is still running, because the injected errors could make it exit after the fault has
@@ -137,11 +137,12 @@ internal sealed class DiskFaults(Cluster cluster)
         var asked = Time.GetTimestamp();
         var timeout = fault.EvidenceTimeout(SyncTimeout);
         await FirstAsync(node.Index, "failing", () => watch.Counts.Failed > before.Failed, timeout, cancel);
-        var mustEnd = cluster.Options.System.UsesBundledNode;
+        var expectedCode = cluster.Options.System.Launcher.DiskFailedCode;
+        var mustEnd = expectedCode is not null;
         var elapsed = Time.GetElapsedTime(asked);
         var reaction = fault.EvidenceTimeout(elapsed + Reaction) - elapsed;
         var hasEnded = await WithinAsync(mustEnd ? SyncTimeout : reaction, () => node.LastExit is not null, cancel);
-        if (hasEnded && mustEnd && node.LastExit?.Code != NodeEnd.DiskFailed)
+        if (hasEnded && mustEnd && node.LastExit?.Code != expectedCode)
         {
             cluster.ReportCrash(
                 $"{node.Name} exited unexpectedly during the disk fault, for an unrelated reason: {node.LastExit}", node.Index);

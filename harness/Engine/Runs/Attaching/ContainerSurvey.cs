@@ -1,11 +1,8 @@
 using Testbed.Clients;
-using Testbed.Clients.Mongo;
-using Testbed.Clients.Nats;
 using Testbed.Clients.Resp;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Runs;
 
@@ -23,7 +20,7 @@ internal static class ContainerSurvey
         };
         var store = await ResolveNamesAsync(new StoreFacts(setup), all, names, time);
         store = await ExternalAttachment.ReachAsync(store, time, cancel);
-        var search = new NodeSearch(ServerInquiry.WithRoles(store.System), store.AttachTo, time);
+        var search = new NodeSearch(store.System.WithRoles(), store.AttachTo, time);
         var found = await search.FindAsync(all, cancel);
         if (FollowsMembers(store, found))
         {
@@ -43,21 +40,8 @@ internal static class ContainerSurvey
     /// <summary>Returns the system with the shards and roles that its bundled description cannot know.</summary>
     private static SystemDescription WithLayout(StoreFacts store, FoundContainers found)
     {
-        var file = store.System.File!;
-        if (found.Writers == WriterLayout.Sharded)
-        {
-            file = file with { Sharded = true };
-        }
-
-        // The bundled probe of NATS needs the monitoring port, which a user's server may not have.
-        var canAsk = file.Leader is { } probe && file.Values(NodePlace.Of(store.AttachTo)).Covers(probe.Texts);
-        if (found.Writers == WriterLayout.Forwarded && !canAsk)
-        {
-            file = file with { Leader = Probe.Of<LeaderProbe>(new(NatsQueries.Role, "leader")) };
-        }
-
-        var system = new ExternalSystem(file) { RoundTrip = store.System.RoundTrip };
-        return found.Primary is null ? system : ServerInquiry.WithRoles(system);
+        var system = store.System.WithWriters(found.Writers, store.AttachTo);
+        return found.Primary is null ? system : system.WithRoles();
     }
 
     /// <summary>Replaces the containers' names in the addresses, and gives a Redis client a map of them.</summary>
@@ -71,7 +55,7 @@ internal static class ContainerSurvey
             [.. resolved.SelectMany(each => each).Distinct()],
             changes.Count == 0 ? [] : [$"the client reaches {string.Join(", ", changes)}"]);
         var hasMap = store.ClientSettings.ContainsKey(RespClient.AddressMapSetting);
-        if (store.System.Client.Kind != ClientKind.Resp || hasMap)
+        if (store.System.Client.Kind?.Server is not { HasSentinels: true } || hasMap)
         {
             return store;
         }
@@ -90,9 +74,9 @@ internal static class ContainerSurvey
     /// <summary>Returns true if the store's own drivers would use all members, and no proxy is in between.</summary>
     private static bool FollowsMembers(StoreFacts store, FoundContainers found)
     {
-        _ = bool.TryParse(store.ClientSettings.GetValueOrDefault(MongoNode.DirectSetting), out var isDirect);
-        var follows = store.System.Client.Kind?.Server is { ClientsFollowMembers: true }
-            || found.Writers == WriterLayout.Sharded;
+        var server = store.System.Client.Kind?.Server;
+        _ = bool.TryParse(store.ClientSettings.GetValueOrDefault(server?.DirectSetting ?? ""), out var isDirect);
+        var follows = server is { ClientsFollowMembers: true } || found.Writers == WriterLayout.Sharded;
         return follows && !isDirect && HasNoProxy(store, found);
     }
 
@@ -140,7 +124,8 @@ internal static class ContainerSurvey
         }
 
         var followsSentinels = store.ClientSettings.ContainsKey(RespClient.SentinelsSetting);
-        if (store.System.Client.Kind == ClientKind.Resp && !followsSentinels && HasNoProxy(store, found)
+        var hasSentinels = store.System.Client.Kind?.Server is { HasSentinels: true };
+        if (hasSentinels && !followsSentinels && HasNoProxy(store, found)
             && found.Nodes.Count > 1 && all.FirstOrDefault(each => each.IsSentinel) is { } sentinel)
         {
             yield return "WARNING: the client ignores the Sentinels, and may stay on a deposed primary; to follow them, use "

@@ -23,7 +23,7 @@ internal static class ExternalAttachment
         var probe = store.System.CreateProbe(NodePlace.Of(store.AttachTo));
         using var connections = probe as IDisposable;
         store = await MemberDiscovery.KeepReadyAsync(store, title, hasContainers: true, probe, time, cancel);
-        return store.System.Client.Kind == ClientKind.Resp && probe is ExternalProbe external
+        return store.System.Client.Kind?.Server is { HasSentinels: true } && probe is ExternalProbe external
             ? await MemberDiscovery.CompleteAsync(store, store.AttachTo, title, external, cancel) : store;
     }
 
@@ -36,13 +36,13 @@ internal static class ExternalAttachment
         var probe = store.System.CreateProbe(NodePlace.Of(store.AttachTo));
         using var connections = probe as IDisposable;
         store = await MemberDiscovery.KeepReadyAsync(store, title, hasContainers, probe, time, cancel);
-        if (store.System.File is not { } file || probe is not ExternalProbe external)
+        if (probe is not ExternalProbe external)
         {
             return store;
         }
 
         store = store with { Attached = FoundConfiguration.Of([], external.ProvenSecurity) };
-        if (file.Client.Kind.OpenQueries is not null)
+        if (store.System.Client.OpenQueries is not null)
         {
             var ready = store.AttachTo;
             if (discovers)
@@ -55,7 +55,7 @@ internal static class ExternalAttachment
                 return await FindAsync(store, typed, hasContainers, discovers: false, time, cancel);
             }
 
-            store = await SurveyAsync(store, typed, title, file, external, cancel);
+            store = await SurveyAsync(store, typed, title, external, cancel);
         }
 
         var distance = await Distance.MeasureAsync(store, external, cancel);
@@ -64,7 +64,7 @@ internal static class ExternalAttachment
     }
 
     private static async Task<StoreFacts> SurveyAsync(
-        StoreFacts store, IReadOnlyList<string> typed, string title, SystemFile file, ExternalProbe probe,
+        StoreFacts store, IReadOnlyList<string> typed, string title, ExternalProbe probe,
         CancellationToken cancel)
     {
         List<string> notes = [];
@@ -104,7 +104,7 @@ internal static class ExternalAttachment
         {
             // Another store that speaks the same protocol may have its own way to replicate between writable nodes.
             var nodes = string.Join(" and ", primaries.Values);
-            UsageException.ThrowIf(file.Path is null || file.Like is not null || file.IncludesFiles,
+            UsageException.ThrowIf(!store.System.Source.StandsAlone,
                 $"--nodes: {nodes} are separate primaries, since each accepts writes; name one primary and its read-only replicas",
                 Flags.Nodes);
             notes.Add($"WARNING: {nodes} each accept writes, and may be separate primaries");
@@ -126,7 +126,7 @@ internal static class ExternalAttachment
         foreach (var (arbiter, _) in standbys.Where(each => each.Value.IsArbiter))
         {
             // Fault commands refer to nodes by their position.
-            UsageException.ThrowIf(file.Faults.Count > 0 || store.Nodes == 1,
+            UsageException.ThrowIf(store.System.FaultCommands.Count > 0 || store.Nodes == 1,
                 $"--nodes: {arbiter} is an arbiter; name only the nodes that hold data", Flags.Nodes);
             notes.Add($"{arbiter} is left out, because it is an arbiter and holds no data");
             store = store with { AttachTo = [.. store.AttachTo.Except([arbiter])], Nodes = store.Nodes - 1 };

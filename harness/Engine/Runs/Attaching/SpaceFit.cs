@@ -1,7 +1,6 @@
 using Testbed.Clients;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
 using Testbed.Reports;
 using Testbed.Workloads;
 
@@ -22,14 +21,12 @@ internal static class SpaceFit
     public static Task<SpaceGuard> OpenGuardAsync(
         StoreSetup store, bool allowsEvictions, TimeProvider time, CancellationToken cancel)
     {
-        if (store is not { IsAttached: true, System.File: { } file })
+        if (store is not { IsAttached: true, System.Client: { NeedsSpaceGuard: true } client })
         {
             return SpaceGuard.OpenAsync([], open: null, allowsEvictions, time, cancel);
         }
 
-        Func<string, INodeQueries>? open = file.Client.Kind.OpenQueries is null
-            ? null : address => file.Values(NodePlace.Of([address])).OpenQueries();
-        return SpaceGuard.OpenAsync(store.AttachTo, open, allowsEvictions, time, cancel);
+        return SpaceGuard.OpenAsync(store.AttachTo, client.OpenQueries, allowsEvictions, time, cancel);
     }
 
     /// <summary>Lowers the default number of records if the free space is unknown.</summary>
@@ -99,22 +96,15 @@ internal static class SpaceFit
     private static string PlaceOf(StoreSetup store)
     {
         var servers = string.Join(", ", store.AttachTo);
-        if (store.System.File is not { Client.Kind.Server: { } server } file)
-        {
-            return servers;
-        }
-
-        var values = file.Values(NodePlace.Of(store.AttachTo));
-        var place = server.PlaceOf(
-            name => file.Client.Expand(values, name).GetValueOrDefault(name) is [_, ..] text ? text : null);
-        return TableLayout.Printable($"{place} at {servers}");
+        return store.System.Client.PlaceAt(store.AttachTo) is { } place
+            ? TableLayout.Printable($"{place} at {servers}") : servers;
     }
 
     /// <summary>Returns a note if a pooler hides how many connections are free, and otherwise null.</summary>
     private static string? RequireSpareConnections(StoreFacts store, LoadSettings load)
     {
-        var settings = store.System.File?.Client.Settings;
-        if (store.Distance is not { } distance || settings?.ContainsKey(RoutingClient.PoolSetting) == true)
+        var settings = store.System.Client.Settings;
+        if (store.Distance is not { } distance || settings.ContainsKey(RoutingClient.PoolSetting))
         {
             return null;
         }

@@ -42,9 +42,8 @@ internal sealed record StoreFacts : StoreSetup
         Caveats.Count > 0 && ConfiguredPromises.Note(System.Facts.Promises, Caveats) is { } weakened
             ? [.. NodeNotes, .. Remarks, weakened] : [.. NodeNotes, .. Remarks];
 
-    // Built-in nodes report their own layout.
     public override int? Tolerance =>
-        System.UsesBundledNode ? System.Tolerates(Layout) : base.Tolerance ?? Attached?.Tolerance;
+        System.Admin.ReportsLayout ? System.Tolerates(Layout) : base.Tolerance ?? Attached?.Tolerance;
 
     /// <summary>
     /// The number of nodes that faults may take down at once without <c>--allow-outage</c>. This is a policy, not a

@@ -26,14 +26,14 @@ internal static class StoreSurvey
             return await ContainerSurvey.FindAsync(setup, all, hasFaults, time, cancel);
         }
 
-        var store = setup.System.UsesBundledNode
+        var store = setup.System.Admin.ReportsLayout
             ? await Attachment.FindAsync(setup, place.Certificates, time, cancel)
             : await ExternalAttachment.FindAsync(new StoreFacts(setup), hasContainers: false, time, cancel);
 
         // This gives MySQL and its replicas the roles that its description lacks. Galera has voters instead.
         if (store is { Nodes: > 1, Attached.Tolerance: null })
         {
-            store = store with { System = ServerInquiry.WithRoles(store.System) };
+            store = store with { System = store.System.WithRoles() };
         }
 
         return store;

@@ -23,7 +23,7 @@ internal sealed class BudgetWatch(
     private const int KnownAfter = 40;
 
     // External stores do not report which data their nodes hold.
-    private readonly bool _isKnown = store.System.UsesBundledNode;
+    private readonly bool _isKnown = store.System.Admin.ReportsProgress;
     private readonly FaultBudget _shown = new(store.System, store.Layout, IsVolatile(store));
     private readonly FaultBudget _kept = new(store.System, store.Layout, IsVolatile(store));
     private readonly Queue<Sample> _waiting = [];

@@ -21,7 +21,7 @@ internal sealed class FailoverSeries(
     private const int SuccessesPerFailure = 20;
 
     /// <summary>Built-in nodes answer a probe at little cost. An external store's probe may need a login.</summary>
-    private readonly long _pollNanos = store.System.UsesBundledNode ? 20_000_000 : 200_000_000;
+    private readonly long _pollNanos = store.System.Admin.AnswersAtOnce ? 20_000_000 : 200_000_000;
 
     private readonly FailoverWitness _witness = new(store, cluster, isTriggered: faults.Trigger is not null);
     private readonly List<Failover> _attempts = [];

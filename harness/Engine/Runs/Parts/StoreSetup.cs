@@ -3,7 +3,6 @@ using Testbed.Clients;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 
 namespace Testbed.Harness.Runs;
@@ -63,7 +62,7 @@ internal record StoreSetup(
     /// True if the described tolerance is that of this very cluster. A bundled one, also if inherited, is that of the
     /// cluster that the harness would start, and says nothing about the one that the user runs.
     /// </summary>
-    private bool IsDescribed => !IsAttached || System.File is { Path: not null, OwnsTolerance: true };
+    private bool IsDescribed => !IsAttached || System.Source.StatesTolerance;
 
     private string? InferredTitle { get; init; }
 
@@ -71,7 +70,7 @@ internal record StoreSetup(
     {
         var program = spec.Get(Flags.NodeProgram) ?? spec.Get(Flags.UpgradeFrom);
         var system = ImageChoice.SystemOf(spec).WithProgram(program).WithClient(spec.Get(Flags.ClientSetting));
-        PasswordFilter.Learn(system.File?.Secrets.Certain ?? []);
+        system.Source.HidePasswords();
         var isAttached = spec.Get(Flags.Cluster) == ClusterKind.Attach;
         var named = spec.Get(Flags.Nodes);
         var code = spec.Find(Flags.Code);
@@ -93,7 +92,7 @@ internal record StoreSetup(
             AttachTo = named?.Addresses ?? [],
             ClientSettings = spec.Get(Flags.ClientSetting),
             ChosenPromises = spec.Get(Flags.Promises),
-            Caveats = isAttached ? [] : system.File?.ClientCaveats(nodes) ?? [],
+            Caveats = isAttached ? [] : system.Client.CaveatsOf(nodes),
         };
     }
 }

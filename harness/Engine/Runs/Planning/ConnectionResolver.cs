@@ -44,7 +44,7 @@ internal static class ConnectionResolver
     private static RunSpec Attach(RunSpec spec, NodeChoice? nodes, string directory)
     {
         var named = spec.Said.Get(Flags.Strategy);
-        nodes = nodes?.For(Array.Find([UrlScheme.Postgres, UrlScheme.MySql], each => Speaks(named, each)));
+        nodes = nodes?.For(named.Client.Kind?.Server?.Scheme is { IsSql: true } scheme ? scheme : null);
         spec = WithStore(spec, nodes?.Url);
         var login = LoginOf(spec, needsServer: nodes is null, directory);
         List<string> used = [.. login?.SettingProperties ?? []];
@@ -105,10 +105,10 @@ internal static class ConnectionResolver
 
     private static NodeChoice WithPorts(NodeChoice nodes, SystemDescription system)
     {
-        var port = system.File?.DefaultPort;
+        var port = system.Client.DefaultPort;
         if (nodes.Url is { } url)
         {
-            port ??= ExternalSystems.Find(url.Scheme.Store)!.File.DefaultPort;
+            port ??= ExternalSystems.Find(url.Scheme.Store)!.Client.DefaultPort;
         }
 
         var bare = nodes.Addresses.FirstOrDefault(host => !Forms.IsAddress(host));
@@ -127,8 +127,8 @@ internal static class ConnectionResolver
         string directory)
     {
         var system = spec.Get(Flags.Strategy);
-        var client = system.File?.Client;
-        var known = client?.Kind.Settings ?? [];
+        var client = system.Client;
+        var known = client.KnownSettings;
         var store = NodeChoice.InferredTitle(spec) ?? system.Name;
         Dictionary<string, string> settings = [];
         var found = spec.Found?.Settings.ToList() ?? [];
@@ -143,7 +143,7 @@ internal static class ConnectionResolver
         }
 
         Dictionary<string, string> described = [];
-        foreach (var (name, value) in client?.Settings.AsEnumerable() ?? [])
+        foreach (var (name, value) in client.Settings)
         {
             described[known.FirstOrDefault(each => JsonPart.Plain(each) == JsonPart.Plain(name)) ?? name] = value;
         }

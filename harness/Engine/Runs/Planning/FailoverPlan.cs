@@ -1,6 +1,5 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Reports;
@@ -83,10 +82,8 @@ internal static class FailoverPlan
     /// <summary>Returns true if the harness can ask each node for its role.</summary>
     public static bool HasRoles(StoreFacts store)
     {
-        // The leader probe of NATS, for example, needs a port that is unknown for running nodes.
-        var lacksPort = store is { IsAttached: true, System.File: { Leader: { } probe } file }
-            && !file.Values(NodePlace.Of(store.AttachTo)).Covers(probe.Texts);
-        return store.System.Facts.HasLeader && store.Nodes > 1 && !lacksPort;
+        var canAsk = store.IsAttached ? store.System.CanAskRoles(store.AttachTo) : store.System.Facts.HasLeader;
+        return canAsk && store.Nodes > 1;
     }
 
     /// <summary>Returns the longest measurement: the user's duration, or else two waits for each failover.</summary>

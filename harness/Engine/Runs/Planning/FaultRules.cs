@@ -83,7 +83,7 @@ internal static class FaultRules
     {
         Strategy = store.System.Name,
         HasLeader = store.System.Facts.HasLeader,
-        LeaderAdvice = store.System.File?.Path is null ? "" : ", or add a 'leader' probe to the store description",
+        LeaderAdvice = store.System.Source.Path is null ? "" : ", or add a 'leader' probe to the store description",
         Described = FaultSupport.DescribedOf(run.Store, run.Place),
         WhyNot = kind => FaultSupport.WhyNot(kind, run.Store, run.Place),
         Nodes = store.Nodes,

@@ -57,7 +57,7 @@ internal static class FaultSupport
     /// <summary>Returns why the fault's arguments or trigger are unsupported, or null if they are supported.</summary>
     public static string? WhyNot(PlannedFault fault, StoreSetup store, Placement place)
     {
-        if (FaultKinds.FailsWrites(fault) && !store.System.UsesBundledNode)
+        if (FaultKinds.FailsWrites(fault) && !store.System.Admin.InjectsFaults)
         {
             return $"cannot inject write errors into {store.System.Name}, only fsync errors; use `syncs N`";
         }
@@ -102,8 +102,8 @@ internal static class FaultSupport
             _ when system.MaxNodes == 0 => $"the store description of {system.Name} has no \"start\", so there are no nodes to inject faults into",
             _ when system.Client.IsEmbedded && (kind.NeedsLinkProxy || kind.ActsOnPackets) =>
                 "an embedded store has no network; use kill, pause or power-off",
-            _ when (kind.IsMembership && !system.UsesBundledNode)
-                || (kind == FaultKinds.Clock && !system.UsesBundledNode) =>
+            _ when (kind.IsMembership && !system.Admin.ReportsLayout)
+                || (kind == FaultKinds.Clock && !system.Admin.InjectsFaults) =>
                 $"{kind} is supported only for the built-in stores; run 'harness doctor --system' to list a store's faults",
             _ when NeedsFilter(kind, system) && cluster == ClusterKind.Kubernetes =>
                 $"cannot intercept the fsync calls of {system.Name} in a Pod; use --cluster process or docker",
@@ -112,7 +112,7 @@ internal static class FaultSupport
             _ when NeedsRedirect(kind, system) && cluster != ClusterKind.Process =>
                 $"network faults in containers require {{reach}} or {{peers}} in the store description of {system.Name}; "
                 + "add one of these placeholders, or omit --cluster",
-            { NeedsLinkProxy: true } when !system.UsesBundledNode && cluster == ClusterKind.Kubernetes =>
+            { NeedsLinkProxy: true } when !system.Launcher.TakesOwnLinks && cluster == ClusterKind.Kubernetes =>
                 $"network faults are not supported for {system.Name} on Kubernetes; use --cluster docker",
             _ when cluster != ClusterKind.Simulated && Platforms.TryGetValue(kind, out var platforms)
                 && !platforms.Contains(cluster) => cluster switch
@@ -136,7 +136,7 @@ internal static class FaultSupport
     [
         .. store.System.FaultCommands.Select(each => each.Value.KindOf(each.Key)).Where(kind =>
             kind.IsDescribed && (place.Kind == ClusterKind.Attach || FaultKinds.Find(kind.Name) is null)),
-        .. store.System.File?.Actions.Keys.Select(FaultKinds.Action) ?? [],
+        .. store.System.Actions.Select(FaultKinds.Action),
     ];
 
     /// <summary>Lists the durability levels that support the fault, for example <c>os or fsync</c>.</summary>
@@ -172,7 +172,7 @@ internal static class FaultSupport
 
     private static string? WhyNoCommand(FaultKind kind, SystemDescription system) =>
         system.FaultCommands.ContainsKey(kind.Name) ? null
-        : system.UsesBundledNode ? "faults cannot be injected into an attached cluster; leave faults out"
+        : !system.TakesFaultsWhenAttached ? "faults cannot be injected into an attached cluster; leave faults out"
         : system.FaultCommands.Count > 0
             ? $"the store description of {system.Name} has no commands for {kind}, only for {string.Join(", ", system.FaultCommands.Keys)}"
         : $"faults in an attached cluster require --compose, --containers, or commands under \"faults\" in the store description of {system.Name}";
@@ -181,7 +181,7 @@ internal static class FaultSupport
         kind is { NeedsLinkProxy: true, Links.Clients: false } && !system.Launcher.PeersUseProxy;
 
     public static bool NeedsFilter(FaultKind kind, SystemDescription system) =>
-        OnSyncs.Contains(kind) && !system.UsesBundledNode;
+        OnSyncs.Contains(kind) && !system.Admin.InjectsFaults;
 
     /// <summary>
     /// Returns the lowest durability level that supports the fault. External stores may call fsync occasionally even

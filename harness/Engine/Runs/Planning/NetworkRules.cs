@@ -80,7 +80,7 @@ internal static class NetworkRules
             .Select(fault => fault.Target).ToList();
         var isSiteStopped = Enumerable.Range(0, sites.Count).Select(sites.NodesAt)
             .Any(nodes => nodes.Count > 0 && nodes.Select(FaultTarget.Node).All(stopped.Contains));
-        if (isSiteStopped && system.File?.Start?.Sidecars.Keys.FirstOrDefault() is { } sidecar)
+        if (isSiteStopped && system.Launcher.Sidecars.FirstOrDefault() is { } sidecar)
         {
             yield return $"a fault on a node spares its {sidecar}, which a lost site would not; "
                 + "to lose the whole site, use partition:SITE";

@@ -15,8 +15,8 @@ internal static class OsSupport
     public static string? WhyIncomplete(StoreSetup store, Placement place)
     {
         var os = place.Os;
-        var mayHaveChildren = store.System.File is { } file
-            && ((place.Kind == ClusterKind.Process && store.Nodes > 0) || file.Client.Program is not null);
+        var mayHaveChildren = store.System.Client.RunsProgram
+            || (store.System.Launcher.MayFork && place.Kind == ClusterKind.Process && store.Nodes > 0);
         return mayHaveChildren && !os.Has(OsFeature.ChildProcesses)
             ? $"CPU time and memory are incomplete on {os.Name}, where child processes are not measured; {HostOs.Remedy}"
             : null;
@@ -30,16 +30,17 @@ internal static class OsSupport
             return null;
         }
 
-        var isExternal = !store.System.UsesBundledNode;
+        var launcher = store.System.Launcher;
         return place.Kind switch
         {
             _ when kind.ActsOnPackets => OsFeature.PacketLoss,
-            _ when kind.NeedsLinkProxy && isExternal => OsFeature.ExternalLinks,
+            _ when kind.NeedsLinkProxy && !launcher.TakesOwnLinks => OsFeature.ExternalLinks,
             _ when FaultSupport.NeedsFilter(kind, store.System) => OsFeature.SyncWatch,
             ClusterKind.Docker when kind.NeedsLinkProxy || FaultSupport.MountsData(kind, store, place) =>
                 OsFeature.ContainerFaults,
             ClusterKind.Process when kind == FaultKinds.Pause || kind == FaultKinds.Starve => OsFeature.Pause,
-            ClusterKind.Process when isExternal && (kind == FaultKinds.Stop || kind == FaultKinds.Restart) =>
+            ClusterKind.Process when launcher.NeedsStopSignal
+                && (kind == FaultKinds.Stop || kind == FaultKinds.Restart) =>
                 OsFeature.OrderlyStop,
             _ => null,
         };

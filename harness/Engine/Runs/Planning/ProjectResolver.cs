@@ -177,7 +177,7 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
 
     private static (string? User, string? Password) LoginIn(RunSpec options)
     {
-        var described = options.Get(Flags.Strategy).File is { Path: not null } file ? file.Client.Settings : null;
+        var described = options.Get(Flags.Strategy) is { Source.Path: not null } own ? own.Client.Settings : null;
         return (Setting("user"), Setting("password"));
 
         string? Setting(string name) =>

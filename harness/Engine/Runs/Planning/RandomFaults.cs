@@ -45,7 +45,7 @@ internal static class RandomFaults
         var (kinds, why) = (new List<FaultKind>(), "");
         foreach (var kind in limits.Described.UnionBy(FaultKinds.All, kind => kind.Name).Where(kind =>
             !kind.IsAction && !(store.Level < kind.SurvivedAt)
-                && (!kind.Empties || store.System.UsesBundledNode)))
+                && (!kind.Empties || store.System.Admin.RejoinsEmpty)))
         {
             try
             {

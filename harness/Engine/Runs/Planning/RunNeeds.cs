@@ -85,7 +85,7 @@ internal static class RunNeeds
     private static double StoredBytes(RunSize size, StoreSetup store, ClusterKind kind)
     {
         var workload = size.Workload;
-        if (kind != ClusterKind.Process || !store.System.UsesBundledNode)
+        if (kind != ClusterKind.Process || !store.System.Admin.ReportsBytes)
         {
             return 0;
         }

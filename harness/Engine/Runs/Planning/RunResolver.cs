@@ -84,7 +84,7 @@ internal static class RunResolver
             .. kind == ClusterKind.Kubernetes ? [] : Flags.In(Flags.OfKubernetes),
             .. kind == ClusterKind.Attach ? [] : (Flag[])[Flags.Certificates, Flags.Compose, Flags.Containers],
             .. system.MaxNodes > 0 ? [] : (Flag[])[Flags.BasePort],
-            .. system.UsesBundledNode ? [] : Flags.OfStores
+            .. system.Options.Count > 0 ? [] : Flags.OfStores
                 .Where(own => spec.Get(own.Flag) == own.Option.Default).Select(own => own.Flag),
         ];
         spec = spec.Without([.. others.Where(flag => !spec.IsMeant(flag))]);
@@ -132,7 +132,7 @@ internal static class RunResolver
         Default(Flags.Clients, TransactionClients, workload.HasTransactions);
 
         // Enable TLS by default on Kubernetes, where other workloads in the cluster can reach the nodes.
-        Default(Flags.Tls, true, isOnKubernetes && run.System.UsesBundledNode);
+        Default(Flags.Tls, true, isOnKubernetes && run.System.Launcher.TakesCertificates);
         Default(Flags.Duration, LongestWatchNanos, run.Load.UntilInterrupted);
         Default(Flags.Duration, UpgradeNanos, run.Faults.UpgradeTo is not null);
         Default(Flags.NodeProgram, spec.Get(Flags.UpgradeFrom), spec.Has(Flags.UpgradeFrom));

@@ -29,7 +29,7 @@ internal static class RunRules
         ThrowIf(isAttached && run.Store.AttachTo.Count == 0,
             "--cluster attach needs the addresses of all nodes: --nodes host:port,host:port,...",
             Flags.Nodes, Flags.Cluster);
-        if (!isAttached || system.UsesBundledNode)
+        if (!isAttached || !system.TakesFaultsWhenAttached)
         {
             Refuse(spec, "needs a running external store; give its URL in --nodes", Flags.Compose, Flags.Containers);
         }
@@ -45,13 +45,13 @@ internal static class RunRules
             ThrowIf(n != run.Store.Nodes,
                 $"--nodes {run.Store.Nodes} and --code {n},{k} contradict each other", Flags.Nodes, Flags.Code);
             ThrowIf(system.Facts.Redundancy != Redundancy.ErasureCoding && spec.IsExplicit(Flags.Strategy),
-                "--code is for --system ecc; " + (system.UsesBundledNode
+                "--code is for --system ecc; " + (system.Admin.ReportsLayout
                     ? $"{name} keeps a full copy on every node" : $"{name} has no such option"), Flags.Code);
         }
 
         foreach (var (option, flag) in Flags.OfStores.Where(own => spec.Has(own.Flag)))
         {
-            ThrowIf(!system.UsesBundledNode && !system.Options.Contains(option),
+            ThrowIf(system.Options.Count == 0,
                 $"{flag.Name} applies only to {OwnersOf(option)}; {name} has no such option", flag);
             ThrowIf(isAttached && option.OnAttach == AttachRule.Refused,
                 $"{flag.Name} applies only to nodes that the harness starts; omit it with --cluster attach", flag);
@@ -101,9 +101,9 @@ internal static class RunRules
             run.Context.Os.Require(OsFeature.EmbeddedStores);
         }
 
-        ThrowIf(run.Place.Tls && !system.UsesBundledNode,
+        ThrowIf(run.Place.Tls && !system.Launcher.TakesCertificates,
             $"--tls applies only to the built-in stores; configure TLS for {name} in its store description", Flags.Tls);
-        ThrowIf(run.Place.Certificates is not null && !system.UsesBundledNode,
+        ThrowIf(run.Place.Certificates is not null && !system.Launcher.TakesCertificates,
             $"--certificates applies only to the built-in stores; configure TLS for {name} in its store description",
             Flags.Certificates);
         ThrowIf(run.Place.Certificates is not null && kind != ClusterKind.Attach,
@@ -157,8 +157,8 @@ internal static class RunRules
             ThrowIf(spec.Has(Flags.NodeProgram),
                 "--node-program is not supported on Kubernetes; build an image instead with: harness image "
                 + "--node-program PATH", Flags.NodeProgram);
-            ThrowIf(run.Load.Generators > 0 && system.File?.Path is not null,
-                $"load generator Pods cannot access {system.File?.Path} or the files that it references; "
+            ThrowIf(run.Load.Generators > 0 && system.Source.Path is not null,
+                $"load generator Pods cannot access {system.Source.Path} or the files that it references; "
                 + "omit --generators", Flags.Generators);
         }
     }

@@ -73,7 +73,7 @@ internal static class Forms
     public static ValueForm<SystemDescription> Store { get; } = new(
         "NAME|FILE",
         ReadStore,
-        system => [system.File?.Path ?? system.Name])
+        system => [system.Source.Path ?? system.Name])
     {
         Words = StoreNames,
     };

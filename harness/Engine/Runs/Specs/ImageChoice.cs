@@ -33,18 +33,12 @@ internal static partial class ImageChoice
 
         ThrowIf(!isDocker, "an image tag needs nodes that the harness starts in Docker; use --cluster docker", Flags.ImageTag);
         ThrowIf(spec.Has(Flags.NodeImage), "the image tag already chooses the image; omit --node-image", Flags.NodeImage);
-        if (system.File is not { } store)
-        {
-            throw new UsageException($"{system.Name} has no published image; name a store, such as postgres", Flags.ImageTag);
-        }
-
-        if (!image.AsSpan().ContainsAny(':', '/'))
-        {
-            ThrowIf(store.Image is null, $"the description of {store.Name} names no image; write NAME:{image}", Flags.ImageTag);
-            image = $"{ImageName.Split(store.Image!).Repository}:{image}";
-        }
-
-        return new ExternalSystem(store with { Image = image, PullsImage = true });
+        var isOnlyTag = !image.AsSpan().ContainsAny(':', '/');
+        var usual = system.Launcher.Image;
+        var pulled = system.WithImage(isOnlyTag && usual is not null ? $"{ImageName.Split(usual).Repository}:{image}" : image)
+            ?? throw new UsageException($"{system.Name} has no published image; name a store, such as postgres", Flags.ImageTag);
+        ThrowIf(isOnlyTag && usual is null, $"the description of {system.Name} names no image; write NAME:{image}", Flags.ImageTag);
+        return pulled;
     }
 
     /// <summary>Returns false if the user's image, or one made of the installed program, can run the store.</summary>

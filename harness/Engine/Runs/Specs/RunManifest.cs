@@ -48,9 +48,9 @@ internal static class RunManifest
             Stages = (run.Load.Shape as LoadShape.Staged)?.Stages,
             StoreCommit = run.System.UsesBundledNode ? null
                 : SourceCommit.OfStore(
-                    run.System.File?.Path, Environment.CurrentDirectory, run.Request.Spec.Get(Flags.NodeProgram)),
+                    run.System.Source.Path, Environment.CurrentDirectory, run.Request.Spec.Get(Flags.NodeProgram)),
             NodeBuild = run.Store.NodeBuild
-                ?? (run.System.UsesBundledNode ? NodeBuild.Kind(run.Place.NodeProgram) : ""),
+                ?? (run.System.Admin.ReportsBuild ? NodeBuild.Kind(run.Place.NodeProgram) : ""),
             Commit = commit,
             Dirty = dirty,
             Versions = new Dictionary<string, string>
@@ -87,7 +87,7 @@ internal static class RunManifest
     private static Dictionary<string, string> OptionTexts(RunPlan o, string keyPrefix) => new()
     {
         ["strategy"] = o.System.Name,
-        ["system_file"] = o.System.File?.Path ?? "",
+        ["system_file"] = o.System.Source.Path ?? "",
         ["workload"] = WholeWorkload(o.Data.WorkloadName),
         ["nodes"] = Text(o.Store.Nodes),
         ["data_elements"] = Text(o.Store.DataElements),

@@ -50,7 +50,7 @@ internal sealed class FirstRecords(StoreSetup store, long timeoutNanos, IKvClien
 
             if (garbled is not null || clock.NowNanos >= deadline)
             {
-                var description = store.System.File?.Path is { } file ? Path.GetFileName(file) : "the store description";
+                var description = store.System.Source.Path is { } file ? Path.GetFileName(file) : "the store description";
                 return new Cause(CauseKind.RecordsNotReadBack,
                     $"the first records do not read back as written: {Describe(garbled ?? reads[0])}; "
                     + $"check the client's read and write operations in {description}");

@@ -73,7 +73,7 @@ internal static class ReplicaCheck
         var settle = !faults.AreAsked && faults.UpgradeTo is null ? SettleNanos : SettleAfterFaultsNanos;
         settle = Math.Max(settle, store.Promises.MaxStalenessNanos ?? 0);
         List<NodeProbe> probes =
-            system.UsesBundledNode ? [.. cluster.Addresses.Select(node => new NodeProbe(node, load.Certificates))] : [];
+            system.Admin.CanPeek ? [.. cluster.Addresses.Select(node => new NodeProbe(node, load.Certificates))] : [];
 
         // The clients of the comparison have their own pools, and all pools together must fit the server.
         var takesTurns = store.Distance?.FreeConnections is not null;
@@ -87,7 +87,7 @@ internal static class ReplicaCheck
             options => system.Client.Connect(options, store.Settings));
         try
         {
-            var read = system.UsesBundledNode
+            var read = system.Admin.CanPeek
                 ? ReplicaReaders.Peeking(probes) : ReplicaReaders.Through((own ?? load.Client).To);
             if (store.Promises.AllowsMisses)
             {

@@ -11,7 +11,7 @@ internal static class RunBytes
     public static ByteMetrics Of(StoreSetup store, RunFindings found, RunMetrics metrics)
     {
         var logical = found.FinalRead?.ReadBytes ?? 0;
-        var (payload, total) = store.System.UsesBundledNode ? Stored(found) : ((long?)null, (long?)null);
+        var (payload, total) = store.System.Admin.ReportsBytes ? Stored(found) : ((long?)null, (long?)null);
         var operations = metrics.Attempted;
         var usage = found.Usage.ToList();
         var sent = Sum(NodeMetric.Sent);
@@ -26,7 +26,7 @@ internal static class RunBytes
             operations == 0 || usage.Count == 0 ? null : cpuSeconds * 1e6 / operations);
 
         long? Sum(NodeMetric metric) =>
-            store.System.UsesBundledNode || usage.Exists(u => u.Known(metric) is not null)
+            store.System.Admin.ReportsBytes || usage.Exists(u => u.Known(metric) is not null)
             ? (long)usage.Sum(u => u[metric]) : null;
     }
 

@@ -132,7 +132,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
                 ? Downtime.WhileDown(summary, [.. rows.Where(TakesAway)], store.Nodes, () => times) : null,
         }, thresholds.All);
 
-        bool TakesAway(FaultRow row) => store.System.File?.Actions.ContainsKey(row.Kind) != true
+        bool TakesAway(FaultRow row) => !store.System.Actions.Contains(row.Kind)
             && asked.Trigger is null
             && store.System.FaultCommands.GetValueOrDefault(row.Kind)?.Away != false;
     }
@@ -152,7 +152,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
     private StoredSamples? Stored(
         RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
     {
-        if (!store.System.UsesBundledNode || found.MeasuredFromNanos is not { } from)
+        if (!store.System.Admin.ReportsBytes || found.MeasuredFromNanos is not { } from)
         {
             return null;
         }

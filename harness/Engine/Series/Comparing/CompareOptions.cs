@@ -155,7 +155,7 @@ internal sealed record CompareOptions
 
         List<IReadOnlyList<RunRequest>> runs =
             [.. cells.Select((_, cell) => sides.Select((_, side) => RunOf(cell, side, null)).ToList())];
-        var builds = runs.SelectMany(cell => cell).Where(run => run.System.UsesBundledNode)
+        var builds = runs.SelectMany(cell => cell).Where(run => run.System.Admin.ReportsBuild)
             .Select(run => run.Place.NodeProgram).Distinct().ToList();
         foreach (var build in builds.Skip(1).Where(_ => !spec.Get(CompareFlags.Force)))
         {
@@ -179,7 +179,7 @@ internal sealed record CompareOptions
 
     private static IEnumerable<string> IdentityOf(RunRequest run) =>
     [
-        .. run.Output.Arguments, StoreIdentity.DescriptionOf(run.System), Environment.MachineName,
+        .. run.Output.Arguments, run.System.Source.Expand(), Environment.MachineName,
         .. run.Thresholds.All.Select(limit => limit.Text),
         .. run.Data.Workload.Properties.Concat(run.Variables.Current).Select(pair => $"{pair.Key}={pair.Value}"),
         .. StoreIdentity.FilesOf(run.System, run.Place.NodeProgram, run.Faults.UpgradeTo),
@@ -215,7 +215,7 @@ internal sealed record CompareOptions
     }
 
     private static bool IsNative(RunRequest run) =>
-        run.System.UsesBundledNode && NodeBuild.Kind(run.Place.NodeProgram) == ProgramBuild.Aot;
+        run.System.Admin.ReportsBuild && NodeBuild.Kind(run.Place.NodeProgram) == ProgramBuild.Aot;
 
     private static List<Variant> SidesOf(RunSpec spec)
     {
@@ -322,7 +322,7 @@ internal sealed record CompareOptions
         }
 
         // If all stores are external, drop nothing, so that an option that none of them supports is rejected.
-        if (all.Any(each => each.UsesBundledNode))
+        if (all.Any(each => each.Options.Count > 0))
         {
             Flag[] lacked = [.. Overrides.Lacked(system), .. system.UsesBundledNode ? [] : (Flag[])[Flags.NodeProgram]];
             spec = spec.Without([.. lacked.Where(flag => !stays(flag))]);

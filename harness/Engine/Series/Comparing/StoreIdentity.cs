@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.RegularExpressions;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Systems;
@@ -11,8 +10,8 @@ internal static partial class StoreIdentity
     /// <summary>Lists the programs and their libraries, each with the time of its last change.</summary>
     public static IEnumerable<string> FilesOf(SystemDescription system, string? nodeProgram, string? upgradeTo)
     {
-        var here = Path.GetDirectoryName(system.File?.Path) ?? "";
-        var description = DescriptionOf(system);
+        var here = Path.GetDirectoryName(system.Source.Path) ?? "";
+        var description = system.Source.Expand();
         string?[] programs =
         [
             Path.Combine(AppContext.BaseDirectory, "Testbed.Engine.dll"), upgradeTo,
@@ -28,26 +27,6 @@ internal static partial class StoreIdentity
                    .Order(StringComparer.Ordinal).Append(target)
                select $"{file} {File.GetLastWriteTimeUtc(file).Ticks}",
         ];
-    }
-
-    /// <summary>
-    /// Returns the text of the store description with its variables expanded, because their values may be file paths.
-    /// </summary>
-    public static string DescriptionOf(SystemDescription system)
-    {
-        if (system.File is not { } store)
-        {
-            return "";
-        }
-
-        var text = new StringBuilder(store.Text);
-        foreach (var (name, value) in store.Variables)
-        {
-            // Also append the value, because the variable may appear only in a store description that this one extends.
-            text.Replace($"{{{name}}}", value).Append('\n').Append(value);
-        }
-
-        return text.ToString();
     }
 
     /// <summary>

@@ -167,7 +167,7 @@ internal sealed record GateOptions
         }
 
         // An external client program needs a separate process for each connection.
-        return Run.System.File is { Client.Program.Length: > 0 } ? 4 : 16;
+        return Run.System.Client.RunsProgram ? 4 : 16;
     }
 
     /// <summary>Validates the sides of an external store, and sets the option in which their runs differ.</summary>

@@ -78,7 +78,7 @@ internal sealed class HuntExecutor : IDisposable
     {
         _series.View.Note(Invariant($"hunting for bugs in {_options.Run.System.Facts.Title}, seed {_options.Run.Seed}"));
         _series.StartBudget(_options.Run.Spec.Get(HuntOptions.Budget));
-        if (!_options.Run.System.UsesBundledNode)
+        if (_options.Run.System.NeedsTrial)
         {
             await LearnLimitsAsync();
         }

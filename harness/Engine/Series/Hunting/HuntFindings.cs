@@ -26,7 +26,7 @@ internal sealed record HuntedRun(RunRequest Options, FinishedRun Result, HuntVie
         var workload = Options.Data.WorkloadName;
         spec = WorkloadChoice.Names.Contains(workload) || !File.Exists(workload) ? spec
             : spec.With(Flags.Workload, In(files.Add(Path.GetFullPath(workload))));
-        var system = Options.System.File?.Path is null ? Options.System.Name : In(files.AddDescription());
+        var system = Options.System.Source.Path is null ? Options.System.Name : In(files.AddDescription());
         return ["run", "--system", system, .. spec.Arguments];
 
         static string In(string name) => $"{StoreFiles.Name}/{name}";

@@ -85,7 +85,7 @@ internal sealed class HuntOptions
         NoteLimits();
         var clusters = Clusters(any);
         TrialRun = RunResolver.Resolve(any.Over(SpecOf(clusters[0].Limits.Nodes, clusters[0].Level)), context);
-        var actions = (Run.System.File?.Actions.Keys ?? []).Select(FaultKinds.Action);
+        var actions = Run.System.Actions.Select(FaultKinds.Action);
         Scope = new HuntScope(clusters, Workloads(clusters[0]))
         {
             Settings = Run.System.Launcher.NamedSettings.Where(each => !Run.Place.NamedSettings.ContainsKey(each.Key))
@@ -237,7 +237,7 @@ internal sealed class HuntOptions
                    WhyNot = kind => WhyNot(kind, whyNot),
                    HasLeader = system.Facts.HasLeader && _limits.WhyNoLeader is null,
                }
-               select new HuntCluster(level, limits, system.UsesBundledNode)
+               select new HuntCluster(level, limits, system.Admin.RejoinsEmpty)
                {
                    NeedsOperator = system.Launcher.NeedsBootstrap && nodes > 1,
                    MaxFailoverNanos = system.MaxFailoverNanos,
@@ -263,7 +263,7 @@ internal sealed class HuntOptions
             return "excluded by --skip";
         }
 
-        var cannotTakeBack = kind.Empties && Run.System.File is { Members: { Add: null, Join: null } };
+        var cannotTakeBack = kind.Empties && !Run.System.CanReadmit;
         return ofRun[kind] ?? _limits.Faults.GetValueOrDefault(kind)
             ?? (cannotTakeBack ? $"the store description of {Run.System.Name} needs 'members.add' or 'members.join' so that a wiped node can rejoin" : null);
     }

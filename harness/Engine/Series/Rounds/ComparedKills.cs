@@ -57,7 +57,7 @@ internal sealed record ComparedKills(int Sides, string KillRole, bool HasLeader,
             waves = KillWaves.Shortest(faults.Request.Kill);
         }
 
-        if (!system.UsesBundledNode && !load.IsMaxLagChosen)
+        if (!system.IsQuick && !load.IsMaxLagChosen)
         {
             healthy = healthy.With(Flags.MaxLag, MaxLagNanos);
         }
@@ -71,7 +71,7 @@ internal sealed record ComparedKills(int Sides, string KillRole, bool HasLeader,
     /// Returns false if nothing shows the end of the store's failover, which an early restart could then cut short.
     /// </summary>
     private static bool CanRestartEarly(SystemDescription system, FaultSettings faults) => WaitNanos(system, faults) > 0
-        && (system.UsesBundledNode || system.Facts is { HasLeader: true, IsSharded: false });
+        && (system.IsQuick || system.Facts is { HasLeader: true, IsSharded: false });
 
     private static long WaitNanos(SystemDescription system, FaultSettings faults) =>
         faults.GivenWaitNanos ?? Math.Max(system.MaxFailoverNanos ?? 0, DefaultWaitNanos);

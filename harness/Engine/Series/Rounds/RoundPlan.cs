@@ -68,7 +68,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     /// <summary>
     /// The longest failover so far, or null if the latest is unknown. The built-in stores are known to be quick.
     /// </summary>
-    public long? FailoverNanos { get; init; } = Sides[0].System.UsesBundledNode ? 0 : null;
+    public long? FailoverNanos { get; init; } = Sides[0].System.IsQuick ? 0 : null;
 
     /// <summary>The rate that replaces a gate's default, or null if the runs keep their own.</summary>
     public double? LoweredRate { get; private init; }
@@ -224,7 +224,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
         }
 
         // External clusters are slow to start and check, so a trial and a soak round can take a third of the budget.
-        return Kills is not null && !Sides.All(side => side.System.UsesBundledNode)
+        return Kills is not null && !Sides.All(side => side.System.IsQuick)
             ? "testing the slices would take time from the kills" : null;
     }
 

@@ -83,7 +83,7 @@ internal sealed class EccSystem : OwnNodeSystem
     private static bool IsFixed(SystemSettings settings) => settings[Width] == FixedWidth;
 }
 
-internal sealed class EccAdmin : NodeAdmin
+internal sealed class EccAdmin : OwnNodeAdmin
 {
     public override bool CanReset => true;
 

@@ -9,7 +9,8 @@ internal static class DescribedClient
 {
     public static SystemClient Of(ExternalSystem system)
     {
-        var client = system.File.Client;
+        var file = system.File;
+        var client = file.Client;
         return new SystemClient((options, _, further) => Connect(system, options, further))
         {
             Kind = client.Kind,
@@ -18,6 +19,16 @@ internal static class DescribedClient
             CanDelete = !client.Kind.HasDescribedRequests || client.Delete is not null,
             ReadsReplicas = client.ReadsReplicas,
             ReadsSingleNodes = client.Kind.ReadsSingleNodes,
+            Settings = client.Settings,
+            KnownSettings = client.Kind.Settings,
+            GeneratedSettings = file.IsOfficialImage ? file.CommonClientSettings() : null,
+            DefaultPort = file.DefaultPort,
+            RunsProgram = client.Program is { Length: > 0 },
+            NeedsSpaceGuard = true,
+            OpenQueries = client.Kind.OpenQueries is null
+                ? null : address => file.Values(NodePlace.Of([address])).OpenQueries(),
+            CaveatsOf = file.ClientCaveats,
+            PlaceAt = addresses => PlaceOf(client, file.Values(NodePlace.Of(addresses))),
         };
     }
 
@@ -39,6 +50,9 @@ internal static class DescribedClient
             Nodes = [], Seed = 0, Directory = file.Here, Settings = file.Client.Expand(file.Values([]), "tls"),
             Time = file.Time,
         }, canNegotiate: true));
+
+    private static string? PlaceOf(ClientSection client, NodeValues values) => client.Kind.Server?.PlaceOf(
+        name => client.Expand(values, name).GetValueOrDefault(name) is [_, ..] text ? text : null);
 
     private static IKvClient Connect(
         ExternalSystem system, KvClientOptions options, IReadOnlyDictionary<string, IReadOnlyList<string>>? further)

@@ -60,6 +60,10 @@ internal sealed class DescribedLauncher(SystemFile file) : NodeLauncher
             .Select(word => file.Values([]).Command([word])[0])
             .Where(path => Path.IsPathRooted(path) && File.Exists(path));
 
+    public override IEnumerable<string> Sidecars => Start.Sidecars.Keys;
+
+    public override bool MayFork => true;
+
     public override IReadOnlyList<string> MorePorts => Placeholders.Ports(file.Texts);
 
     public override IReadOnlyList<string> ReachedPorts =>

@@ -1,4 +1,5 @@
 using Testbed.Checker;
+using Testbed.Clients;
 using Testbed.Clients.Connections;
 using Testbed.Operations;
 using Testbed.Results;
@@ -10,6 +11,8 @@ namespace Testbed.Harness.Systems.External;
 /// <param name="program">Overrides the node program named in the store description.</param>
 internal sealed class ExternalSystem(SystemFile file, string? program = null) : SystemDescription
 {
+    private static readonly TimeSpan ActionTimeout = TimeSpan.FromSeconds(5);
+
     public override SystemFile File { get; } = file with
     {
         Program = program is not null ? file.Find(program) ?? program
@@ -50,6 +53,10 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override long? MaxFailoverNanos => File.MaxFailover * 1_000_000_000L;
 
+    public override bool CanReadmit => File.Members is not { Add: null, Join: null };
+
+    public override IEnumerable<string> Actions => File.Actions.Keys;
+
     public override int Survives(int nodes, int dataElements) =>
         Math.Max(0, File.Tolerates.LastOrDefault(rule => nodes >= rule.MinNodes)?.Of(nodes) ?? 0);
 
@@ -86,6 +93,54 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override SystemDescription WithClient(IReadOnlyDictionary<string, string> settings) =>
         settings.Count == 0 ? this : new ExternalSystem(File.WithClient(settings), program);
+
+    public override SystemDescription WithImage(string image) =>
+        new ExternalSystem(File with { Image = image, PullsImage = true });
+
+    public override SystemDescription WithRoles() => File is { Leader: null, Client.Kind.Server.Primary: { } primary }
+        ? new ExternalSystem(File with { Leader = Probe.Of<LeaderProbe>(primary) }) { RoundTrip = RoundTrip } : this;
+
+    public override SystemDescription WithWriters(WriterLayout writers, IReadOnlyList<string> addresses)
+    {
+        var found = File with { Sharded = File.Sharded || writers == WriterLayout.Sharded };
+        if (writers == WriterLayout.Forwarded && !CanAskRoles(addresses) && Client.Kind?.Server?.Leader is { } leader)
+        {
+            found = found with { Leader = Probe.Of<LeaderProbe>(leader) };
+        }
+
+        return new ExternalSystem(found) { RoundTrip = RoundTrip };
+    }
+
+    public override bool CanAskRoles(IReadOnlyList<string> addresses) =>
+        File.Leader is { } probe && File.Values(NodePlace.Of(addresses)).Covers(probe.Texts);
+
+    public override async Task<(bool IsDone, string Text)> ActAsync(
+        string action, IReadOnlyList<NodePlace> places, int node, TimeProvider time, CancellationToken cancel)
+    {
+        var values = File.Values(places, node);
+        using var transport = new ProbeTransport(File.Security());
+        foreach (var step in File.Actions[action])
+        {
+            var answer = await time
+                .WithinAsync(ActionTimeout, token => step.AskAsync(transport, values, token), cancel);
+            if (answer is not null && step.IsAlreadyDone(answer, values))
+            {
+                return (true, "the node reported that the action is already done or in progress");
+            }
+
+            if (answer?.Match is not { } match)
+            {
+                return (false, answer?.Failure?.Why ?? "the request timed out");
+            }
+
+            if (match.Groups[Placeholders.Found] is { Success: true } found)
+            {
+                values[Placeholders.Found] = found.Value;
+            }
+        }
+
+        return (true, "the node returned the expected response");
+    }
 
     public override INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null)
     {

@@ -18,7 +18,7 @@ internal static class OfficialImages
     private static readonly ConcurrentDictionary<string, SystemFile> Files = new();
 
     public static bool Has(SystemDescription system) =>
-        system.File?.Path is null && ExternalSystems.ImageTextOf(system.Name) is not null;
+        system.Source.Path is null && ExternalSystems.ImageTextOf(system.Name) is not null;
 
     /// <summary>Returns the description of a store that <see cref="Has"/> an official image.</summary>
     public static SystemFile Of(string name) => Files.GetOrAdd(name, Read);

@@ -11,9 +11,10 @@ internal sealed record ServerIdentity(string? Self, string? Group)
 
     public WriterLayout Writers { get; init; }
 
-    public static async Task<ServerIdentity> AskAsync(SystemFile file, string address, CancellationToken cancel)
+    public static async Task<ServerIdentity> AskAsync(
+        SystemDescription system, string address, CancellationToken cancel)
     {
-        if (file.Client.Kind.Server is not { } server)
+        if (system.File is not { Client.Kind.Server: { } server } file)
         {
             return new ServerIdentity(null, null);
         }
@@ -33,10 +34,15 @@ internal sealed record ServerIdentity(string? Self, string? Group)
 
     /// <summary>Returns the value that a request captures. Returns null without a request, or if it fails.</summary>
     public static async Task<string?> ReadAsync(
-        SystemFile file, string address, ServerRequest? request, CancellationToken cancel)
+        SystemDescription system, string address, ServerRequest? request, CancellationToken cancel)
     {
+        if (request is null || system.File is not { } file)
+        {
+            return null;
+        }
+
         using var transport = new ProbeTransport(file.Security());
-        return request is null ? null : await ReadAsync(file, address, request, transport, cancel);
+        return await ReadAsync(file, address, request, transport, cancel);
     }
 
     private static async Task<string?> ReadAsync(

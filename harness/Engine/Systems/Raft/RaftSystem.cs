@@ -38,7 +38,7 @@ internal sealed class RaftSystem : OwnNodeSystem
     public override NodeAdmin Admin { get; } = new RaftAdmin();
 }
 
-internal sealed class RaftAdmin : NodeAdmin
+internal sealed class RaftAdmin : OwnNodeAdmin
 {
     public override bool ChangesMembers => true;
 

@@ -240,7 +240,7 @@ public sealed class CommandFaultTests : IDisposable
             LogDirectory = Path.Combine(_here, "logs"), Warn = _warnings.Add, Seed = 1,
             Faults = [.. system.FaultCommands.Select(each => each.Value.KindOf(each.Key))],
         };
-        return new CommandFaults(options)
+        return new CommandFaults(options, options.System.File!)
         {
             EffectTimeout = TimeSpan.FromSeconds(effectSeconds), UndoDirectory = UndoDirectory,
         };

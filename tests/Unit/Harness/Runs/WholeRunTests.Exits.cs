@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Series.Hunting;
+using Testbed.Harness.Systems;
 using Testbed.Operations;
 using Testbed.Results;
 
@@ -31,7 +32,7 @@ public sealed partial class WholeRunTests
     [Theory]
     [InlineData(134, CauseKind.RefusedToStart)]
     [InlineData(1, CauseKind.RefusedToStart)]
-    [InlineData(NodeEnd.PortInUse, CauseKind.RefusedToStart)]
+    [InlineData(OwnNodeLauncher.PortInUse, CauseKind.RefusedToStart)]
     [InlineData(NodeEnd.Killed, CauseKind.NodeKilled)]
     public void An_exit_during_a_start_counts_although_the_next_start_works(int code, CauseKind cause)
     {
@@ -62,7 +63,7 @@ public sealed partial class WholeRunTests
     [Fact]
     public void Exit_code_69_of_an_external_store_is_a_crash_like_any_other()
     {
-        After(PhaseNames.Fault, 50, () => _host.Crash(2, NodeEnd.PortInUse));
+        After(PhaseNames.Fault, 50, () => _host.Crash(2, OwnNodeLauncher.PortInUse));
 
         Assert.Equal(CauseKind.Crashed, RunBriefly("kill:n1@100ms for 100ms").Causes[0].Kind);
     }
