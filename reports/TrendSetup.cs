@@ -1,6 +1,5 @@
 using System.Globalization;
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -35,9 +34,9 @@ internal static class TrendSetup
     public static string Of(RunData run)
     {
         Manifest m = run.Manifest;
-        string rate = m.Load is LoadShape.Constant(var offered)
+        string rate = m.Load.FixedRate is double offered
             ? Units.Three(offered).Replace(",", "", StringComparison.Ordinal) : "max";
-        if (m.Load is LoadShape.Staged)
+        if (m.Load.HasStages)
         {
             rate = m.Options.GetValueOrDefault("rate", "stages").Replace(' ', '_');
         }

@@ -16,7 +16,7 @@ public sealed class ArrivalSchedule
 {
     private readonly SeededRandom? _random;
     private readonly double _gap;
-    private readonly LoadShape.Open? _varying;
+    private readonly LoadShape? _varying;
     private double _now;
     private long _count;
 
@@ -27,7 +27,7 @@ public sealed class ArrivalSchedule
             nameof(ratePerSecond), ratePerSecond, "the rate must be greater than 0 and at most 100,000,000 per second");
     }
 
-    private ArrivalSchedule(LoadShape.Open varying, SeededRandom? random) =>
+    private ArrivalSchedule(LoadShape varying, SeededRandom? random) =>
         (_varying, _random, _gap) = (varying, random, 1);
 
     /// <summary>Creates a schedule with equal intervals. The first arrival is at time 0.</summary>
@@ -41,7 +41,7 @@ public sealed class ArrivalSchedule
     /// Creates a schedule whose rate changes. It draws arrivals at a mean distance of one operation, and the shape
     /// converts their positions to times.
     /// </summary>
-    public static ArrivalSchedule Varying(LoadShape.Open shape, ArrivalKind arrival, ulong seed) =>
+    public static ArrivalSchedule Varying(LoadShape shape, ArrivalKind arrival, ulong seed) =>
         new(shape, arrival == ArrivalKind.Constant ? null : SeededRandom.For(seed, 6));
 
     public long NextNanos()

@@ -14,39 +14,86 @@ public abstract record LoadShape
     public static LoadShape Of(double ratePerSecond) =>
         double.IsFinite(ratePerSecond) ? new Constant(ratePerSecond) : Max;
 
-    /// <summary>Each client sends its next operation after a response, so the store determines the rate.</summary>
-    public sealed record Closed : LoadShape;
+    /// <summary>
+    /// True if operations begin on a schedule, whether or not the store keeps up. Otherwise the loop is closed.
+    /// </summary>
+    [JsonIgnore]
+    public bool IsPaced => Peak is not null;
 
-    /// <summary>Operations begin on a schedule, whether or not the store keeps up.</summary>
-    public abstract record Open : LoadShape
+    /// <summary>The highest rate per second, or null if the store determines the rate.</summary>
+    [JsonIgnore]
+    public abstract double? Peak { get; }
+
+    [JsonIgnore]
+    public virtual double? Lowest => Peak;
+
+    [JsonIgnore]
+    public virtual double? Mean => Peak;
+
+    /// <summary>The rate per second, if one number describes the load.</summary>
+    [JsonIgnore]
+    public double? FixedRate => HasStages ? null : Peak;
+
+    [JsonIgnore]
+    public virtual IReadOnlyList<LoadStage>? Stages => null;
+
+    [JsonIgnore]
+    public bool HasStages => Stages is not null;
+
+    /// <summary>The time that the stages take.</summary>
+    [JsonIgnore]
+    public long DurationNanos => Stages?.Sum(stage => stage.DurationNs) ?? 0;
+
+    /// <summary>True if the load lasts as long as the run. <see cref="Within"/> then fits its last stage.</summary>
+    [JsonIgnore]
+    public bool IsOpenEnded => Stages is null or [.., { DurationNs: 0 }];
+
+    /// <summary>Returns the load of a run with the given times.</summary>
+    public virtual LoadShape Within(long warmupNanos, long durationNanos) => this;
+
+    /// <summary>
+    /// Returns the times, from the end of the warm-up, in which the rate is above that of the first stage. They count
+    /// only if the rate comes down again.
+    /// </summary>
+    public virtual IEnumerable<(long FromNanos, long UntilNanos)> Spikes() => [];
+
+    /// <summary>Returns the mean number of operations that are due in the given time from the start.</summary>
+    public abstract double OperationsIn(long nanos);
+
+    /// <summary>Returns the mean time from the start until the given number of operations was due.</summary>
+    public abstract double NanosFor(double operations);
+
+    /// <summary>Returns the rate per second at the given time from the start, if the load is paced.</summary>
+    public virtual double? RateAt(long nanos) => Peak;
+
+    /// <summary>Returns the arrivals of a load that <see cref="IsPaced"/>.</summary>
+    public abstract ArrivalSchedule CreateSchedule(ArrivalKind arrival, ulong seed);
+
+    /// <summary>Each client sends its next operation after a response, so no operation is ever due.</summary>
+    public sealed record Closed : LoadShape
     {
-        /// <summary>The highest rate per second. Connections and the pacer must be able to carry it.</summary>
         [JsonIgnore]
-        public abstract double Peak { get; }
+        public override double? Peak => null;
 
-        /// <summary>Returns the mean number of operations that are due in the given time from the start.</summary>
-        public abstract double OperationsIn(long nanos);
+        public override double OperationsIn(long nanos) => 0;
 
-        /// <summary>Returns the mean time from the start until the given number of operations was due.</summary>
-        public abstract double NanosFor(double operations);
+        public override double NanosFor(double operations) => double.PositiveInfinity;
 
-        /// <summary>Returns the rate per second at the given time from the start.</summary>
-        public abstract double RateAt(long nanos);
-
-        public abstract ArrivalSchedule CreateSchedule(ArrivalKind arrival, ulong seed);
+        public override ArrivalSchedule CreateSchedule(ArrivalKind arrival, ulong seed) =>
+            throw new InvalidOperationException("a closed loop has no schedule");
     }
+
+    public abstract record Open : LoadShape;
 
     /// <param name="Rate">The operations per second.</param>
     public sealed record Constant(double Rate) : Open
     {
         [JsonIgnore]
-        public override double Peak => Rate;
+        public override double? Peak => Rate;
 
         public override double OperationsIn(long nanos) => Rate * (nanos / 1e9);
 
         public override double NanosFor(double operations) => operations / Rate * 1e9;
-
-        public override double RateAt(long nanos) => Rate;
 
         public override ArrivalSchedule CreateSchedule(ArrivalKind arrival, ulong seed) =>
             arrival == ArrivalKind.Constant ? ArrivalSchedule.Constant(Rate) : ArrivalSchedule.Poisson(Rate, seed);
@@ -57,24 +104,18 @@ public abstract record LoadShape
     /// </summary>
     public sealed record Staged(IReadOnlyList<LoadStage> Stages, long WarmupNanos = 0) : Open
     {
-        [JsonIgnore]
-        public override double Peak => Stages.Max(stage => stage.Peak);
+        public override IReadOnlyList<LoadStage> Stages { get; } = Stages;
 
         [JsonIgnore]
-        public double Lowest => Stages.Min(stage => Math.Min(stage.FromPerSecond, stage.ToPerSecond));
+        public override double? Peak => Stages.Max(stage => stage.Peak);
 
         [JsonIgnore]
-        public double Mean => Stages.Sum(stage => stage.Operations) / (DurationNanos / 1e9);
+        public override double? Lowest => Stages.Min(stage => Math.Min(stage.FromPerSecond, stage.ToPerSecond));
 
         [JsonIgnore]
-        public long DurationNanos => Stages.Sum(stage => stage.DurationNs);
+        public override double? Mean => Stages.Sum(stage => stage.Operations) / (DurationNanos / 1e9);
 
-        /// <summary>True if the last stage has no length. <see cref="Within"/> must then give it one.</summary>
-        [JsonIgnore]
-        public bool IsOpenEnded => Stages[^1].DurationNs == 0;
-
-        /// <summary>Returns the load of a run with the given times.</summary>
-        public Staged Within(long warmupNanos, long durationNanos)
+        public override Staged Within(long warmupNanos, long durationNanos)
         {
             if (!IsOpenEnded)
             {
@@ -85,11 +126,7 @@ public abstract record LoadShape
             return new Staged([.. Stages.SkipLast(1), last], warmupNanos);
         }
 
-        /// <summary>
-        /// Returns the times, from the end of the warm-up, in which the rate is above that of the first stage. They
-        /// count only if the rate comes down again.
-        /// </summary>
-        public IEnumerable<(long FromNanos, long UntilNanos)> Spikes()
+        public override IEnumerable<(long FromNanos, long UntilNanos)> Spikes()
         {
             long start = 0;
             long? from = null;
@@ -149,7 +186,7 @@ public abstract record LoadShape
             return start + (left / Stages[^1].ToPerSecond * 1e9);
         }
 
-        public override double RateAt(long nanos)
+        public override double? RateAt(long nanos)
         {
             var left = Math.Max(0, nanos - WarmupNanos);
             foreach (var stage in Stages)

@@ -57,8 +57,7 @@ public sealed partial record RunSpec
     {
         get => Boxed(Flags.Rate) switch
         {
-            LoadShape.Constant(var rate) => rate,
-            LoadShape.Closed => double.PositiveInfinity,
+            LoadShape { HasStages: false } shape => shape.FixedRate ?? double.PositiveInfinity,
             _ => null,
         };
         init => Values = Checked(Flags.Rate, value is { } rate ? RateText.Unchecked(rate) : null);

@@ -2,7 +2,6 @@ using System.Globalization;
 using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -27,7 +26,7 @@ internal sealed class SoakRun(Findings findings)
     /// True for an open-loop run. In a closed loop the faster side writes more, so accumulated memory and disk use are
     /// not comparable.
     /// </summary>
-    public bool HasFixedRate => Run.Manifest.Load is LoadShape.Constant;
+    public bool HasFixedRate => Run.Manifest.Load.FixedRate is not null;
 
     public IEnumerable<TimedValue> Memory => OfAllNodes(row => row.RssBytes);
 

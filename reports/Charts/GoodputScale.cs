@@ -1,5 +1,3 @@
-using Testbed.Workloads;
-
 namespace Testbed.Reports;
 
 /// <summary>
@@ -12,7 +10,7 @@ internal sealed record GoodputScale(bool IsShare)
     private const double MaxPercent = 130;
 
     public static GoodputScale For(params IEnumerable<Findings> runs) =>
-        new(runs.All(run => run.Run.Manifest.Load is LoadShape.Open));
+        new(runs.All(run => run.Run.Manifest.Load.IsPaced));
 
     public Axis AxisFor(IEnumerable<double> values) => IsShare
         ? AxisScales.Linear("% of offered", 0, MaxPercent)

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -28,8 +27,8 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
         Differ(areChosen ? cautions : refusals, all, "workload", r => r.Manifest.Workload);
         Differ(cautions, all, "offered rate", r => r.Manifest.Load switch
         {
-            LoadShape.Constant(var rate) => Units.Rate(rate),
-            LoadShape.Staged => r.Manifest.Options.GetValueOrDefault("rate", "stages"),
+            { FixedRate: { } rate } => Units.Rate(rate),
+            { HasStages: true } => r.Manifest.Options.GetValueOrDefault("rate", "stages"),
             _ => "closed loop",
         });
         Differ(cautions, all, "number of retries", r => r.Manifest.Options.GetValueOrDefault("retries", "0"));

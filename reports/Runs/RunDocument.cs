@@ -1,5 +1,4 @@
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -120,7 +119,7 @@ internal static class RunDocument
         string time = $"for {Units.Seconds(summary.MeasuredNs / 1e9)}";
         string goodput = $"{Units.Rate(findings.Goodput)} succeeded (the goodput)"
             + (summary.AbortRate is double aborted ? $", and {Units.Percent(aborted)} aborted" : "");
-        if (findings.Run.Manifest.Load is not LoadShape.Open offered)
+        if (findings.Run.Manifest.Load is not { IsPaced: true } offered)
         {
             return $"{time}, each client sent its next operation after an answer (a closed loop, whose latencies "
                 + $"understate stalls); {goodput}";
@@ -318,7 +317,7 @@ internal static class RunDocument
             ]),
             new Labelled("cost", costs is [null] ? [] : ["per operation, " + string.Join(", ", costs.OfType<string>())]),
             new Labelled("store", summary.Footprint is { } footprint ? [Sentence(footprint)] : []),
-            new Labelled("pacing", summary.ScheduleLagP99Ns is not long lag || findings.Run.Manifest.Load is LoadShape.Closed ? []
+            new Labelled("pacing", summary.ScheduleLagP99Ns is not long lag || !findings.Run.Manifest.Load.IsPaced ? []
                 : [$"the harness began 99 % of the operations at most {Units.Nanos(lag)} late (the schedule lag)"]),
             new Labelled("machine", NoiseText.Machine(summary)));
     }

@@ -1,6 +1,5 @@
 using Testbed.Judging;
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -68,7 +67,7 @@ internal static class CurveLabels
             ["at"] = m.Options.GetValueOrDefault("attach_to", ""),
             ["durability"] = m.Durability,
             ["cluster"] = m.Cluster,
-            ["rate"] = m.Load is LoadShape.Closed ? "max" : "fixed",
+            ["rate"] = m.Load.IsPaced ? "fixed" : "max",
         };
         foreach ((string option, IReadOnlyList<string> values) in m.Spec?.ExceptBy(Ignored, pair => pair.Key) ?? [])
         {

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Testbed.Judging;
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -30,7 +29,7 @@ internal sealed record LoadCurve(string Label, string Workload, IReadOnlyList<Lo
 /// <summary>The rate of an open loop, or the number of clients of a closed loop. The other one is null.</summary>
 internal readonly record struct OfferedLoad(double? Rate, int? Clients)
 {
-    public static OfferedLoad Of(Manifest m) => m.Load is LoadShape.Closed
+    public static OfferedLoad Of(Manifest m) => !m.Load.IsPaced
         && int.TryParse(m.Options.GetValueOrDefault("clients"), CultureInfo.InvariantCulture, out int clients)
             ? new OfferedLoad(null, clients) : new OfferedLoad(m.OfferedRate, null);
 }

@@ -26,11 +26,11 @@ internal static class RunWords
     }
 
     public static string Load(Manifest m) =>
-        m.Load is LoadShape.Open open ? $"open loop {Rates(open)}" : "closed loop";
+        m.Load.IsPaced ? $"open loop {Rates(m.Load)}" : "closed loop";
 
     /// <summary>Formats a constant rate, or the range of a load's stages.</summary>
-    public static string Rates(LoadShape.Open load) => load is LoadShape.Staged staged && staged.Lowest < load.Peak
-        ? $"{Units.Rate(staged.Lowest)} to {Units.Rate(load.Peak)}" : Units.Rate(load.Peak);
+    public static string Rates(LoadShape load) => load.Lowest < load.Peak
+        ? $"{Units.Rate(load.Lowest)} to {Units.Rate(load.Peak)}" : Units.Rate(load.Peak);
 
     /// <summary>Formats the load, durability and cluster type for a subtitle.</summary>
     public static string Conditions(Manifest m) =>

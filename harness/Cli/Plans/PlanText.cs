@@ -91,7 +91,7 @@ internal static class PlanText
         }
 
         yield return ("limits", Limits(run));
-        yield return ("disk", run.Load.Shape is LoadShape.Closed
+        yield return ("disk", !run.Load.Shape.IsPaced
             ? "usage depends on throughput; the workload stops before the disk is full"
             : $"at least {Units.Bytes(run.Size.DiskBytes)} to record and check the history");
         foreach (var note in run.Notes)
@@ -149,15 +149,15 @@ internal static class PlanText
 
     private static string Rate(LoadSettings load) => load.Shape switch
     {
-        LoadShape.Constant(var rate) => Text($"{rate:#,0.##} operations/s, {load.Arrival}"),
-        LoadShape.Staged staged => $"operations/s: {RateText.Write(staged)}, {load.Arrival}",
+        { FixedRate: { } rate } => Text($"{rate:#,0.##} operations/s, {load.Arrival}"),
+        { HasStages: true } => $"operations/s: {RateText.Write(load.Shape)}, {load.Arrival}",
         _ => "as fast as possible",
     };
 
     private static string Limits(RunPlan run)
     {
         List<string> limits = [.. run.Thresholds.All.Select(limit => limit.Text)];
-        if (run.Load.Shape is LoadShape.Open)
+        if (run.Load.Shape.IsPaced)
         {
             limits.Add("schedule lag p99 at most " + DurationText.Format(run.Load.MaxLagNanos));
         }

@@ -63,7 +63,7 @@ internal sealed record GeneratorJob
             Parts = generators,
             Writer = GeneratorTrail.WriterOf(generator),
             Clients = Share(Load.Clients, generator, generators),
-            OperationCount = Load is { OperationCount: { } count, Shape: LoadShape.Closed }
+            OperationCount = Load is { OperationCount: { } count, Shape.IsPaced: false }
                 ? Share(count, generator, generators) : Load.OperationCount,
         },
     };

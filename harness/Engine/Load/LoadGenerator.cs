@@ -80,9 +80,7 @@ internal sealed class LoadGenerator
     /// </summary>
     public void MarkWritten(long key) => _engine.Written.Mark(key);
 
-    private bool IsOpenLoop => _options.Shape is LoadShape.Open;
-
-    private LoadShape.Open OpenShape => (LoadShape.Open)_options.Shape;
+    private bool IsOpenLoop => _options.Shape.IsPaced;
 
     private IEnumerable<WorkloadOperation> Inserts => OperationStream.Inserts(_spec, _options.Seed);
 
@@ -164,7 +162,7 @@ internal sealed class LoadGenerator
 
     internal OpenLoopPhase CreateOpenPhase(
         long durationNanos, OperationBudget? budget = null, long? startNanos = null) => new(
-        _engine, _stream, OpenShape.CreateSchedule(_options.Arrival, _options.Seed), _maxInFlight, durationNanos,
+        _engine, _stream, _options.Shape.CreateSchedule(_options.Arrival, _options.Seed), _maxInFlight, durationNanos,
         budget ?? new(), startNanos);
 
     internal LoadPhase CreateClosedPhase(long durationNanos, OperationBudget? budget = null) =>
@@ -198,7 +196,7 @@ internal sealed class LoadGenerator
 
         // The pacer works only with the system clock. With any other clock, the pump loop sends the due operations.
         var pacer = phase is OpenLoopPhase open && _engine.Clock.IsReal
-            ? OpenLoopPacer.RunAsync(_engine, open, OpenShape.Peak / _options.Parts) : null;
+            ? OpenLoopPacer.RunAsync(_engine, open, _options.Shape.Peak!.Value / _options.Parts) : null;
         await PumpAsync(phase, isPaced: pacer is not null);
         await (pacer ?? Task.CompletedTask);
         await WaitForTurnAsync();

@@ -11,7 +11,6 @@ using Testbed.Injectors;
 using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
@@ -245,7 +244,7 @@ internal sealed class ClusterWatch : IDisposable
             OkPerSecond = live.GoodputPerSecond,
             Ok = live.Ok,
             OfferedPerSecond = PhaseNames.IsShown(live.Phase)
-                ? (_run.Load.Shape as LoadShape.Open)?.RateAt((now - origin + _run.Load.WarmupNanos) ?? 0) : null,
+                ? _run.Load.Shape.RateAt((now - origin + _run.Load.WarmupNanos) ?? 0) : null,
             ReadP99Micros = live.ReadP99Us,
             WriteP99Micros = live.WriteP99Us,
             Failures = live.Failures + live.Shed,

@@ -1,6 +1,5 @@
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Hunting;
-using Testbed.Workloads;
 
 namespace Testbed.Tests.Unit.Support;
 
@@ -9,7 +8,7 @@ internal static class RunShorthands
 {
     extension(RunRequest run)
     {
-        public double? RatePerSecond => (run.Load.Shape as LoadShape.Constant)?.Rate;
+        public double? RatePerSecond => run.Load.Shape.FixedRate;
 
         /// <summary>Plans the run without asking a store, and without fitting any default.</summary>
         public RunPlan Plan()
@@ -21,6 +20,6 @@ internal static class RunShorthands
 
     extension(Trial trial)
     {
-        public double? RatePerSecond => (trial.Shape as LoadShape.Constant)?.Rate;
+        public double? RatePerSecond => trial.Shape.FixedRate;
     }
 }

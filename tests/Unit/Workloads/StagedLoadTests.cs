@@ -35,7 +35,7 @@ public sealed class StagedLoadTests
     [Fact]
     public void Times_counts_and_rates_agree()
     {
-        Assert.Equal((9000, 1000, 3167), (Shape.Peak, Shape.Lowest, Math.Round(Shape.Mean)));
+        Assert.Equal((9000, 1000, 3167), (Shape.Peak, Shape.Lowest, Math.Round(Shape.Mean!.Value)));
         Assert.Equal((1000, 5000, 3000), (Shape.RateAt(0), Shape.RateAt(40 * Second), Shape.RateAt(99 * Second)));
         for (var nanos = 0L; nanos < 80 * Second; nanos += Second / 3)
         {

@@ -52,7 +52,7 @@ internal static class SpaceFit
     /// <summary>Lowers the default rate if the free space is unknown.</summary>
     public static Adjustment? SmallRate(LoadSettings load, WorkloadSpec workload, SpaceSurvey space)
     {
-        if (space.Warning is null || load.IsRateChosen || load.Shape is not LoadShape.Constant constant)
+        if (space.Warning is null || load.IsRateChosen || load.Shape.FixedRate is not { } usual)
         {
             return null;
         }
@@ -60,7 +60,7 @@ internal static class SpaceFit
         var plan = new WritePlan(workload, Records: 0);
         var fitting = SmallBytesPerSecond / plan.BytesPerOperation(space.CostOf(plan)!);
         var rate = Math.Max(1, Math.Floor(fitting / Smallest)) * Smallest;
-        if (rate >= constant.Rate)
+        if (rate >= usual)
         {
             return null;
         }
@@ -80,8 +80,8 @@ internal static class SpaceFit
         List<string> notes = RequireSpareConnections(store, load) is { } pooler ? [pooler] : [];
 
         // A limit above one second's operations hardly ever has an effect.
-        if (plan.Shape is LoadShape.Open open
-            && grant.MaxInFlight < Math.Min(open.Peak, LoadOptions.DefaultMaxInFlight))
+        if (plan.Shape?.Peak is { } peak
+            && grant.MaxInFlight < Math.Min(peak, LoadOptions.DefaultMaxInFlight))
         {
             notes.Add($"at most {Units.Count(grant.MaxInFlight!.Value, "operation")} are in flight, because their values take the server's memory");
         }

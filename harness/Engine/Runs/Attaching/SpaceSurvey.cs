@@ -1,6 +1,5 @@
 using Testbed.Clients;
 using Testbed.Reports;
-using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
@@ -124,8 +123,8 @@ internal sealed record SpaceSurvey(IReadOnlyList<ServerSpace> Servers, int Shard
     private static double InFlightOf(WritePlan plan) => plan.Shape switch
     {
         null => 1,
-        LoadShape.Open open =>
-            Math.Max(Math.Max(MinInFlight, plan.FastClients), Math.Ceiling(open.Peak * PauseSeconds)),
+        { Peak: { } peak } =>
+            Math.Max(Math.Max(MinInFlight, plan.FastClients), Math.Ceiling(peak * PauseSeconds)),
         _ => plan.FastClients,
     };
 

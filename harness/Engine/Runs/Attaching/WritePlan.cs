@@ -45,14 +45,14 @@ internal sealed record WritePlan(WorkloadSpec Workload, long Records)
     /// <summary>Returns the most updates that the load sends in so much time. A closed loop plans none.</summary>
     public double UpdatesIn(long nanos)
     {
-        if (Shape is not LoadShape.Open open)
+        if (Shape?.Peak is not { } peak)
         {
             return 0;
         }
 
         // A repeated insert updates its key.
         var perOperation = UpdateShare + (Retries * (UpdateShare + InsertShare));
-        return perOperation * Math.Min(open.Peak * (nanos / 1e9), open.OperationsIn(Nanos));
+        return perOperation * Math.Min(peak * (nanos / 1e9), Shape.OperationsIn(Nanos));
     }
 
     /// <summary>Returns the mean space that one operation of the load uses up.</summary>
@@ -70,7 +70,7 @@ internal sealed record WritePlan(WorkloadSpec Workload, long Records)
             return $"will write short lists, more the longer it runs, to {place}";
         }
 
-        var more = Shape is LoadShape.Closed && InsertShare > 0 ? ", and as many inserts as the store accepts," : "";
+        var more = Shape is { IsPaced: false } && InsertShare > 0 ? ", and as many inserts as the store accepts," : "";
         var text = Records == 0 && more.Length == 0
             ? $"will add no records to {place}"
             : $"will write {Units.Count(Records, "record")} (about {Units.Bytes((double)Records * Record.Bytes)}){more} to {place}";
@@ -81,7 +81,7 @@ internal sealed record WritePlan(WorkloadSpec Workload, long Records)
 
         var updates = UpdatesIn(Nanos);
         var worstCase = Retries > 0 ? " if all retries take effect" : "";
-        var amount = Shape is LoadShape.Closed
+        var amount = Shape is { IsPaced: false }
             ? $"each update takes about {Units.Bytes(cost.Update)}"
             : $"{Units.Count((long)updates, "update")} take about {Units.Bytes(updates * cost.Update)}{worstCase}";
         return $"{text}; {amount}, until the store discards old revisions or logs";

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Testbed.Reports;
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
@@ -76,7 +75,7 @@ internal sealed record CpuUsage(double All, double? Nodes, double Generator)
     /// </summary>
     internal string? Warning(LoadSettings load, StoreSetup store, long? lagNanos)
     {
-        var isClosed = load.Shape is LoadShape.Closed;
+        var isClosed = !load.Shape.IsPaced;
         var isLate = lagNanos > Math.Min(load.MaxLagNanos, LateNanos);
         var isSaturated = Generator >= Saturated * Math.Max(1, load.Generators);
 

@@ -2,7 +2,6 @@ using Testbed.Checker;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs.DataSets;
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
@@ -26,8 +25,8 @@ internal sealed class RunRecording : IDisposable
         Recorder = new RunRecorder(directory, clock.StartedUtc, () => clock.NowNanos)
         {
             KeepsOperations = hasFaults,
-            IsClosedLoop = load.Shape is LoadShape.Closed,
-            Stages = (load.Shape as LoadShape.Staged)?.Stages,
+            IsClosedLoop = !load.Shape.IsPaced,
+            Stages = load.Shape.Stages,
         };
         var spec = workload.Spec;
         var scans = spec.ScanProportion > 0

@@ -36,5 +36,5 @@ internal sealed class SteadyGoodput(LoadShape shape, long warmupNanos)
 
     /// <summary>Returns a measure of the load so far. That of a closed loop is the time.</summary>
     private double LoadUntil(SuccessCount count) =>
-        shape is LoadShape.Open open ? open.OperationsIn(count.Nanos - _begin.Nanos + warmupNanos) : count.Nanos;
+        shape.IsPaced ? shape.OperationsIn(count.Nanos - _begin.Nanos + warmupNanos) : count.Nanos;
 }

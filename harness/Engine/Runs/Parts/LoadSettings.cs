@@ -10,8 +10,7 @@ internal sealed class LoadSettings(RunSpec spec)
     public static readonly Flag<long> OperationCountFlag =
         new("operationcount", Forms.Count(1, long.MaxValue), "The number of operations after which the measurement phase ends.");
 
-    public LoadShape Shape => AskedShape is LoadShape.Staged staged
-        ? staged.Within(WarmupNanos, DurationNanos) : AskedShape;
+    public LoadShape Shape => AskedShape.Within(WarmupNanos, DurationNanos);
 
     /// <summary>The value of <c>--rate</c>, before its stages are fitted to the warm-up and the duration.</summary>
     public LoadShape AskedShape => spec.Get(Flags.Rate);

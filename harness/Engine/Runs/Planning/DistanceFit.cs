@@ -40,7 +40,7 @@ internal static class DistanceFit
             return null;
         }
 
-        if (load.Shape is not LoadShape.Open { Peak: var rate })
+        if (load.Shape.Peak is not { } rate)
         {
             return new Adjustment(
                 $"WARNING: {Units.Count(load.Clients, "client")} must share connections, because {plan.Shortage}");

@@ -21,7 +21,7 @@ internal sealed record RunLength(long Nanos, long? Operations, IReadOnlyList<str
     public static RunLength Of(LoadSettings load, DataSettings data, WorkloadSpec workload)
     {
         var isDurationTyped = load.IsDurationChosen || load.UntilInterrupted
-            || load.Shape is LoadShape.Staged;
+            || load.Shape.HasStages;
         List<string> notes = [];
         if (load.UntilInterrupted)
         {
@@ -49,7 +49,7 @@ internal sealed record RunLength(long Nanos, long? Operations, IReadOnlyList<str
         {
             var whole = operations.ToString("N0", CultureInfo.InvariantCulture);
             var end = DurationText.Format(nanos);
-            if (load.Shape is not LoadShape.Open open)
+            if (load.Shape is not { IsPaced: true } open)
             {
                 notes.Add($"the run ends after {whole} operations (operationcount) or {end}, "
                     + "whichever comes first");

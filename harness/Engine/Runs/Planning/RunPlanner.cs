@@ -203,7 +203,7 @@ internal static class RunPlanner
     /// </summary>
     private static RunRequest WithOperationCount(RunRequest request)
     {
-        if (request.Load is not { Shape: LoadShape.Open open, OperationCount: null })
+        if (request.Load is not { Shape: { IsPaced: true } open, OperationCount: null })
         {
             return request;
         }

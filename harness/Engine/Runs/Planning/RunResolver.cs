@@ -123,7 +123,7 @@ internal static class RunResolver
         var spec = run.Spec;
         var isOnKubernetes = run.Place.Kind == ClusterKind.Kubernetes;
         var isThroughApi = isOnKubernetes && run.Load.Generators == 0 && !run.Place.Kube.IsDirect(run.Place.NodeAccess);
-        var isFast = run.Load.Shape is LoadShape.Open { Peak: > LowRate };
+        var isFast = run.Load.Shape.Peak > LowRate;
         Default(Flags.Rate, LoadShape.Of(LowRate), workload.ScanProportion > 0 || (isFast && isThroughApi));
 
         // A run of failovers may take many minutes, and each of its writes adds a record.

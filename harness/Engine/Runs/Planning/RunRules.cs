@@ -202,7 +202,7 @@ internal static class RunRules
             + "processes that a run starts", Flags.UntilInterrupted);
         ThrowIf(run.Load.UntilInterrupted && !run.Spec.IsExplicit(Flags.Duration) && Flags.Schedule.Any(run.Spec.Has),
             "--until-interrupted with faults requires a --duration to schedule them in", Flags.UntilInterrupted);
-        ThrowIf(run.Load.Shape is LoadShape.Closed && run.Spec.Has(Flags.Arrival),
+        ThrowIf(!run.Load.Shape.IsPaced && run.Spec.Has(Flags.Arrival),
             "--arrival requires a fixed rate and cannot be combined with --rate max", Flags.Arrival, Flags.Rate);
         ThrowIf(run.Load.Retries == 0 && run.Spec.IsMeant(Flags.Backoff),
             "--backoff is the pause before a retry; add --retries", Flags.Backoff, Flags.Retries);
@@ -215,7 +215,7 @@ internal static class RunRules
         ThrowIf(run.Load.Generators > workload.RecordCount,
             $"--generators {run.Load.Generators}: must not exceed the number of records ({workload.RecordCount})",
             Flags.Generators);
-        ThrowIf(run.Load.Shape is LoadShape.Closed && run.Load.Generators > run.Load.Clients,
+        ThrowIf(!run.Load.Shape.IsPaced && run.Load.Generators > run.Load.Clients,
             $"--generators {run.Load.Generators}: must not exceed the number of clients ({run.Load.Clients})", Flags.Generators);
         ThrowIf(workload.ScanProportion > 0 && !run.System.Client.CanScan,
             $"{workload.Name} has scans, which the client of {run.System.Name} does not support; use another --workload",

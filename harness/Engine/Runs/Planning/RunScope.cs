@@ -67,7 +67,7 @@ internal static class RunScope
             lacks[MetricSource.Shards] = $"{facts.Title} is not configured as a sharded store";
         }
 
-        var hasSpike = load.Shape is LoadShape.Staged staged && staged.Spikes().Any();
+        var hasSpike = load.Shape.Spikes().Any();
         if (!hasSpike && !hasFaults)
         {
             lacks[MetricSource.Incident] = "this run has no fault, and no spike in --rate";

@@ -27,7 +27,7 @@ internal sealed record RunSize(LoadSettings Load, WorkloadSpec Workload, double 
     public WritePlan Writes => new(Workload, (long)Records)
     {
         Shape = Load.Shape, Nanos = Load.ExpectedNanos, Retries = Load.Retries,
-        FastClients = Load.Shape is LoadShape.Closed || Load.Precondition > 0 ? Load.Clients : 0,
+        FastClients = !Load.Shape.IsPaced || Load.Precondition > 0 ? Load.Clients : 0,
     };
 
     public double DiskBytes =>
@@ -66,7 +66,7 @@ internal sealed record RunSize(LoadSettings Load, WorkloadSpec Workload, double 
     /// </summary>
     public static RunSize Planned(LoadSettings load, WorkloadSpec workload, bool sharesRecords)
     {
-        var offered = (load.Shape as LoadShape.Open)?.OperationsIn(load.ExpectedNanos) ?? 0;
+        var offered = load.Shape.OperationsIn(load.ExpectedNanos);
         offered += load.Precondition;
         var insertShare = workload.Weights[(int)OperationType.Insert] / workload.Weights.Sum();
         var loadsNothing = workload.HasTransactions || sharesRecords;

@@ -1,6 +1,5 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Workloads;
 using static Testbed.Harness.UsageException;
 
 namespace Testbed.Harness.Runs.Planning;
@@ -11,7 +10,7 @@ internal static class StageRules
     /// <summary>Returns the duration that the stages imply, or null if the run keeps its own.</summary>
     public static long? DurationOf(LoadSettings load, DataSettings data, FaultSettings faults)
     {
-        if (load.AskedShape is not LoadShape.Staged staged)
+        if (load.AskedShape is not { HasStages: true } staged)
         {
             return null;
         }
@@ -39,6 +38,6 @@ internal static class StageRules
     }
 
     /// <summary>Throws <see cref="UsageException"/> if a command that chooses its own rates is given stages.</summary>
-    public static void Refuse(RunSpec spec, string command) => ThrowIf(spec.Get(Flags.Rate) is LoadShape.Staged,
+    public static void Refuse(RunSpec spec, string command) => ThrowIf(spec.Get(Flags.Rate).HasStages,
         $"{command} chooses its own rates and takes no stages; set --rate to a number, or use 'harness run'", Flags.Rate);
 }

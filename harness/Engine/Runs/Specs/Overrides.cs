@@ -1,5 +1,4 @@
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Specs;
 
@@ -22,8 +21,8 @@ internal static class Overrides
         Drop(upper.Has(Flags.RestartAt), Flags.NoRestart);
         Drop(upper.Get(Flags.NoRestart), Flags.RestartAt);
         Drop(upper.Get(Flags.Chaos) != Flags.Chaos.Default, Flags.Schedule);
-        Drop(upper.Get(Flags.Rate) is LoadShape.Closed, Flags.Arrival);
-        Drop(upper.Get(Flags.Rate) is LoadShape.Staged { IsOpenEnded: false }, Flags.Duration);
+        Drop(!upper.Get(Flags.Rate).IsPaced, Flags.Arrival);
+        Drop(!upper.Get(Flags.Rate).IsOpenEnded, Flags.Duration);
         Drop(upper.Find(Flags.Retries) == 0, Flags.Backoff);
         Drop(upper.Get(Flags.Json), Flags.Markdown);
         Drop(upper.Get(Flags.Markdown), Flags.Json);

@@ -44,8 +44,8 @@ internal static partial class RateText
 
     public static string Write(LoadShape shape) => shape switch
     {
-        LoadShape.Constant(var rate) => Number(rate),
-        LoadShape.Staged staged => string.Join(" then ", staged.Stages.Select(Text)),
+        { FixedRate: { } rate } => Number(rate),
+        { Stages: { } stages } => string.Join(" then ", stages.Select(Text)),
         _ => "max",
     };
 

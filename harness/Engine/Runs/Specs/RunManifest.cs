@@ -44,8 +44,8 @@ internal static class RunManifest
             WorkloadProperties = workload.Properties.ToDictionary(p => p.Key, p => p.Value),
             Seed = run.Seed,
             Round = run.Context.Round,
-            OfferedRate = (run.Load.Shape as LoadShape.Constant)?.Rate ?? (run.Load.Shape as LoadShape.Staged)?.Mean,
-            Stages = (run.Load.Shape as LoadShape.Staged)?.Stages,
+            OfferedRate = run.Load.Shape.Mean,
+            Stages = run.Load.Shape.Stages,
             StoreCommit = run.System.UsesBundledNode ? null
                 : SourceCommit.OfStore(
                     run.System.Source.Path, Environment.CurrentDirectory, run.Request.Spec.Get(Flags.NodeProgram)),

@@ -7,7 +7,6 @@ using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
@@ -84,8 +83,8 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             Stages = metrics.Stages,
             Spikes = Spikes(found) is [_, ..] spikes && found.MeasuredFromNanos + metrics.MeasuredNs is { } end
                 ? Availability.AfterSpikes(disk.Try(directory.ReadWindows) ?? [], rows, spikes, end) : null,
-            ScheduleLagP99Ns = load.Shape is LoadShape.Closed ? null : metrics.ScheduleLagP99Ns,
-            AttemptedShare = load.Shape is LoadShape.Closed || metrics.Offered == 0
+            ScheduleLagP99Ns = load.Shape.IsPaced ? metrics.ScheduleLagP99Ns : null,
+            AttemptedShare = !load.Shape.IsPaced || metrics.Offered == 0
                 ? null : (double)metrics.Attempted / metrics.Offered,
             Cache = found.FillsMisses || check.AllowsMisses ? Cache(directory, disk, found, metrics) : null,
             Check = check.ToMetrics() with { Counterexample = promises.Example },
@@ -145,7 +144,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
 
     /// <summary>Returns the spikes on the run's clock, or null if no load with stages was measured.</summary>
     private List<Period>? Spikes(RunFindings found) =>
-        load.Shape is LoadShape.Staged staged && found.MeasuredFromNanos is { } origin
+        load.Shape is { HasStages: true } staged && found.MeasuredFromNanos is { } origin
             ? [.. staged.Spikes().Select(spike => new Period(origin + spike.FromNanos, origin + spike.UntilNanos))]
             : null;
 
@@ -336,7 +335,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
                 $"{metrics.Clamped} timings were outside 1 ns .. 1 h and were clamped"));
         }
 
-        if (load.Shape is LoadShape.Closed)
+        if (!load.Shape.IsPaced)
         {
             var kind = metrics.PoolWait is { ClientLimited: true }
                 ? "include the wait for a connection" : "are service times, without queueing";

@@ -4,7 +4,6 @@ using Testbed.Harness.Runs.Chaos;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
-using Testbed.Workloads;
 using static System.FormattableString;
 
 namespace Testbed.Harness.Runs;
@@ -156,7 +155,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     private static IEnumerable<Cause> OfLoad(
         StoreSetup store, LoadSettings load, FaultSettings faults, RunFindings found, RunMetrics metrics)
     {
-        if (load.Shape is LoadShape.Closed)
+        if (!load.Shape.IsPaced)
         {
             yield break;
         }
@@ -179,7 +178,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
 
         // Stages, and retries after a fault, are meant to cause an overload. It is then a result, and not a mistake.
         var hasFaults = found.Schedule.Count > 0 || faults.UpgradeTo is not null;
-        if (load.Shape is LoadShape.Staged || (load.Retries > 0 && hasFaults))
+        if (load.Shape.HasStages || (load.Retries > 0 && hasFaults))
         {
             yield break;
         }

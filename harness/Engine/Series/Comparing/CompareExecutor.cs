@@ -5,7 +5,6 @@ using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Comparing;
 
@@ -49,7 +48,7 @@ internal static class CompareExecutor
         }
 
         if (options.Run.Spec.Get(CompareFlags.Vary).Any(variation => variation.Option.Flag == Flags.Clients)
-            && options.Cells.All(cell => cell.All(run => run.Load.Shape is LoadShape.Open)))
+            && options.Cells.All(cell => cell.All(run => run.Load.Shape.IsPaced)))
         {
             view.Note("at a fixed rate, more clients do not add load; for latency over goodput, add --rate max");
         }

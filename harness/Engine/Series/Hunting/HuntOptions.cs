@@ -180,7 +180,7 @@ internal sealed class HuntOptions
             .With(Flags.AllowOutage, trial.AllowsOutage ? true : null);
 
         // Set the rate only as a default, so that a workload with scans or transactions can override it.
-        var rate = (trial.Shape as LoadShape.Constant)?.Rate ?? (attempt == 0 ? double.PositiveInfinity : 2 * Rate);
+        var rate = trial.Shape.FixedRate ?? (attempt == 0 ? double.PositiveInfinity : 2 * Rate);
         var defaults = Defaults.With(Flags.Rate, LoadShape.Of(rate / (1 << attempt)))
             .With(Flags.Warmup, attempt * WarmupNanos, null).AsDefaults();
         return RunResolver.Resolve(

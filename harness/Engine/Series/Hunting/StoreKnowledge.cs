@@ -4,7 +4,6 @@ using Testbed.Faults;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Hunting;
 
@@ -91,7 +90,7 @@ internal sealed partial record StoreKnowledge
             .GroupBy(window => window.TNs, (_, rows) => rows.Sum(row => row.Count))
             .Order()
             .ToList();
-        return run.Manifest.Load is LoadShape.Closed && counts.Count > 0
+        return !run.Manifest.Load.IsPaced && counts.Count > 0
             ? counts[counts.Count * 3 / 4] * WindowsPerSecond : null;
     }
 

@@ -105,7 +105,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
                 yield return new RoundShare(RoundKind.LeaderKill, Weight: 2) { Required = 1 };
             }
 
-            if (IsGate && Sides[0] is { Load.Shape: LoadShape.Open, Load.OperationCount: null })
+            if (IsGate && Sides[0] is { Load.Shape.IsPaced: true, Load.OperationCount: null })
             {
                 yield return new RoundShare(RoundKind.Saturation, Weight: 2);
             }
@@ -152,7 +152,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     /// </summary>
     public RoundPlan WithLowerRate()
     {
-        var rate = ((LoadShape.Open)Sides[0].Load.Shape).Peak / 4;
+        var rate = Sides[0].Load.Shape.Peak!.Value / 4;
         return this with { LoweredRate = rate, Sides = [.. Sides.Select(side => AtRate(side, rate))] };
     }
 

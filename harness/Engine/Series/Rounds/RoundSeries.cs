@@ -4,7 +4,6 @@ using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
-using Testbed.Workloads;
 using static System.FormattableString;
 
 namespace Testbed.Harness.Series.Rounds;
@@ -169,7 +168,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
             return;
         }
 
-        var usual = Units.Rate((_plan.Sides[0].Load.Shape as LoadShape.Open)?.Peak);
+        var usual = Units.Rate(_plan.Sides[0].Load.Shape.Peak);
         _plan = _plan.WithLowerRate();
         NoteChange($"rate: at {usual} the baseline and its client kept {NoiseText.Cpus(busy)} of {Units.Count(cpus, "CPU")} busy, which "
             + $"makes latencies noisy, so the rounds use {Units.Rate(_plan.LoweredRate)}; --rate overrides that.");

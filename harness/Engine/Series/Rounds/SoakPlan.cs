@@ -87,7 +87,7 @@ internal sealed record SoakPlan(long Nanos)
     {
         // Do not run clusters concurrently with fsync: they share the disk queue, so one stall would affect them all.
         var canShare = rounds[^1].All(run => run.Slices is not null)
-            && !usesFsync && loads.All(load => load is LoadShape.Open);
+            && !usesFsync && loads.All(load => load.IsPaced);
         var operations = (long)(rounds.Max(round => round.Min(MachineLoad.Goodput)) * Nanos / 1e10);
         return this with
         {
@@ -117,7 +117,7 @@ internal sealed record SoakPlan(long Nanos)
         }
 
         var keepsData = store.Tolerance > 0 || store.Level != Durability.Memory;
-        return Recovers && keepsData && store.Nodes > 0 && load.Shape is LoadShape.Open
+        return Recovers && keepsData && store.Nodes > 0 && load.Shape.IsPaced
             ? WithKill(spec, store) : spec;
     }
 
@@ -129,7 +129,7 @@ internal sealed record SoakPlan(long Nanos)
     private static bool ShowsRoomForAll(IReadOnlyList<Summary> round, IReadOnlyList<LoadShape> loads, int cpus)
     {
         var shareOfCapacity = loads
-            .Zip(round, (load, run) => (load as LoadShape.Open)?.Peak / MachineLoad.Goodput(run)).Sum();
+            .Zip(round, (load, run) => load.Peak / MachineLoad.Goodput(run)).Sum();
         var busyCpus = round.Sum(run => MachineLoad.BusyCpus(run) ?? double.PositiveInfinity);
         return shareOfCapacity <= 0.5 || busyCpus <= MachineLoad.MaxBusyCpus(cpus);
     }

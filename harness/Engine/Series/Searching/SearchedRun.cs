@@ -38,8 +38,8 @@ internal static class SearchedRun
     }
 
     /// <summary>Returns the rate of the first run. Throws <see cref="UsageException"/> if there is none.</summary>
-    public static double FirstRate(RunRequest options) => options.Load.Shape is LoadShape.Constant(var rate)
-        ? rate : throw new UsageException("find-rate needs a starting rate; set --rate to a number", Flags.Rate);
+    public static double FirstRate(RunRequest options) => options.Load.Shape.FixedRate
+        ?? throw new UsageException("find-rate needs a starting rate; set --rate to a number", Flags.Rate);
 
     /// <summary>
     /// Returns the thresholds applied to each run. A threshold without a phase must hold in both the steady and the

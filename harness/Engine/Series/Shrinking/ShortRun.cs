@@ -1,7 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Shrinking;
 
@@ -17,7 +16,7 @@ internal sealed record ShortRun(IReadOnlyList<PlannedFault> Faults, long Duratio
         LoadSettings load, long failoverWaitNanos, IReadOnlyList<PlannedFault> faults, long? cutAtNanos = null)
     {
         // Moving a fault would change the stage that it meets.
-        var keepsTimes = load.Shape is LoadShape.Staged;
+        var keepsTimes = load.Shape.HasStages;
         var end = keepsTimes ? load.DurationNanos : Math.Min(load.DurationNanos, cutAtNanos ?? long.MaxValue);
         var ending = faults.Select(fault =>
             fault.Phase == FaultPhase.Measured && fault.HealAtNanos > end ? fault with { HealAtNanos = end } : fault);

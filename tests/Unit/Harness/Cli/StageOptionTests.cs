@@ -31,7 +31,7 @@ public sealed class StageOptionTests
 
         var load = cli.Captured!.Load;
         Assert.Equal(70 * Second, load.DurationNanos);
-        Assert.Equal(142_000, ((LoadShape.Open)load.Shape).OperationsIn(load.ExpectedNanos));
+        Assert.Equal(142_000, load.Shape.OperationsIn(load.ExpectedNanos));
 
         // A store that keeps old revisions for five seconds must have space for those of the spike.
         var writes = RunSize.Planned(load, cli.Captured.Data.Workload, sharesRecords: false).Writes;
@@ -57,7 +57,7 @@ public sealed class StageOptionTests
 
         var json = JsonSerializer.Serialize(new LoadOptions { Seed = 1, Shape = shape }, type);
 
-        var received = (LoadShape.Open)JsonSerializer.Deserialize(json, type)!.Shape;
+        var received = JsonSerializer.Deserialize(json, type)!.Shape;
         Assert.Equal(5 + 5 + 14, received.OperationsIn(4 * Second));
     }
 
