@@ -16,8 +16,8 @@ internal sealed record Document(string Title, string Answer)
     /// <summary>The colour of the banner, or null for a neutral result.</summary>
     public Look? Look { get; init; }
 
-    /// <summary>A reservation that the page's banner adds to the verdict, in the colour of a warning.</summary>
-    public string? Caveat { get; init; }
+    /// <summary>True if the page's banner has the colour of a warning, despite a good verdict.</summary>
+    public bool HasReservation { get; init; }
 
     /// <summary>True if every format must show <c>Word</c> before the conclusion.</summary>
     public bool NeedsWord { get; init; }

@@ -27,9 +27,9 @@ internal static class HtmlWriter
 
     public static string Write(Document document)
     {
-        if (document.Caveat is { } caveat)
+        if (document.HasReservation)
         {
-            document = document with { Word = $"{document.Word}, {caveat}", Look = Look.Open };
+            document = document with { Look = Look.Open };
         }
 
         string look = document.Look switch { null => "", Look.Good => " good", Look.Bad => " bad", _ =>

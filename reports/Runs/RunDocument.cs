@@ -24,7 +24,6 @@ internal static class RunDocument
         string?[] subtitle = [RunWords.Version(m), RunWords.Conditions(m), $"seed {m.Seed}", m.StartedUtc];
         RunHeadline headline = RunHeadline.Of(findings);
         string?[] remarks = [headline.Reason, findings.Shortened, .. NoiseText.Cautions(summary)];
-        string? failures = findings.Standing.Look == Look.Good ? RunHeadline.FailedShare(findings) : null;
         Block[] charts = [.. (withCharts ? Charts(findings) : []).Select(chart => new ChartBlock(chart))];
         Block counterexample = summary.Isolation is { } isolation ? AnomalyBlocks.Of(isolation) : new Section(
             "Counterexample", new Listing("counterexample", summary.Check.Counterexample ?? ""),
@@ -51,7 +50,7 @@ internal static class RunDocument
         {
             Subtitle = string.Join(" · ", subtitle.OfType<string>()),
             Word = findings.Standing.Word, Look = findings.Standing.Look, NeedsWord = true,
-            Caveat = failures is null ? null : "but " + failures,
+            HasReservation = findings.Standing.Look == Look.Good && RunHeadline.FailedShare(findings) is not null,
             Remarks = [.. remarks.OfType<string>()],
             Blocks =
             [

@@ -77,9 +77,12 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         return new RunHeadline(Join(news.Select(each => each.Text)), $"{lead}: {reason}");
     }
 
-    /// <summary>Returns text such as "46 % of the operations did not succeed", or null if few failed.</summary>
+    /// <summary>
+    /// Returns text such as "46 % of the operations did not succeed". Returns null if few failed, and for a series of
+    /// failovers, where the share depends only on the pauses in between.
+    /// </summary>
     public static string? FailedShare(Findings findings) =>
-        findings.Attempted - findings.Good > NotableFailures * findings.Attempted
+        findings.Series is null && findings.Attempted - findings.Good > NotableFailures * findings.Attempted
             ? $"{SuccessRule.FailedPercent(findings.Good, findings.Attempted)} of the operations did not succeed" : null;
 
     private static RunHeadline Leading(string reason, List<News> further) =>
@@ -133,8 +136,7 @@ internal sealed record RunHeadline(string Answer, string? Reason)
 
     private static IEnumerable<News> Failures(Findings findings)
     {
-        // Operations fail at any failover, and their share depends only on the pauses in between.
-        if (findings.Series is null && FailedShare(findings) is { } share)
+        if (FailedShare(findings) is { } share)
         {
             yield return new News(NewsRank.Outage, share) { IsInReason = true };
         }

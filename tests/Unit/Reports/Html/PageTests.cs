@@ -41,7 +41,7 @@ public sealed class PageTests : IDisposable
 
     [Theory]
     [InlineData(5, "good\"><b>VALID</b>")]
-    [InlineData(547, "open\"><b>VALID, but 55 % of the operations did not succeed</b>")]
+    [InlineData(547, "open\"><b>VALID</b>")]
     public void The_banner_is_green_only_if_nearly_all_operations_succeeded(int failed, string banner)
     {
         RunData run = new FakeRun { Seconds = 3, Kills = 0 }.Build();
