@@ -7,6 +7,9 @@ internal static class Overview
     [
         "harness run --system ecc --workload b --kill 2",
         "harness run --nodes postgres://user@host/db --clean-up",
+        "harness run --compose shop --failovers 3 --clean-up",
+        "harness run --system raft --rate 1000..20000 --duration 60s",
+        "harness run --system raft --sites \"n0,n1|n2,n3|n4\" --round-trip 60ms --rate 200",
         "harness compare --systems raft,ecc --kill 2",
     ];
 
@@ -15,7 +18,7 @@ internal static class Overview
     [
         ("Test a store",
         [
-            ("run", "Runs a workload, with or without faults, and checks every answer."),
+            ("run", "Checks every answer through failovers, faults, a ramp or sites."),
             ("load", "Fills a running store with records that many runs can share."),
             ("rerun", "Repeats an earlier run."),
             ("systems", "Lists the stores that the harness can start."),

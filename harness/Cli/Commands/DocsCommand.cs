@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Operations;
 using Testbed.Reports;
@@ -49,7 +50,7 @@ internal static class DocsCommand
             });
 
         return new CliCommand("docs", "Prints the generated pages of the manual.", "harness docs cli") { Hidden = true }.With(
-            Page("cli", "cli.md", "Command line", root => [Conventions, .. Commands(root, [])]),
+            Page("cli", "cli.md", "Command line", root => [Conventions, .. Commands(root, []), .. Shorthands(root)]),
             Page("faults", "faults.md", "Faults", _ => Faults()),
             Page("limits", "thresholds.md", "Metrics for thresholds", _ => Thresholds()));
     }
@@ -69,7 +70,7 @@ internal static class DocsCommand
                 List<string> known = [];
                 foreach (var option in command.Options.Where(each => !each.Hidden))
                 {
-                    var line = $"- `{HelpText.Names(option)}`: {Text(HelpText.Describe(option))}";
+                    var line = Line(option);
                     if (described.Add(line))
                     {
                         yield return line;
@@ -92,6 +93,16 @@ internal static class DocsCommand
             }
         }
     }
+
+    private static IEnumerable<string> Shorthands(Command root) =>
+    [
+        "\n## Other spellings\n\nThe help omits these options, because `--fault`, `--limit` and `--node-program` do the same.\n",
+        .. from option in root.Subcommands.Single(command => command.Name == "run").Options
+           where Flags.Shorthands.Any(flag => flag.Name == option.Name)
+           select Line(option),
+    ];
+
+    private static string Line(Option option) => $"- `{HelpText.Names(option)}`: {Text(HelpText.Describe(option))}";
 
     /// <summary>Lists the options by name, or as "the options of run, except ..." if that is shorter.</summary>
     private static string Known(Command parent, List<string> known)

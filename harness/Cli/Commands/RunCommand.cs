@@ -18,9 +18,10 @@ internal static class RunCommand
             "harness run --system ecc --workload b --kill 2",
             "harness run --nodes postgres://user@host/db --clean-up",
             "harness run --system raft --fault \"pause:leader@10s for 5s\"",
-            "harness run --nodes postgres://app@localhost/app --compose shop --kill 1 --kill-role leader --clean-up",
-            "harness run --system raft --workload a --rate 5000 --kill 1 --kill-role leader --duration 60s",
-            "harness run --workload a --rate max --clients 256 --duration 20s --max-read-p99 5ms",
+            "harness run --compose shop --failovers 3 --clean-up",
+            "harness run --system raft --rate 1000..20000 --duration 60s",
+            "harness run --system raft --sites \"n0,n1|n2,n3|n4\" --round-trip 60ms --rate 200",
+            "harness run --workload a --rate max --clients 256 --duration 20s",
             "harness run --kill 2 --limit \"read.p99 < 20ms\" --limit \"write.p99 < 50ms in degraded\" --junit junit.xml",
             "harness run --system raft --durability os --duration 10m --chaos rough --seed 7")
         {
@@ -31,7 +32,7 @@ internal static class RunCommand
                 ("--clean-up", "Deletes the run's records from your database."),
                 ("--compose PROJECT", "Tests the database in your Compose project."),
                 ("--workload b", "YCSB workload a to f, or a property file."),
-                ("--rate N|max", "Operations per second, or as many as possible."),
+                ("--rate N|A..B|max", "Operations per second: fixed, a ramp, or the most."),
                 ("--duration 30s", "Length of the measurement."),
                 ("--failovers N", "Measures N failovers of the primary."),
                 ("--kill N", "Kills N nodes, and restarts them."),

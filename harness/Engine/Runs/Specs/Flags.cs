@@ -163,7 +163,8 @@ internal static class Flags
         "File with more properties, such as a database login; repeatable. A second -P means the same.", []);
 
     public static readonly Flag<long> Records = Add(OfWorkload, "--records", Forms.Count(1, 1_000_000_000),
-        "Records to load.", 10_000, "10000; 10 for cas and append, 100 for set");
+        "Records to load.", 10_000, "10000; at most 1000 if a running store's free space is unknown; "
+            + "10 for cas and append, 100 for set");
 
     public static readonly Flag<long> ValueSize = Add(OfWorkload, "--value-size", Forms.Size(1, MaxValueBytes),
         "Size of a record's value.", 1024, "1KiB; 128B for cas and set");
@@ -377,6 +378,9 @@ internal static class Flags
 
     /// <summary>The options that define the fault schedule.</summary>
     public static Flag[] Schedule => [.. In(OfFaults).Where(flag => flag != AllowOutage && flag != FailoverWait)];
+
+    /// <summary>The options that only spell another one differently. The help leaves them to the reference.</summary>
+    public static Flag[] Shorthands => [Pause, PauseAt, ResumeAt, UpgradeFrom, MaxReadP99, MaxWriteP99, MinGoodput];
 
     /// <summary>The options that select the output format of a run's summary.</summary>
     public static Flag[] OfSummary => [Json, Markdown, JUnit];

@@ -69,6 +69,29 @@ public sealed class CommandTests
         }
     }
 
+    [Theory]
+    [InlineData("--help")]
+    [InlineData("run --help")]
+    public async Task The_examples_show_a_failover_a_ramp_and_sites(string args)
+    {
+        using var cli = new CliRun();
+        Assert.Equal(0, await cli.Run(args.Split(' ')));
+        Assert.All(["--failovers", @"--rate \d+\.\.", "--sites"], task => Assert.Matches("harness run .*" + task, cli.Out));
+    }
+
+    [Fact]
+    public async Task Another_spelling_is_not_in_the_help_but_works_even_in_an_options_file()
+    {
+        using var cli = new CliRun();
+        Assert.Equal(0, await cli.Run("run", "--help"));
+        Assert.DoesNotMatch("--pause|--max-read-p99", cli.Out);
+
+        var file = Path.Combine(cli.DirectoryPath, "old.options");
+        File.WriteAllText(file, "max-read-p99=73ms\n");
+        Assert.Equal(0, await cli.Run("run", "--options", file, "--pause", "1", "--dry-run"));
+        Assert.Contains("reads.p99 <= 73", cli.Out, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Every_example_can_be_parsed()
     {
