@@ -1,5 +1,6 @@
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Hunting;
+using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Support;
 
@@ -15,6 +16,15 @@ internal static class RunShorthands
         {
             var store = new StoreFacts(run.Store);
             return new RunPlan(new SurveyedRun(run, store), run.Data.Workload, run.CompileFaults(store));
+        }
+
+        public Summary Summarize(RunDirectory directory, RunFindings found, DiskGuard? disk = null)
+        {
+            var summary = new RunSummary(new StoreFacts(run.Store), run.Place, run.Load, run.Faults)
+            {
+                Adjustments = [], IsSideBySide = false, OffersNativeNodes = false,
+            };
+            return summary.Build(directory, found, run.Thresholds, disk ?? new DiskGuard());
         }
     }
 

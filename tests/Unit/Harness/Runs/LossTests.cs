@@ -202,8 +202,7 @@ public sealed class LossTests : IDisposable
             Reasons = [], Clamped = 0, Problem = null,
         };
         var directory = RunDirectory.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill3");
-        return RunSummary.Build(
-            options.Plan(), directory, found with { Check = HistoryCheck.Run([]), Metrics = metrics }, new DiskGuard());
+        return options.Summarize(directory, found with { Check = HistoryCheck.Run([]), Metrics = metrics });
     }
 
     private static LoadReport Read(long unfinished, long ok) => new()

@@ -32,7 +32,7 @@ public sealed class StoredSamplesTests
             },
         };
 
-        var summary = RunSummary.Build(new TestRun { Strategy = "ecc" }, directory, found, new DiskGuard());
+        var summary = new TestRun { Strategy = "ecc" }.Resolve().Summarize(directory, found);
 
         Assert.Equal(2.5, summary.Bytes.PeakStoredPerLogical!.Value, 9);
         Wording.Hold(summary.Notes);

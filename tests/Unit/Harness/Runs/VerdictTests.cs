@@ -221,7 +221,7 @@ public sealed class VerdictTests : IDisposable
             Corrupt = 0, Reasons = [], Clamped = 0, Problem = null,
         };
         found = found with { Check = HistoryCheck.Run([]), Metrics = change?.Invoke(metrics) ?? metrics };
-        return RunSummary.Build(options.Plan(), DirectoryPath(), found, disk ?? new DiskGuard());
+        return options.Summarize(DirectoryPath(), found, disk);
     }
 
     private RunDirectory DirectoryPath() =>
