@@ -49,8 +49,8 @@ internal static class DataSetRules
     }
 
     /// <summary>Checks the rule that needs no connection to the store.</summary>
-    public static void Check(
-        DataSettings data, StoreSetup store) => ThrowIf(data.DataSet is not null && !store.MayHoldOthersKeys,
+    public static void Check(DataSettings data, StoreSetup store) => ThrowIf(
+        data.DataSet is not null && !store.MayHoldOthersKeys,
         "--data-set needs a store that is already running; give its URL with --nodes, or use --cluster attach",
         Flags.DataSet);
 

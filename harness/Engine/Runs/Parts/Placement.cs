@@ -1,6 +1,5 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
 

@@ -15,8 +15,7 @@ internal static class SourceCommit
             ?.InformationalVersion ?? "unknown";
 
     /// <summary>The commit that this harness was built from, or null if the build did not record it.</summary>
-    public static string? BuiltFrom =>
-        Version.Split('+') is [_, var commit, ..] ? commit : null;
+    public static string? BuiltFrom => Version.Split('+') is [_, var commit, ..] ? commit : null;
 
     /// <summary>
     /// Returns the harness's commit. Queries only Testbed's own repository, since the harness may be installed inside
