@@ -83,10 +83,8 @@ public abstract record LoadShape
             throw new InvalidOperationException("a closed loop has no schedule");
     }
 
-    public abstract record Open : LoadShape;
-
     /// <param name="Rate">The operations per second.</param>
-    public sealed record Constant(double Rate) : Open
+    public sealed record Constant(double Rate) : LoadShape
     {
         [JsonIgnore]
         public override double? Peak => Rate;
@@ -102,7 +100,7 @@ public abstract record LoadShape
     /// <summary>
     /// The rate follows stages. The warm-up has the first rate, and the last rate continues if a run is extended.
     /// </summary>
-    public sealed record Staged(IReadOnlyList<LoadStage> Stages, long WarmupNanos = 0) : Open
+    public sealed record Staged(IReadOnlyList<LoadStage> Stages, long WarmupNanos = 0) : LoadShape
     {
         public override IReadOnlyList<LoadStage> Stages { get; } = Stages;
 

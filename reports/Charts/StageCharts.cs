@@ -17,14 +17,14 @@ internal static class StageCharts
     /// <summary>Returns the timeline's panel of the offered rate, or nothing if the load has no stages.</summary>
     public static IEnumerable<Panel> Load(Findings findings, TimeFrame frame)
     {
-        if (findings.Run.Manifest.Load is not LoadShape.Staged staged)
+        if (findings.Run.Manifest.Load.Stages is not { } stages)
         {
             yield break;
         }
 
-        List<(double Seconds, double Rate)> planned = [(frame.X.Min, staged.Stages[0].FromPerSecond)];
+        List<(double Seconds, double Rate)> planned = [(frame.X.Min, stages[0].FromPerSecond)];
         double start = 0;
-        foreach (LoadStage stage in staged.Stages)
+        foreach (LoadStage stage in stages)
         {
             planned.Add((start, stage.FromPerSecond));
             start += stage.DurationNs / 1e9;

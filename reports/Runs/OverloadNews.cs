@@ -1,5 +1,4 @@
 using Testbed.Results;
-using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -76,7 +75,7 @@ internal static class OverloadNews
     {
         Summary summary = findings.Run.Summary;
         PhaseSpan? last = summary.Phases.LastOrDefault(phase => PhaseNames.IsMeasured(phase.Name));
-        if (last is not { Name: PhaseNames.Recovery } || findings.Run.Manifest.Load is LoadShape.Closed
+        if (last is not { Name: PhaseNames.Recovery } || !findings.Run.Manifest.Load.IsPaced
             || summary.Faults.Any(fault => fault.AppliedNs is not null && fault.HealedNs is null))
         {
             return null;

@@ -11,10 +11,10 @@ namespace Testbed.Harness.Runs.Planning;
 /// <param name="Clients">The clients of a closed loop.</param>
 internal sealed record ConnectionNeeds(LoadShape Shape, int Clients)
 {
-    public bool IsClosed => Shape is LoadShape.Closed;
+    public bool IsClosed => !Shape.IsPaced;
 
     /// <summary>The highest offered rate, or null if the store determines the rate.</summary>
-    public double? Peak => (Shape as LoadShape.Open)?.Peak;
+    public double? Peak => Shape.Peak;
 
     /// <summary>True if the user typed the number of clients, and so asked for a connection for each.</summary>
     public bool AreClientsChosen { get; init; }
@@ -65,9 +65,9 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
 
     public static ConnectionPlan Of(LoadSettings load, StoreFacts store, WorkloadSpec workload)
     {
-        var client = store.System.File?.Client;
-        var needs = NeedsOf(load, store, workload, client?.Settings.GetValueOrDefault(RoutingClient.PoolSetting));
-        if (client?.Kind.Settings.Contains(RoutingClient.PoolSetting) == true)
+        var client = store.System.Client;
+        var needs = NeedsOf(load, store, workload, client.Settings.GetValueOrDefault(RoutingClient.PoolSetting));
+        if (client.KnownSettings.Contains(RoutingClient.PoolSetting))
         {
             return Of(needs);
         }
