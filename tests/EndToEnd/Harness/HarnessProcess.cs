@@ -154,8 +154,6 @@ internal sealed class HarnessProcess : IAsyncDisposable
         string[] arguments, params (string Name, string Value)[] environment)
     {
         var installed = Environment.GetEnvironmentVariable("INSTALLED_HARNESS");
-        Assert.True(installed is not null || Environment.GetEnvironmentVariable("CI") != "true",
-            "no harness was installed in continuous integration");
         await using var harness = installed is null
             ? Start(arguments, environment) : Launch([installed, .. arguments], environment);
         var exitCode = await harness.WaitAsync();

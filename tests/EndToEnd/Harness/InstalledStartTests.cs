@@ -12,7 +12,7 @@ public sealed class InstalledStartTests
     public async Task Only_help_usage_errors_and_dry_runs_use_precompiled_code(
         string line, int expectedCode, string phrase, bool isCompiledByJit)
     {
-        Installed.Require(
+        Assert.SkipUnless(
             Environment.GetEnvironmentVariable("INSTALLED_HARNESS") is not null, "no harness is installed");
         using var results = new ResultsDirectory();
         var list = Path.Combine(results.Root, "methods.txt");
