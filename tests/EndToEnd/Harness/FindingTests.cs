@@ -35,12 +35,23 @@ public sealed class FindingTests : IDisposable
         Assert.Equal(VerdictKind.Valid, Assert.Single(Runs("2-passed"))?.Verdict);
     }
 
-    [Fact]
+    [Fact, Concurrent]
     public async Task A_finding_that_does_not_show_fails_the_script()
     {
-        var (exitCode, _, _) = await RunAsync("false", "redis-everysec", "redis-server");
+        var alwaysValid = Path.Combine(_results.Root, "harness");
+        File.WriteAllText(alwaysValid, """
+            #!/bin/sh
+            while [ "$1" != --results ]; do shift; done
+            mkdir -p "$2/latest"
+            echo '{ "verdict": "valid", "lost_writes_at_least": 0 }' >"$2/latest/summary.json"
+            """);
+        await Tool.MustAsync(Installed.Program("chmod"), ["+x", alwaysValid]);
 
-        Assert.Equal(1, exitCode);
+        var (exitCode, output, error) = await RunAsync(alwaysValid, "redis-everysec", "redis-server");
+
+        Assert.Equal((1, ""), (exitCode, error));
+        Assert.Matches("UNEXPECTED +showed in 0 of 5", output);
+        Assert.Contains("1 as expected, 1 unexpected, 0 skipped", output, StringComparison.Ordinal);
     }
 
     private async Task ShowAsync(string finding, string program)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Testbed.Tests.EndToEnd.Compose;
 
 namespace Testbed.Tests.EndToEnd.Harness;
@@ -61,16 +62,30 @@ public sealed class GateTests
     {
         using var results = new ResultsDirectory();
         Assert.SkipUnless(OperatingSystem.IsLinux(), "resources are read from /proc");
-        var (exitCode, output, error) = await HarnessProcess.RunAsync(
-            "compare", "--side", "raft", "--side", "raft value-size=64KiB", "--nodes", "1", "--durability", "os",
-            "--rate", "100", "--records", "200", "--precondition", "100", "--duration", "300ms", "--warmup", "0s",
-            "--max-lag", "10s", "--soak", "3s", "--budget", "1s", "--fail-on", "disk-kept>+25%",
-            "--fail-on", "memory>+900%", "--fail-on", "recovery>+9000%", "--results", results.Root);
 
-        Assert.True(exitCode == 3, $"exit {exitCode}\n{output}\n{error}");
-        Assert.Matches(@"is not decided: bytes kept on disk [\d.]+ MB against", output);
-        Assert.Contains("memory>+900% holds", output, StringComparison.Ordinal);
-        Assert.Contains("recovery>+9000% holds", output, StringComparison.Ordinal);
+        // The candidate stores 500 times as much, and its node takes two seconds longer to start.
+        var slowNode = Path.Combine(results.Root, "testbed-node");
+        File.WriteAllText(slowNode, $"""
+            #!/bin/sh
+            case " $* " in *" --id "*) sleep 2 ;; esac
+            exec '{HarnessProcess.NodeProgram}' "$@"
+            """);
+        await Tool.MustAsync("chmod", ["+x", slowNode]);
+
+        var (exitCode, output, error) = await HarnessProcess.RunAsync(
+            "compare", "--side", "raft value-size=128", "--side", $"raft value-size=64KiB node-program={slowNode}",
+            "--nodes", "1", "--durability", "os", "--rate", "100", "--records", "600", "--precondition", "100",
+            "--duration", "300ms", "--warmup", "0s", "--max-lag", "10s", "--soak", "3s", "--budget", "1s",
+            "--fail-on", "disk-kept>+25%", "--fail-on", "memory>+10%", "--fail-on", "recovery>+25%",
+            "--fail-on", "descriptors>+50%", "--results", results.Root);
+
+        // One pair of runs is too few to fail a rule.
+        TestContext.Current.TestOutputHelper?.WriteLine(output + error);
+        Assert.Equal(3, exitCode);
+        var text = Regex.Replace(output, @"\s+", " ");
+        Assert.All(["bytes kept on disk", "memory after loading", "time to recover"], label =>
+            Assert.Matches($@"is not decided: {label} [^(]*\((beyond its limit|many times worse) in 1 of 1", text));
+        Assert.Contains("descriptors>+50% holds", text, StringComparison.Ordinal);
     }
 
     [Fact]

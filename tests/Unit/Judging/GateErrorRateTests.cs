@@ -1,3 +1,4 @@
+using System.Globalization;
 using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
@@ -16,6 +17,14 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
 
     private static readonly string Data = Path.Combine(ProjectReferenceTests.Root, "tests", "Unit", "Judging", "Data");
 
+    /// <summary>The recordings that pass less than 98 % of gates, and their labels in the published table.</summary>
+    private static readonly Dictionary<string, string> OftenUndecided = new()
+    {
+        ["miniraft-quiet"] = "`examples/miniraft`",
+        ["etcd-overloaded"] = "etcd with `--rate 1000`",
+        ["redis-quiet"] = "Redis with replicas",
+    };
+
     public static TheoryData<string> Recordings => [.. Directory.GetFiles(Data).Select(RecordingOf).Distinct()];
 
     [Theory]
@@ -25,16 +34,19 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
     {
         ILookup<GateVerdict, double> ends = Simulate(recording, Gates, budgetSeconds: 600, (row, _) => row);
 
-        // The first two are often undecided, as docs/design/comparisons.md says.
-        int passedPercent = recording switch
-        {
-            "miniraft-quiet" => 63,
-            "etcd-overloaded" => 84,
-            "redis-quiet" => 93,
-            _ => 98,
-        };
-        Assert.InRange(ends[GateVerdict.Passed].Count(), Gates * passedPercent / 100, Gates);
         Assert.InRange(ends[GateVerdict.Regression].Count(), 0, Gates / 100);
+
+        // A gate may stay undecided only because too little time is left for another round.
+        Assert.All(ends[GateVerdict.Undecided], seconds => Assert.InRange(seconds, 500, 700));
+        double passedPercent = 100.0 * ends[GateVerdict.Passed].Count() / Gates;
+        if (OftenUndecided.TryGetValue(recording, out string? label))
+        {
+            Assert.Equal(PublishedPassedPercent(label), passedPercent, tolerance: 0.5);
+        }
+        else
+        {
+            Assert.InRange(passedPercent, 98, 100);
+        }
     }
 
     [Theory]
@@ -86,6 +98,14 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
             row.Metric == GateChecks.LeaderStall ? row with { Candidate = 2 * row.Candidate } : row);
 
         Assert.InRange(ends[GateVerdict.Regression].Count(seconds => seconds <= 240), gates * 9 / 10, gates);
+    }
+
+    private static double PublishedPassedPercent(string label)
+    {
+        string page = Path.Combine(ProjectReferenceTests.Root, "docs", "design", "comparisons.md");
+        string row = File.ReadLines(page).Single(line => line.StartsWith("| " + label, StringComparison.Ordinal));
+        string firstShare = row.Split('|').First(cell => cell.Contains('%'));
+        return double.Parse(firstShare.Trim(' ', '%'), CultureInfo.InvariantCulture);
     }
 
     private static string RecordingOf(string file) => string.Join('-', Path.GetFileName(file).Split('-')[..^1]);
