@@ -69,7 +69,7 @@ public sealed class SecuredStoreTests : IDisposable
                 StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, Concurrent]
     [InlineData("--user ann on >hers ~* +@all -@dangerous")]
     [InlineData("--user ann on >hers ~* +get +set")]
     [InlineData("--user ann on >hers ~* +@all --rename-command INFO hidden")]
@@ -91,7 +91,7 @@ public sealed class SecuredStoreTests : IDisposable
         Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, Key, Timeout)).Outcome);
     }
 
-    [Fact]
+    [Fact, Concurrent]
     public async Task Etcd_takes_user_password_and_certificate_and_tokens_that_expire_cost_no_write()
     {
         RealStore.Require("etcd", "etcd-server");
@@ -123,7 +123,7 @@ public sealed class SecuredStoreTests : IDisposable
         Assert.Null(client.Fault);
     }
 
-    [Fact]
+    [Fact, Concurrent]
     public async Task Nats_takes_user_password_and_certificate()
     {
         RealStore.Require("nats-server", "nats-server");

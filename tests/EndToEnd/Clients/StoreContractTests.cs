@@ -85,7 +85,7 @@ public sealed class StoreContractTests
         Assert.Null(client.Fault);
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task A_dead_shard_costs_its_share_of_the_keys_and_the_store_is_named_as_it_names_itself()
     {
         Require("redis-cluster");

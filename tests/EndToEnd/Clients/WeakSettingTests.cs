@@ -5,6 +5,7 @@ using Testbed.Tests.EndToEnd.Harness;
 namespace Testbed.Tests.EndToEnd.Clients;
 
 /// <summary>A store's pass means something only if the same fault fails the store with a weak setting.</summary>
+[ProcessLane]
 public sealed class WeakSettingTests
 {
     [Theory]

@@ -4,6 +4,7 @@ using Testbed.Tests.EndToEnd.Harness;
 namespace Testbed.Tests.EndToEnd.Compose;
 
 /// <summary>A compose cluster as an outsider starts it, and a run against it.</summary>
+[DockerLane]
 public sealed class ClusterTests
 {
     [Fact]

@@ -10,6 +10,7 @@ namespace Testbed.Tests.EndToEnd.Compose;
 /// <summary>
 /// The dashboard against what real nodes export, and against a real Prometheus that asks them.
 /// </summary>
+[Concurrent]
 public sealed partial class DashboardTests : IDisposable
 {
     private const int Nodes = 3;

@@ -6,6 +6,7 @@ using Testbed.Tests.EndToEnd.Harness;
 namespace Testbed.Tests.EndToEnd.Compose;
 
 /// <summary>The guide's etcd of examples/compose, under names and ports that nobody else has.</summary>
+[DockerLane]
 public sealed class FaultCommandTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Testbed.Tests.EndToEnd.Harness;
 namespace Testbed.Tests.EndToEnd.Docker;
 
 /// <summary>The main job on clusters of containers.</summary>
+[DockerLane]
 public sealed class DockerRunTests
 {
     private static readonly string[] Common =
@@ -64,7 +65,6 @@ public sealed class DockerRunTests
         "slow-link:follower@4s for 2s delay 30ms", "disk-full:any@7s for 4s")]
     [InlineData(
         "raft", "--workload a --duration 5s --nodes 3 --durability os --node-disk 64MiB", "replace:n1@1s")]
-    [InlineData("ecc", "--workload a --duration 6s --node-access published --tls", "partition-in:any@1s for 2s")]
     [InlineData("ecc", "--workload a --duration 6s", "lossy-link:any@1s for 3s loss 10%")]
     public async Task Faults_of_links_and_disks_are_applied_to_containers_with_evidence_and_undone(
         string strategy, string options, params string[] faults)
@@ -78,15 +78,16 @@ public sealed class DockerRunTests
     }
 
     [Fact]
-    public async Task Limits_published_ports_and_a_kernel_that_is_forced_are_honoured()
+    public async Task Limits_published_ports_TLS_and_a_kernel_that_is_forced_are_honoured_through_faults()
     {
         DockerEngine.Require();
         using var results = new ResultsDirectory();
+        string[] faults = ["partition-in:any@1s for 2s", "kill:1@5s for 1s"];
         await using var harness = HarnessProcess.Start(
             [
                 .. Common, "--strategy", "ecc", "--node-cpus", "0.75", "--node-memory", "300MiB",
-                "--node-disk", "64MiB", "--node-access", "published", "--duration", "3s", "--fault",
-                "kill:1@1s for 1s", "--results", results.Root,
+                "--node-disk", "64MiB", "--node-access", "published", "--tls", "--workload", "a", "--duration", "7s",
+                "--fault", faults[0], "--fault", faults[1], "--results", results.Root,
             ],
             ("TESTBED_SIMD", "portable"));
         await harness.WaitForAsync("phase: warm-up");
@@ -102,6 +103,7 @@ public sealed class DockerRunTests
         Assert.True(await harness.WaitAsync() == 0, $"{harness.Out}\n{harness.Error}");
         // Nodes with another one would be named beside it.
         Assert.Equal("portable", results.Run.ReadManifest().CodecKernel);
+        AssertFaultsShown(results, faults);
         Assert.Empty(await DockerEngine.LeftOfAsync(results.Run.RunId));
     }
 
@@ -135,7 +137,7 @@ public sealed class DockerRunTests
         Assert.Equal(Files(processes.Run.ReportDirectory), Files(containers.Run.ReportDirectory));
     }
 
-    [Theory, DockerLane]
+    [Theory]
     [InlineData("phase: start")]
     [InlineData("phase: fault")]
     public async Task Ctrl_C_leaves_nothing_in_the_engine(string phase)
@@ -171,7 +173,7 @@ public sealed class DockerRunTests
         Assert.Empty(await DockerEngine.LeftOfAsync(results.Run.RunId));
     }
 
-    [Fact, DockerLane]
+    [Fact]
     public async Task What_a_killed_harness_left_is_found_by_label_and_removed()
     {
         DockerEngine.Require();
@@ -205,7 +207,6 @@ public sealed class DockerRunTests
         Assert.Empty(await DockerEngine.LeftOfAsync(results.Run.RunId));
     }
 
-    /// <summary>Makes a run; each of its faults shows what it did, and that it is undone.</summary>
     private static async Task<Summary> RunFaultsAsync(
         ResultsDirectory results, string strategy, string options, string[] faults)
     {
@@ -214,6 +215,12 @@ public sealed class DockerRunTests
             "--strategy", strategy, .. options.Split(' '),
             .. faults.SelectMany(fault => new[] { "--fault", fault }),
         ]);
+        return AssertFaultsShown(results, faults);
+    }
+
+    /// <summary>Asserts that the run is valid, and that each fault shows what it did and that it is undone.</summary>
+    private static Summary AssertFaultsShown(ResultsDirectory results, string[] faults)
+    {
         var rows = results.Run.ReadFaults();
         Assert.Equal(faults.Select(fault => fault.Split(':')[0]), rows.Select(row => row.Kind));
         Assert.All(rows, row =>

@@ -5,9 +5,10 @@ using Testbed.Tests.EndToEnd.Harness;
 namespace Testbed.Tests.EndToEnd.Docker;
 
 /// <summary>Redis has files, a line of shell and a sidecar with a port of its own.</summary>
+[DockerLane]
 public sealed class ExternalStoreTests
 {
-    [Fact, DockerLane]
+    [Fact]
     public async Task Sidecars_outlive_their_node_and_a_partition_of_containers_is_whole()
     {
         using var results = new ResultsDirectory();
@@ -18,7 +19,7 @@ public sealed class ExternalStoreTests
         Assert.Contains("+monitor", File.ReadAllText(Path.Combine(results.Run.LogDirectory, "n2-sentinel.log")), StringComparison.Ordinal);
     }
 
-    [Fact, DockerLane]
+    [Fact]
     public async Task A_connection_past_the_proxy_makes_the_run_void_with_the_name_of_its_port()
     {
         using var results = new ResultsDirectory();
@@ -36,7 +37,7 @@ public sealed class ExternalStoreTests
         Assert.Contains("dials the client port {port} of n0 directly", summary.VerdictReason, StringComparison.Ordinal);
     }
 
-    [Fact, DockerLane]
+    [Fact]
     public async Task A_restarted_node_in_a_sandbox_omits_its_initial_arguments()
     {
         DockerEngine.Require();
@@ -81,7 +82,7 @@ public sealed class ExternalStoreTests
     }
 
     /// <summary>This machine could also reach the containers directly, but one with Docker Desktop cannot.</summary>
-    [Theory, DockerLane]
+    [Theory]
     [InlineData("nats", "nats-server", "1")]
     [InlineData("redis", "redis-server", "1")]
     [InlineData("redis-cluster", "redis-server", "3")]
@@ -103,7 +104,7 @@ public sealed class ExternalStoreTests
         Assert.DoesNotContain($"pid={harness.Pid},", direct, StringComparison.Ordinal);
     }
 
-    [Fact, DockerLane]
+    [Fact]
     public async Task A_store_can_write_a_data_directory_that_its_image_gives_to_another_user()
     {
         const string Image = "testbed-other-user:test";

@@ -5,11 +5,12 @@ using Testbed.Tests.EndToEnd.Harness;
 namespace Testbed.Tests.EndToEnd.Docker;
 
 /// <summary>The harness as a container: nodes and results in it, and nothing else installed.</summary>
+[DockerLane]
 public sealed class HarnessImageTests
 {
     private const string Image = "testbed-harness:test";
 
-    [Fact, DockerLane]
+    [Fact]
     public async Task A_run_in_the_image_of_the_harness_leaves_its_directory_to_whoever_started_it()
     {
         DockerEngine.Require();
@@ -35,7 +36,7 @@ public sealed class HarnessImageTests
         Assert.Equal(await OwnerAsync(results.Root), await OwnerAsync(run.SummaryPath));
     }
 
-    [Fact, DockerLane]
+    [Fact]
     public async Task A_harness_in_a_container_with_the_socket_of_the_engine_reaches_its_nodes()
     {
         const string Socket = "/var/run/docker.sock";

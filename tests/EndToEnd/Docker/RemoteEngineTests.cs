@@ -38,7 +38,7 @@ public sealed class RemoteEngineTests
         Assert.Empty(await DockerEngine.LeftOfAsync(results.Run.RunId));
     }
 
-    [Theory]
+    [Theory, Concurrent]
     [InlineData("unix:///nowhere/docker.sock", "no Docker engine answers at unix:///nowhere/docker.sock")]
     [InlineData("tcp://127.0.0.1:1", "no Docker engine answers at tcp://127.0.0.1:1")]
     [InlineData("nonsense", "DOCKER_HOST")]
@@ -54,7 +54,7 @@ public sealed class RemoteEngineTests
         Assert.Empty(harness.Out);
     }
 
-    [Fact]
+    [Fact, Concurrent]
     public async Task An_engine_that_is_too_old_is_refused_with_its_version()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -75,7 +75,7 @@ public sealed class RemoteEngineTests
     }
 
     /// <summary>Engine and harness ask for each other's certificate; an answer proves both.</summary>
-    [Theory]
+    [Theory, Concurrent]
     [InlineData("localhost", "the Docker engine 17.05.0 is too old")]
     [InlineData("127.0.0.1", "does not match that host name")]
     public async Task TLS_is_spoken_as_the_docker_command_does(string host, string line)

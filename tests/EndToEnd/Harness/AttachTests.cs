@@ -21,7 +21,7 @@ public sealed class AttachTests : IDisposable
     /// With a workload twice, and with scans, which meet keys of others. The rest is shared out, also with
     /// <see cref="RunTests"/>: what a workload asks for is the same for both.
     /// </summary>
-    [Theory]
+    [Theory, ProcessLane]
     [InlineData("raft", "a", "a", "e", "b", "c")]
     [InlineData("ecc", "a", "a", "e", "f")]
     public async Task Run_after_run_against_the_same_cluster_is_valid(
@@ -72,7 +72,7 @@ public sealed class AttachTests : IDisposable
         await cluster.ServesAsync();
     }
 
-    [Fact]
+    [Fact, Concurrent]
     public async Task What_does_not_fit_is_one_clear_line()
     {
         await using var cluster = await RunningCluster.StartAsync("raft", _directory);

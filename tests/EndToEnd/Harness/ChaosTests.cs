@@ -31,7 +31,7 @@ public sealed class ChaosTests
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task Faults_come_again_and_in_load_warm_up_and_drain()
     {
         using var results = new ResultsDirectory();

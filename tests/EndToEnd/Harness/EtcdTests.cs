@@ -34,7 +34,7 @@ public sealed class EtcdTests
             node is { CaughtUp: true, CpuSeconds: > 0, MaxRssBytes: > 0 }, node.ToString()));
     }
 
-    [Fact]
+    [Fact, DockerLane]
     public async Task In_a_container_it_keeps_at_a_power_off_only_what_it_synced()
     {
         RequireEtcd();

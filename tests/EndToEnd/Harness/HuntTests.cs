@@ -1,5 +1,6 @@
 namespace Testbed.Tests.EndToEnd.Harness;
 
+[ProcessLane]
 public sealed class HuntTests
 {
     [Fact]

@@ -39,7 +39,7 @@ public sealed class InProcessFaultTests
         Assert.Empty(results.Orphans());
     }
 
-    [Fact]
+    [Fact, DockerLane]
     public async Task In_containers_a_node_does_it_to_itself()
     {
         DockerEngine.Require();
@@ -55,7 +55,7 @@ public sealed class InProcessFaultTests
         Assert.Null(results.Run.ReadSummary()!.Syncs);
     }
 
-    [Theory]
+    [Theory, ProcessLane]
     [InlineData("lease", 2, VerdictKind.Invalid)]
     [InlineData("index", 0, VerdictKind.Valid)]
     public async Task A_leader_that_is_cut_off_while_its_clock_is_slow_gives_stale_reads_only_by_lease(

@@ -3,6 +3,7 @@ using Testbed.Tests.EndToEnd.Compose;
 namespace Testbed.Tests.EndToEnd.Harness;
 
 /// <summary>Runs tests/power/check.py at a small size. By itself the script takes every store ten times.</summary>
+[ProcessLane]
 public sealed class PowerModelTests
 {
     private static readonly string[] OneShortRun = ["--runs", "1", "--seconds", "2"];
@@ -11,7 +12,7 @@ public sealed class PowerModelTests
     public Task Stores_that_lose_writes_on_real_file_systems_are_invalid() => CheckAsync(
         ["bugs", .. OneShortRun, "--only", "log:wrong-file", "snapshots:unsynced-snapshot", "lmdb:nosync"]);
 
-    [Fact, ProcessLane]
+    [Fact]
     public Task Correct_stores_are_valid_whether_writes_tear_or_not() =>
         CheckAsync(["correct", .. OneShortRun, "--only", "sqlite", "lmdb", "rocksdb"]);
 

@@ -36,7 +36,7 @@ public sealed class SessionTests : IDisposable
         AssertEachReadsAtItsNode(sessions);
     }
 
-    [Theory]
+    [Theory, ProcessLane]
     [InlineData("etcd", "etcd", "etcd-server")]
     [InlineData("redis", "redis-server", "redis-server")]
     public async Task A_replica_that_is_cut_off_answers_its_sessions_with_stale_values_and_then_catches_up(

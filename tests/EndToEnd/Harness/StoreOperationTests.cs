@@ -138,7 +138,7 @@ public sealed class StoreOperationTests : IAsyncDisposable
         Assert.All(run.ReadSummary()!.Nodes, node => Assert.True(node.CaughtUp));
     }
 
-    [Fact]
+    [Fact, ProcessLane]
     public async Task Etcd_goes_to_another_program_node_by_node()
     {
         Write("next", "#!/bin/sh\necho the next etcd\nexec etcd \"$@\"\n");

@@ -4,6 +4,7 @@ using Testbed.Tests.EndToEnd.Clients;
 namespace Testbed.Tests.EndToEnd.Harness;
 
 /// <summary>The workload append through the built-in clients that have transactions.</summary>
+[ProcessLane]
 public sealed class TransactionTests
 {
     [Theory]

@@ -5,6 +5,7 @@ using Testbed.Tests.EndToEnd.Compose;
 namespace Testbed.Tests.EndToEnd.Harness;
 
 /// <summary>Follows docs/start/find-a-bug.md, with the commands and the fix that the page shows.</summary>
+[ProcessLane]
 public sealed partial class TutorialTests
 {
     [Fact]

@@ -11,6 +11,7 @@ using Testbed.Wire;
 namespace Testbed.Tests.EndToEnd.Nodes;
 
 /// <summary>One node, a process of its own, asked by several kinds of clients.</summary>
+[Concurrent]
 public sealed class NodeTests : IDisposable
 {
     private readonly ScratchDirectory _directory = new();
@@ -141,7 +142,7 @@ public sealed class NodeTests : IDisposable
             StringComparison.Ordinal);
     }
 
-    [Fact, Concurrent]
+    [Fact]
     public async Task A_node_whose_peer_names_mean_nothing_yet_goes_on_trying()
     {
         var own = StartedNode.FreeAddresses(1)[0];
@@ -172,7 +173,7 @@ public sealed class NodeTests : IDisposable
         Assert.Equal("kept"u8.ToArray(), (await client.GetAsync("k"u8.ToArray(), Long)).Value.ToArray());
     }
 
-    [Theory, Concurrent]
+    [Theory]
     [InlineData("os")]
     [InlineData("fsync")]
     public async Task A_killed_node_keeps_what_it_acknowledged(string durability)
@@ -194,7 +195,7 @@ public sealed class NodeTests : IDisposable
         }
     }
 
-    [Fact, Concurrent]
+    [Fact]
     public async Task A_node_tied_to_its_parent_ends_with_its_standard_input()
     {
         var nodes = StartedNode.FreeAddresses(1);
@@ -203,7 +204,7 @@ public sealed class NodeTests : IDisposable
         Assert.Equal(0, await node.ExitAsync());
     }
 
-    [Fact, Concurrent]
+    [Fact]
     public async Task A_port_in_use_a_wrong_option_and_a_corrupt_log_end_with_one_line_and_their_own_code()
     {
         var nodes = StartedNode.FreeAddresses(1);
