@@ -1,5 +1,4 @@
 using Testbed.Client;
-using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Generators;
 using Testbed.Harness.Load;
@@ -23,8 +22,6 @@ internal class LoadSource : IAsyncDisposable
     private const long MinLoadedAtOnce = 4;
     private const long MaxLoadedAtOnce = 64;
 
-    private const long InsertPatienceNanos = 20_000_000_000;
-
     private readonly RunClock _clock;
 
     private LoadSource(Connections client, LoadGenerator own, RunClock clock) =>
@@ -44,26 +41,26 @@ internal class LoadSource : IAsyncDisposable
         Client.Counters().TryGetValue("network_tx_bytes", out var bytes) ? bytes : null;
 
     public static LoadSource Of(
-        RunPlan run, IWorkload workload, ICluster cluster, string? certificates,
-        RunRecording recording)
+        StoreFacts store, LoadSettings settings, IWorkload workload, ICluster cluster, KvClientOptions clientOptions,
+        LoadOptions load, RunRecording recording)
     {
-        var plan = ConnectionPlan.Of(run.Load, run.Store, workload.Spec);
-        var clientOptions = run.ForClient(cluster) with
+        var certificates = clientOptions.Certificates;
+        var plan = ConnectionPlan.Of(settings, store, workload.Spec);
+        clientOptions = clientOptions with
         {
-            Certificates = certificates,
             MaxConnections = plan.Limit,
-            Isolation = workload.Spec.HasTransactions ? run.Store.Promises.Isolation.ToString() : null,
+            Isolation = workload.Spec.HasTransactions ? store.Promises.Isolation.ToString() : null,
             MaxValueBytes = workload.Spec.MaxValueBytes,
         };
-        var load = LoadOptionsOf(run, workload, cluster, plan);
+        load = WithConnections(load, workload, plan);
         var (clock, recorder) = (recording.Clock, recording.Recorder);
-        var client = new Connections(run.Load.Connections, clientOptions, clock.Time,
-            one => run.System.Client.Connect(one, run.Store.Settings, cluster.FurtherAddresses), run.Load.PinsClients)
+        var client = new Connections(settings.Connections, clientOptions, clock.Time,
+            one => store.System.Client.Connect(one, store.Settings, cluster.FurtherAddresses), settings.PinsClients)
         {
             KeyPrefix = workload.Spec.KeyPrefix,
         };
         var sink = new RecorderSink(recorder.CreateWorker(), recording.History);
-        if (run.Load.Generators == 0)
+        if (settings.Generators == 0)
         {
             return new LoadSource(client, new LoadGenerator(client, workload, load, sink, clock), clock)
             {
@@ -72,13 +69,13 @@ internal class LoadSource : IAsyncDisposable
         }
 
         var places = cluster.Generators
-            ?? new GeneratorProcesses(run.Load.Generators, recording.DirectoryPath.LogDirectory, certificates);
+            ?? new GeneratorProcesses(settings.Generators, recording.DirectoryPath.LogDirectory, certificates);
         var group = new GeneratorGroup(
-            run.Load.Generators, places, () => clock.NowNanos, clock.Time, recorder.CreateWorker(), recording.History,
+            settings.Generators, places, () => clock.NowNanos, clock.Time, recorder.CreateWorker(), recording.History,
             workload.Spec.DataSetWriter);
         var own = new LoadGenerator(client, workload, load, group.Over(sink), clock);
         group.Written = own.MarkWritten;
-        var job = JobOf(run, workload.Spec, cluster, clientOptions, load);
+        var job = JobOf(store, workload.Spec, cluster, clientOptions, load);
         return new Shared(client, own, clock, group, job) { Certificates = certificates };
     }
 
@@ -130,42 +127,26 @@ internal class LoadSource : IAsyncDisposable
 
     public virtual ValueTask DisposeAsync() => Client.DisposeAsync();
 
-    private static LoadOptions LoadOptionsOf(
-        RunPlan run, IWorkload workload, ICluster cluster, ConnectionPlan plan) => new()
+    private static LoadOptions WithConnections(LoadOptions load, IWorkload workload, ConnectionPlan plan) => load with
     {
-        Shape = run.Load.Shape,
-        OperationCount = run.Load.OperationCount,
-        Arrival = run.Load.Arrival == "constant" ? ArrivalKind.Constant : ArrivalKind.Poisson,
-        Clients = run.Load.Clients,
-        Connections = run.Load.Connections,
-        PinnedNodes = run.Load.PinsClients ? cluster.Addresses.Count : 0,
-        ReadsReplicas = run.System.Client.ReadsReplicas,
-        TimeoutMicros = run.Load.TimeoutNanos / 1000,
-        Retries = run.Load.Retries,
-        BackoffNanos = run.Load.BackoffNanos,
         OpenConnections = plan.Open,
         ConnectionsForReads = plan.ForReads,
         LoadConcurrency = (int)Math.Min(
             plan.MaxAtOnce,
             Math.Clamp(LoadedAtOnceBytes / workload.Spec.MaxValueBytes, MinLoadedAtOnce, MaxLoadedAtOnce)),
-        MaxInsertsAtOnce = run.Load.Clients,
-        StoreInFlight = run.MaxInFlight ?? int.MaxValue,
-        InsertPatienceNanos = run.Schedule.Faults.Any(fault => fault.Phase == FaultPhase.Load)
-            ? null : InsertPatienceNanos,
-        Seed = run.Seed,
     };
 
     private static GeneratorJob JobOf(
-        RunPlan run, WorkloadSpec workload, ICluster cluster, KvClientOptions client, LoadOptions load) => new()
+        StoreFacts store, WorkloadSpec workload, ICluster cluster, KvClientOptions client, LoadOptions load) => new()
     {
-        SystemName = run.System.Source.Path is { } file ? Path.GetFullPath(file) : run.System.Name,
-        Description = run.System.Source.PortableText,
-        Settings = KnownSystems.Options.Where(option => run.Store.Settings.Said(option) is not null)
-            .ToDictionary(option => option.Key, option => run.Store.Settings.Said(option)!),
+        SystemName = store.System.Source.Path is { } file ? Path.GetFullPath(file) : store.System.Name,
+        Description = store.System.Source.PortableText,
+        Settings = KnownSystems.Options.Where(option => store.Settings.Said(option) is not null)
+            .ToDictionary(option => option.Key, option => store.Settings.Said(option)!),
         Client = client,
 
         // A generator cannot know the password that this process has generated.
-        ClientSettings = run.System.Client.GeneratedSettings ?? run.Store.ClientSettings,
+        ClientSettings = store.System.Client.GeneratedSettings ?? store.ClientSettings,
         Further = cluster.FurtherAddresses,
         Workload = workload,
         Load = load,

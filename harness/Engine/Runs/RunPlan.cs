@@ -1,5 +1,7 @@
 using System.Globalization;
 using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Load;
 using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Results;
@@ -13,6 +15,8 @@ namespace Testbed.Harness.Runs;
 /// </summary>
 internal sealed record RunPlan : SurveyedRun
 {
+    private const long InsertPatienceNanos = 20_000_000_000;
+
     public RunPlan(SurveyedRun run, WorkloadSpec workload, FaultPlan schedule)
         : base(run)
     {
@@ -67,6 +71,26 @@ internal sealed record RunPlan : SurveyedRun
     /// <inheritdoc cref="RunNeeds.Require"/>
     public void RequireRoom() =>
         RunNeeds.Require(Size, Store, Place.Kind, Output.ResultsRoot, Context.RoomOf(Output.ResultsRoot));
+
+    /// <summary>Returns the options of the load. The caller must set the numbers of connections.</summary>
+    public LoadOptions ForLoad(ICluster cluster) => new()
+    {
+        Shape = Load.Shape,
+        OperationCount = Load.OperationCount,
+        Arrival = Load.Arrival == "constant" ? ArrivalKind.Constant : ArrivalKind.Poisson,
+        Clients = Load.Clients,
+        Connections = Load.Connections,
+        PinnedNodes = Load.PinsClients ? cluster.Addresses.Count : 0,
+        ReadsReplicas = System.Client.ReadsReplicas,
+        TimeoutMicros = Load.TimeoutNanos / 1000,
+        Retries = Load.Retries,
+        BackoffNanos = Load.BackoffNanos,
+        MaxInsertsAtOnce = Load.Clients,
+        StoreInFlight = MaxInFlight ?? int.MaxValue,
+        InsertPatienceNanos = Schedule.Faults.Any(fault => fault.Phase == FaultPhase.Load)
+            ? null : InsertPatienceNanos,
+        Seed = Seed,
+    };
 
     private static string Word(string name, int count) =>
         count == 0 ? "" : name + count.ToString(CultureInfo.InvariantCulture);

@@ -74,7 +74,9 @@ internal sealed class RunSession(
             view.Phase("start");
             await using var cluster = await StartClusterAsync(certificates, cancel);
             await DescribeAsync(cluster, cancel);
-            await using var load = LoadSource.Of(run, workload, cluster, certificates, recording);
+            var client = run.ForClient(cluster) with { Certificates = certificates };
+            await using var load = LoadSource.Of(
+                run.Store, run.Load, workload, cluster, client, run.ForLoad(cluster), recording);
             using var watch = new ClusterWatch(run, cluster, recording, outages, view);
             phases = new RunPhases(run, cluster, load, watch, recording, _crashes, view)
             {
