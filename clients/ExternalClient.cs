@@ -83,6 +83,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     public void Submit(KvOperation operation)
     {
         ArgumentNullException.ThrowIfNull(operation);
+        operation.Sends = 0;
         var refusal = Interlocked.Increment(ref _outstanding) > options.MaxInFlight ? "client full"
             : IsClosed ? "client closed"
             : operation.Key.IsEmpty && operation.Kind is not (RequestKind.Scan or RequestKind.Transaction) ? "key empty"
@@ -131,7 +132,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
 
     /// <summary>
     /// Starts an operation. Must not block. The caller reuses the operation's buffers once it completes, so copy any
-    /// data that may be sent later.
+    /// data that may be sent later. Count each sending in <see cref="KvOperation.Sends"/>.
     /// </summary>
     protected abstract void Begin(KvOperation operation);
 

@@ -68,7 +68,7 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
         _nodes =
         [
             .. _options.Nodes.Select((address, node) => new PooledNode<T>(
-                address, cancel => logIn(node, cancel), Classify, _options, _use, Time)),
+                address, cancel => CountLoginAsync(logIn(node, cancel)), Classify, _options, _use, Time)),
         ];
         Search();
     }
@@ -115,9 +115,16 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
     }
 
     protected sealed override Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
-        int node, StoreCall call, CancellationToken cancel) => _nodes[node].SendAsync(
-        call.IsRead, !call.ReadsReplica, call.Deadline, (connection, token) => SendAsync(connection, node, call, token),
-        cancel);
+        int node, StoreCall call, CancellationToken cancel)
+    {
+        return _nodes[node].SendAsync(call.IsRead, !call.ReadsReplica, call.Deadline, Send, cancel);
+
+        Task<(ClientAnswer?, StoreFault?)> Send(T connection, CancellationToken token)
+        {
+            call.CountSend();
+            return SendAsync(connection, node, call, token);
+        }
+    }
 
     protected override ValueTask ReleaseAsync()
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using Testbed.Client;
 using Testbed.Clients.Connections;
 using Testbed.Operations;
@@ -43,6 +44,9 @@ internal sealed class StoreCall(KvOperation operation, Deadline deadline)
     /// True if the write may have reached the server. Set just before the write is passed to the client library.
     /// </summary>
     public bool IsWritten { get; set; }
+
+    /// <summary>Records that the request is being passed to an open connection.</summary>
+    public void CountSend() => operation.Sends++;
 }
 
 /// <summary>
@@ -71,6 +75,7 @@ internal abstract class RoutingClient : ExternalClient
     private volatile bool _hasMetStandby;
     private uint _turn;
     private long _repeats;
+    private long _connections;
 
     protected RoutingClient(ExternalClientOptions options)
         : base(options)
@@ -105,8 +110,14 @@ internal abstract class RoutingClient : ExternalClient
     /// <summary>The node that this client leaves only if it is a standby, or null if it fails over.</summary>
     protected int? OnlyNode => NodesForward && !_hasMetStandby ? _options.PinnedNode : null;
 
-    public override IReadOnlyDictionary<string, long> Counters() =>
-        new Dictionary<string, long> { ["resends"] = Interlocked.Read(ref _repeats) };
+    /// <summary>The number of connections that the driver opens for a successful login.</summary>
+    protected virtual int ConnectionsPerLogin => 1;
+
+    public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>
+    {
+        ["resends"] = Interlocked.Read(ref _repeats),
+        [ClientCounterNames.Connections] = Interlocked.Read(ref _connections),
+    };
 
     internal override Task OpenAsync(Opening opening, CancellationToken cancel) => FindServerAsync(cancel);
 
@@ -166,6 +177,36 @@ internal abstract class RoutingClient : ExternalClient
         _ => FaultOf(exception),
     };
 
+    /// <summary>
+    /// Counts the connections of a login. Drivers hide their sockets, so a login counts from its start, and is taken
+    /// back if it turns out that it never reached the server.
+    /// </summary>
+    protected async Task<T> CountLoginAsync<T>(Task<T> login)
+    {
+        Interlocked.Increment(ref _connections);
+        try
+        {
+            var connection = await login;
+            Interlocked.Add(ref _connections, ConnectionsPerLogin - 1);
+            return connection;
+        }
+        catch (Exception e) when (IsUnreachable(e))
+        {
+            Interlocked.Decrement(ref _connections);
+            throw;
+        }
+    }
+
+    private bool IsUnreachable(Exception error)
+    {
+        if (error.GetBaseException() is not SocketException { SocketErrorCode: var code })
+        {
+            return Classify(error).IsUnreachable;
+        }
+
+        return code is not (SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.Shutdown);
+    }
+
     /// <summary>Lets the nodes take turns. If standbys are preferred, the primary comes only after them.</summary>
     private int NextReplica(Task<int> server, int attempt)
     {
@@ -218,7 +259,7 @@ internal abstract class RoutingClient : ExternalClient
             }
 
             call.IsWritten &= !fault.NothingDone;
-            var repeats = !call.IsWritten && fault.IsTransient;
+            var repeats = !call.IsWritten && fault.IsTransient && !(fault.IsBusy && call.IsWorkload);
             await Task.Delay(repeats ? Pause : TimeSpan.Zero, Time, deadline)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!repeats || deadline.IsCancellationRequested)

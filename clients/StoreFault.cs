@@ -27,6 +27,14 @@ internal sealed record StoreFault(string Reason, bool NothingDone = false, bool 
     /// <summary>True if the node is no standby, but a setting forbids writes.</summary>
     public bool IsReadOnly { get; init; }
 
+    /// <summary>
+    /// True if the server is overloaded. A workload's request is then not resent, which would multiply the load.
+    /// </summary>
+    public bool IsBusy { get; private init; }
+
+    /// <summary>True if no connection to the server came about.</summary>
+    public bool IsUnreachable { get; init; }
+
     /// <summary>True if the server refused a new connection because it has too many.</summary>
     public bool IsFull { get; private init; }
 
@@ -54,6 +62,9 @@ internal sealed record StoreFault(string Reason, bool NothingDone = false, bool 
         var isRefused = cause is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
         return new StoreFault(isRefused ? "no connection" : Broken.Reason) { Words = cause.Message };
     }
+
+    /// <summary>Returns this error as that of a server which works, but is overloaded.</summary>
+    public StoreFault AsBusy() => this with { IsBusy = true, DoubtsNode = false };
 
     /// <summary>Classifies a refusal by a server that is at its limit of connections.</summary>
     public static StoreFault OfFullServer(string reason, string words) =>

@@ -25,6 +25,9 @@ internal static class ConnectionPolicy
     /// <summary>The pause between the end of a fruitless login and the next attempt.</summary>
     public static readonly TimeSpan RedialPause = TimeSpan.FromMilliseconds(150);
 
+    /// <summary>A connection that is working off a backlog counts as alive for this long after each response.</summary>
+    public static readonly TimeSpan BacklogPatience = TimeSpan.FromSeconds(1);
+
     /// <summary>A shorter round trip than this needs no preparation for distance.</summary>
     public static readonly TimeSpan Nearby = TimeSpan.FromMilliseconds(5);
 

@@ -57,6 +57,9 @@ internal sealed class ConnectionPool<T> : IDisposable
     /// <summary>Receives the number of connections in use, and of the waits for them. May be null.</summary>
     public ConnectionUse? Use { get; init; }
 
+    /// <summary>Is called when a connection has answered a request that had timed out. May be null.</summary>
+    public Action<Lease>? AnsweredLate { get; init; }
+
     /// <summary>The error with which the server last refused an additional connection, or null.</summary>
     public StoreFault? Refusal { get; private set; }
 
@@ -201,6 +204,10 @@ internal sealed class ConnectionPool<T> : IDisposable
     private async Task ReturnAsync(Lease lease, TimeSpan? expired)
     {
         var isWhole = await lease.Connection.SettleAsync();
+        if (isWhole && expired is not null)
+        {
+            AnsweredLate?.Invoke(lease);
+        }
 
         // A request may time out just as it gets its connection. If the store still answers in time, counting it as
         // unserved would make the next waits the store's too, and so on for as long as the pool is full.

@@ -1,10 +1,12 @@
+using Testbed.Operations;
+
 namespace Testbed.Clients.Connections;
 
 /// <summary>Counts the pooled connections that were in use at once, and the waits for one. Thread-safe.</summary>
 internal sealed class ConnectionUse
 {
     public const string Counter = "peak_connections";
-    public const string WaitsCounter = "pool_waits";
+    public const string WaitsCounter = ClientCounterNames.PoolWaits;
 
     private readonly Lock _lock = new();
     private int _current;

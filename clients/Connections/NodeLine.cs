@@ -4,6 +4,12 @@ namespace Testbed.Clients.Connections;
 internal interface IConnection
 {
     /// <summary>
+    /// The time of the last response, even to a request that had timed out. Only a connection whose ping can wait
+    /// behind other requests needs to report it.
+    /// </summary>
+    long HeardAt => long.MinValue;
+
+    /// <summary>
     /// Completes when the server responds to a request that never waits for locks or replicas. Throws if the connection
     /// is broken.
     /// </summary>
@@ -212,8 +218,22 @@ internal sealed class NodeLine<T> : IDisposable
         }
     }
 
-    private bool IsMute(Held held) => IsSilent && held.PingedAt is { } pinged
-        && _time.GetElapsedTime(pinged) >= ConnectionPolicy.PingLimit(_roundTrip);
+    private bool IsMute(Held held)
+    {
+        if (!IsSilent || held.PingedAt is not { } pinged)
+        {
+            return false;
+        }
+
+        // Late responses show that the ping is waiting behind a backlog, which any new connection would overtake.
+        var heard = held.Connection.HeardAt;
+        if (heard > pinged && _time.GetElapsedTime(heard) < ConnectionPolicy.BacklogPatience)
+        {
+            return false;
+        }
+
+        return _time.GetElapsedTime(pinged) >= ConnectionPolicy.PingLimit(_roundTrip);
+    }
 
     private async Task PingAsync(Held held)
     {

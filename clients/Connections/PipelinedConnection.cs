@@ -29,6 +29,7 @@ internal abstract class PipelinedConnection : IDisposable
     private ArrayBufferWriter<byte> _writing = new();
     private Stream? _stream;
     private long _timerDue = long.MaxValue;
+    private long _heardAt = long.MinValue;
     private bool _isHeld = true;
     private bool _isWriting;
     private bool _isStalled;
@@ -45,6 +46,13 @@ internal abstract class PipelinedConnection : IDisposable
     public TimeProvider Time { get; }
 
     public bool IsClosed => _isClosed;
+
+    /// <inheritdoc cref="IConnection.HeardAt"/>
+    public long HeardAt => Volatile.Read(ref _heardAt);
+
+    /// <summary>True if responses are arriving, however late they are.</summary>
+    public bool IsResponding => !_isClosed && HeardAt != long.MinValue
+        && Time.GetElapsedTime(HeardAt) < ConnectionPolicy.BacklogPatience;
 
     /// <summary>Completes when the connection is closed.</summary>
     public Task Ended => _ended.Task;
@@ -195,6 +203,7 @@ internal abstract class PipelinedConnection : IDisposable
                 return;
             }
 
+            Volatile.Write(ref _heardAt, Time.GetTimestamp());
             length = TakeAll(buffer.AsSpan(0, length + read));
         }
     }

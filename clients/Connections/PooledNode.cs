@@ -33,7 +33,7 @@ internal sealed class PooledNode<T> : IDisposable
         Pool = new ConnectionPool<T>(
             FullServers.Asking(address, logIn, faultOf, () => Pool!.Count == 0), faultOf, size, options.RoundTrip, time)
         {
-            Use = use,
+            Use = use, AnsweredLate = lease => _line!.Heard(lease.OpenedAt),
         };
         _share = FullServers.Share(address, () => Pool.Shrink(1));
         _line = new NodeLine<T>(FullServers.Asking(address, logIn, faultOf, () => true), options.RoundTrip, time)

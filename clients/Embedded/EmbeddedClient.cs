@@ -43,7 +43,9 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
         do
         {
             var call = Connection().Send(request);
-            switch (await call.Task)
+            var delivery = await call.Task;
+            request.Operation.Sends += delivery is Delivery.Unreachable or Delivery.Refused ? 0 : 1;
+            switch (delivery)
             {
                 case Delivery.Answered:
                     var answer = Interpret(request, call);

@@ -61,6 +61,7 @@ internal sealed class EtcdClient : ExternalClient
         ["network_tx_bytes"] = _network.Sent,
         ["sends"] = Interlocked.Read(ref _calls),
         ["resends"] = Interlocked.Read(ref _repeats),
+        [ClientCounterNames.Connections] = _network.Connections,
     };
 
     internal override Task OpenAsync(Opening opening, CancellationToken cancel) =>
@@ -85,14 +86,15 @@ internal sealed class EtcdClient : ExternalClient
     {
         var deadline = Time.After(Math.Max(1, operation.TimeoutMicros / 1000));
         End(operation, await (operation.Kind == RequestKind.Transaction ? TransactAsync(operation, deadline)
-            : AnswerAsync(EtcdRequest.Of(operation, _keys), deadline)));
+            : AnswerAsync(operation, EtcdRequest.Of(operation, _keys), deadline)));
     }
 
     private Task<ClientAnswer> TransactAsync(KvOperation operation, long deadline) =>
-        new EtcdTransaction(operation, _keys).RunAsync(request => AnswerAsync(request, deadline));
+        new EtcdTransaction(operation, _keys).RunAsync(request => AnswerAsync(operation, request, deadline));
 
-    private async Task<ClientAnswer> AnswerAsync(EtcdRequest request, long deadline)
+    private async Task<ClientAnswer> AnswerAsync(KvOperation operation, EtcdRequest request, long deadline)
     {
+        var sends = 0;
         for (var attempt = 1; ; attempt++)
         {
             if (await MemberAsync(deadline) is not { } member)
@@ -116,6 +118,10 @@ internal sealed class EtcdClient : ExternalClient
             {
                 Interlocked.Increment(ref _calls);
                 (var answer, fault) = await member.CallAsync(request.Message, token, deadline, isLoad: true);
+                sends += fault.IsUnsent ? 0 : 1;
+
+                // The calls of a transaction are one request.
+                operation.Sends = Math.Max(operation.Sends, sends);
                 if (answer is not null)
                 {
                     member.Answered();
@@ -126,7 +132,7 @@ internal sealed class EtcdClient : ExternalClient
             member.Expire(login, fault);
             member.Failed(fault);
             var isUndone = fault.NothingDone || request.IsRead;
-            if (!isUndone || !fault.IsTransient
+            if (!isUndone || !fault.IsTransient || (fault.IsBusy && operation.IsWorkload)
                 || !await MayRepeatAsync(attempt, deadline))
             {
                 // The member enforces the deadline too, and its own timeout error may arrive first.

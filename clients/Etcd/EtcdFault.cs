@@ -44,7 +44,7 @@ internal readonly record struct EtcdFault(
         Elsewhere("raft proposal dropped"),
 
         // Rejected before the request is proposed: v3_server.go, processInternalRaftRequestOnce.
-        new("etcdserver: too many requests", NothingDone: true, IsTransient: true),
+        new("etcdserver: too many requests", NothingDone: true, IsTransient: true) { IsBusy = true },
         Final("etcdserver: request is too large"),
 
         // The request itself is invalid: v3rpc/key.go, checkPutRequest and similar functions.
@@ -67,6 +67,12 @@ internal readonly record struct EtcdFault(
 
     /// <inheritdoc cref="ClientAnswer.Words"/>
     public string? Words { get; private init; }
+
+    /// <inheritdoc cref="StoreFault.IsBusy"/>
+    public bool IsBusy { get; private init; }
+
+    /// <summary>True if the request found no connection, or flow control held it back until it failed.</summary>
+    public bool IsUnsent { get; init; }
 
     /// <summary>True if the token is no longer valid.</summary>
     public bool NeedsLogin { get; private init; }

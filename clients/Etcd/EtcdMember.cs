@@ -94,7 +94,7 @@ internal sealed class EtcdMember : IAsyncDisposable
         var connection = _line.Current is { TakesCalls: true } open ? open : await ReconnectAsync(deadline);
         if (connection is null)
         {
-            return (null, EtcdFault.Of(Delivery.Unreachable));
+            return (null, EtcdFault.Of(Delivery.Unreachable) with { IsUnsent = true });
         }
 
         var call = new GrpcCall(method, request, token, deadline, isLoad);
@@ -106,7 +106,8 @@ internal sealed class EtcdMember : IAsyncDisposable
             _line.Heard();
         }
 
-        return call.Read(delivery, parser);
+        var (answer, fault) = call.Read(delivery, parser);
+        return (answer, fault with { IsUnsent = !call.Unsent.IsEmpty });
     }
 
     /// <summary>Connects and logs in. A failure is left for the first call to report.</summary>

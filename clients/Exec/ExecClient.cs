@@ -71,7 +71,7 @@ internal sealed class ExecClient : ExternalClient
     public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>
     {
         ["program_rx_bytes"] = Interlocked.Read(ref _receivedBytes),
-        ["program_tx_bytes"] = Interlocked.Read(ref _sentBytes),
+        [ClientCounterNames.ProgramBytes] = Interlocked.Read(ref _sentBytes),
         ["nonsense_lines"] = Volatile.Read(ref _nonsense),
     };
 
@@ -148,6 +148,7 @@ internal sealed class ExecClient : ExternalClient
                     {
                         ExecMessages.Write(json, call.Number, call.Operation, _hasLocalReads);
                         EndLine(json, text);
+                        call.Operation.Sends++;
                         call.Written();
                     }
                 }

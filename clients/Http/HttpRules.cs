@@ -81,6 +81,13 @@ internal sealed class HttpRules
             && _isIncomplete(_api.ValueEncoding.DecodeBeginning(answer.Body.Bytes));
     }
 
+    /// <summary>
+    /// Returns true if resending would only add to an overload. Status 503 can also come from a single node that is
+    /// starting or cut off, so each node gets one try, unless the description declares the response as a refusal.
+    /// </summary>
+    public static bool IsBusy(HttpAnswer answer, HttpStep step, bool hasTriedAll) =>
+        answer.Status == 429 || (answer.Status == 503 && !step.IsRefusal && hasTriedAll);
+
     public HttpStep Judge(HttpCall call, HttpAnswer answer)
     {
         var endpoint = call.Endpoint;

@@ -56,6 +56,7 @@ internal sealed class HttpStoreClient : ExternalClient
     {
         ["resends"] = Interlocked.Read(ref _resends),
         ["redirects"] = Interlocked.Read(ref _redirects),
+        [ClientCounterNames.Connections] = _transport.Network.Connections,
         [ConnectionUse.WaitsCounter] = _pools.Use.Waits,
         [ConnectionUse.Counter] = _pools.Use.Peak,
     };
@@ -99,8 +100,13 @@ internal sealed class HttpStoreClient : ExternalClient
         using var deadline = new Deadline(operation.TimeoutMicros, Time, _stop.Token);
         try
         {
-            var call = new HttpCall(endpoint, arguments, operation.IsRead) { Deadline = deadline };
-            return deadline.Report(await RouteAsync(call, deadline.Token));
+            var call = new HttpCall(endpoint, arguments, operation.IsRead)
+            {
+                Deadline = deadline, IsWorkload = operation.IsWorkload,
+            };
+            var answer = await RouteAsync(call, deadline.Token);
+            operation.Sends = call.Sends;
+            return deadline.Report(answer);
         }
         catch (Exception e) when (e is ExternalClientException or RegexMatchTimeoutException or UriFormatException)
         {
@@ -217,6 +223,11 @@ internal sealed class HttpStoreClient : ExternalClient
         if (step.Fault is { } fault)
         {
             ReportFault(fault);
+        }
+
+        if (call.IsWorkload && HttpRules.IsBusy(answer, step, hasTriedAll: call.Sends >= _options.OwnNodes.Count))
+        {
+            step = step with { MayRepeat = false };
         }
 
         return (step, true);

@@ -12,6 +12,12 @@ namespace Testbed.Clients.Http;
 internal sealed record HttpCall(HttpEndpoint Endpoint, HttpArguments Arguments, bool IsRead)
 {
     public Deadline? Deadline { get; init; }
+
+    /// <inheritdoc cref="Client.KvOperation.IsWorkload"/>
+    public bool IsWorkload { get; init; }
+
+    /// <inheritdoc cref="Client.KvOperation.Sends"/>
+    public int Sends { get; set; }
 }
 
 /// <summary>
@@ -44,6 +50,8 @@ internal sealed class HttpTransport : IDisposable
         _closing = NewClient(TimeSpan.Zero);
     }
 
+    public ByteCounters Network { get; } = new();
+
     /// <summary>Sends a request. The response is null unless the result is <see cref="Delivery.Answered"/>.</summary>
     public async Task<(Delivery Delivery, HttpAnswer? Answer)> SendAsync(
         string node, string target, HttpCall call, CancellationToken deadline)
@@ -67,6 +75,7 @@ internal sealed class HttpTransport : IDisposable
             }
 
             answer = new HttpAnswer((int)response.StatusCode, body, location, call.Arguments.Key);
+            call.Sends++;
             return (Delivery.Answered, answer);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
@@ -78,6 +87,7 @@ internal sealed class HttpTransport : IDisposable
                 return (Delivery.Unreachable, null);
             }
 
+            call.Sends += lease is null ? 0 : 1;
             return (deadline.IsCancellationRequested ? Delivery.Late : Delivery.Broken, null);
         }
         finally
@@ -137,7 +147,7 @@ internal sealed class HttpTransport : IDisposable
     // The handler skips its own handshake if it is given an SslStream.
     private async Task<Stream> LogInAsync(DnsEndPoint node, string host, CancellationToken cancel)
     {
-        var socket = await CountingStream.ConnectAsync(node, new ByteCounters(), cancel);
+        var socket = await CountingStream.ConnectAsync(node, Network, cancel);
         if (!_security.UsesTls)
         {
             return socket;

@@ -14,6 +14,9 @@ internal static class MongoFaults
     public const int DuplicateKey = 11000;
 
     private const int Unauthorized = 13;
+    private const int LockTimeout = 24;
+    private const int TemporarilyUnavailable = 365;
+    private const int RateLimitExceeded = 462;
     private const int NotWritablePrimary = 10107;
     private const int NotPrimaryNoSecondaryOk = 13435;
     private const int NotPrimaryOrSecondary = 13436;
@@ -32,6 +35,8 @@ internal static class MongoFaults
         MongoCommandException { Code: Unauthorized } error => Denied(error),
         MongoCommandException { Code: NotWritablePrimary or NotPrimaryNoSecondaryOk or NotPrimaryOrSecondary } =>
             NotPrimary,
+        MongoCommandException { Code: LockTimeout or TemporarilyUnavailable or RateLimitExceeded } error =>
+            Of(error.Result).AsBusy(),
         MongoCommandException { Result: { } result } => Of(result),
         MongoConnectionPoolPausedException => new("no connection", NothingDone: true),
         _ when exception.GetBaseException() is AuthenticationException => StoreFault.OfLogin(exception),

@@ -42,6 +42,9 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
 
     protected override bool NodesForward => false;
 
+    // The driver opens another connection for its monitor.
+    protected override int ConnectionsPerLogin => 2;
+
     protected override bool PrefersStandbys => _concerns.Preference is not null;
 
     protected override StoreFault FaultOf(Exception exception) => MongoFaults.Of(exception);

@@ -17,6 +17,7 @@ internal static class MySqlFaults
     private const int RecordChanged = 1020;
     private const int ReadOnlyTable = 1036;
     private const int TooManyConnections = 1040;
+    private const int OutOfResources = 1041;
     private const int DatabaseDenied = 1044;
     private const int LoginDenied = 1045;
     private const int NotReady = 1047;
@@ -33,11 +34,14 @@ internal static class MySqlFaults
     private const int WrongType = 1232;
     private const int ReadOnly = 1290;
     private const int TooManyStatements = 1461;
+    private const int TooManyTransactions = 1637;
     private const int OutOfRange = 1690;
     private const int PluginDenied = 1698;
     private const int ReadOnlyTransaction = 1792;
     private const int ReadOnlyMode = 1836;
     private const int ReadOnlyInnoDb = 1874;
+    private const int MariaDbStatementTimeout = 1969;
+    private const int StatementTimeout = 3024;
     private const int TlsRequired = 3159;
 
     public static StoreFault Of(Exception exception) => exception switch
@@ -79,8 +83,12 @@ internal static class MySqlFaults
 
             // Our statements raise this error on purpose; see MySqlDialect.Writable.
             OutOfRange => SqlClient.Standby,
-            NoTable or NotReady or LockTimeout => refused,
-            (int)MySqlErrorCode.UnableToConnectToHost => new("no connection") { Words = error.Message },
+            NoTable or NotReady => refused,
+            LockTimeout => refused.AsBusy(),
+            OutOfResources or TooManyTransactions or MariaDbStatementTimeout or StatementTimeout =>
+                refused.AsBusy() with { NothingDone = false },
+            (int)MySqlErrorCode.UnableToConnectToHost =>
+                new("no connection") { Words = error.Message, IsUnreachable = true },
 
             // Errors that the driver raises itself have no SQLSTATE.
             _ => error.SqlState is null ? StoreFault.OfConnection(error) : refused with { NothingDone = false },

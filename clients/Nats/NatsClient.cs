@@ -23,8 +23,6 @@ internal sealed class NatsClient : RoutingClient
     private const string Prefix = "$KV.testbed.";
     private const string Operation = "KV-Operation";
 
-    private static readonly NatsSubOpts Replies = new() { ThrowIfNoResponders = false };
-
     private readonly NodeLine<NatsLink>[] _lines;
     private readonly byte[] _bucket;
 
@@ -37,7 +35,7 @@ internal sealed class NatsClient : RoutingClient
               "max_msgs_per_subject": 1, "discard": "new", "allow_direct": true, "allow_rollup_hdrs": true,
               "deny_delete": true }
             """));
-        _lines = [.. options.Nodes.Select(node => NatsLink.LineTo(node, options))];
+        _lines = [.. options.Nodes.Select(node => NatsLink.LineTo(node, options, CountLoginAsync))];
         Search();
     }
 
@@ -79,6 +77,7 @@ internal sealed class NatsClient : RoutingClient
 
         // Connect first, so that a write which found no connection is known to be unsent.
         await _lines[node].ConnectAsync().WaitAsync(cancel);
+        call.CountSend();
         var subject = SubjectOf(call.Key);
         var headers = call.Kind == RequestKind.Delete ? new NatsHeaders { [Operation] = "DEL" } : null;
         if (call.Kind is RequestKind.Get or RequestKind.CompareAndSet)
@@ -146,8 +145,7 @@ internal sealed class NatsClient : RoutingClient
 
     private Task<NatsMsg<byte[]>> AskAsync(
         int node, string subject, byte[] data, NatsHeaders? headers, CancellationToken cancel) =>
-        _lines[node].UseAsync((link, token) => link.Connection.RequestAsync<byte[], byte[]>(
-            subject, data, headers, replyOpts: Replies, cancellationToken: token).AsTask(), cancel);
+        _lines[node].UseAsync((link, token) => link.AskAsync(subject, data, headers, token), cancel);
 
     private static JsonNode? JsonOf(NatsMsg<byte[]> reply) => reply.Data is { } data ? JsonNode.Parse(data) : null;
 

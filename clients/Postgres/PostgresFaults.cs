@@ -44,6 +44,9 @@ internal static class PostgresFaults
                 refused with { IsStandby = true },
             ("ERROR", PostgresErrorCodes.UndefinedTable) => refused,
             _ when WhyAborted(error) is not null => refused with { DoubtsNode = false },
+            ("ERROR", PostgresErrorCodes.InsufficientResources or PostgresErrorCodes.OutOfMemory
+                or PostgresErrorCodes.ConfigurationLimitExceeded or PostgresErrorCodes.LockNotAvailable) =>
+                fault.AsBusy(),
             ("ERROR", PostgresErrorCodes.ProgramLimitExceeded) => fault with { NothingDone = true },
             ("ERROR", PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.InvalidSchemaName) => fault with
             {

@@ -93,6 +93,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
     public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>
     {
         ["resends"] = Interlocked.Read(ref _repeats),
+        [ClientCounterNames.Connections] = _login.Network.Connections,
     };
 
     internal override Task OpenAsync(Opening opening, CancellationToken cancel) =>
@@ -121,6 +122,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
         for (var node = _routes.Choose(operation); ;)
         {
             RespFault fault;
+            var isBehind = false;
             var role = node?.Role;
             var writes = operation.IsRead ? null : role?.Writer?.Writes;
             if (node is not null && role is not null && (operation.IsRead || writes is not null))
@@ -130,6 +132,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
                 var call = RespCommands.Send(connection, operation, deadline, isAsked);
                 var replicated = _replicas > 0 ? writes?.AreReplicatedAsync() : null;
                 var delivery = await node.AwaitAsync(call);
+                operation.Sends += delivery is Delivery.Unreachable or Delivery.Refused ? 0 : 1;
                 if (writes is not null)
                 {
                     role.Writer!.Ended(delivery);
@@ -146,6 +149,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
                 }
 
                 fault = delivery == Delivery.Answered ? RespFault.Of(call.Reply) : RespFault.Of(delivery);
+                isBehind = fault.IsBusy || (delivery == Delivery.Late && connection.IsResponding);
                 if (delivery == Delivery.Answered && redirects++ < MaxRedirects
                     && Redirection(node, call.Reply) is { Node.Role: not null } next)
                 {
@@ -159,9 +163,15 @@ internal sealed class RespClient : ExternalClient, IBatchClient
                 _routes.Redial();
             }
 
-            _routes.Doubt();
+            // Questions about its role would only add to the load of a server that is behind.
+            if (!isBehind)
+            {
+                _routes.Doubt();
+            }
+
             var isUndone = fault.NothingDone || operation.IsRead;
-            if (!isUndone || !fault.IsTransient || IsClosed || Time.After(pause) >= deadline)
+            var repeats = isUndone && fault.IsTransient && !(fault.IsBusy && operation.IsWorkload);
+            if (!repeats || IsClosed || Time.After(pause) >= deadline)
             {
                 var reason = IsClosed ? "client closed" : fault.Reason;
                 End(operation, new(isUndone ? Outcome.Failed : Outcome.Unknown, reason)

@@ -3,7 +3,6 @@ using System.Buffers.Text;
 using System.Net;
 using System.Text;
 using Testbed.Clients.Connections;
-using Testbed.Transport;
 
 namespace Testbed.Clients.Resp;
 
@@ -23,9 +22,9 @@ internal sealed class RespConnection : PipelinedConnection
 
     private readonly Queue<RespCall> _calls = new();
 
-    public RespConnection(DnsEndPoint server, ClientSecurity security, CancellationToken stop)
-        : base(security.Time) =>
-        _ = RunAsync(server, security.UsesTls ? security.Tls(server.Host) : null, new ByteCounters(), stop);
+    public RespConnection(DnsEndPoint server, RespLogin login, CancellationToken stop)
+        : base(login.Security.Time) =>
+        _ = RunAsync(server, login.Security.UsesTls ? login.Security.Tls(server.Host) : null, login.Network, stop);
 
     protected override IEnumerable<PendingCall> Calls => _calls;
 

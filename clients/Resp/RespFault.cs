@@ -43,6 +43,9 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
     /// <summary>True if authentication or authorization failed.</summary>
     public bool IsDenied { get; private init; }
 
+    /// <inheritdoc cref="StoreFault.IsBusy"/>
+    public bool IsBusy { get; private init; }
+
     /// <summary>Classifies a command that received no reply.</summary>
     public static RespFault Of(Delivery delivery) => delivery switch
     {
@@ -55,7 +58,10 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
     public static RespFault Of(in RespReply reply) =>
         reply.Error is not { } word ? new RespFault("a reply of the wrong type", false, false)
         : Refusals.TryGetValue(word, out var passes)
-            ? new RespFault(word, true, passes) { IsDenied = word is "NOAUTH" or "NOPERM", Words = reply.Text[word.Length..] }
+            ? new RespFault(word, true, passes)
+            {
+                IsDenied = word is "NOAUTH" or "NOPERM", IsBusy = word is "BUSY", Words = reply.Text[word.Length..],
+            }
         : new RespFault("server error: " + Phrase(reply.Text), reply.Text == NoScripts, false);
 
     /// <summary>

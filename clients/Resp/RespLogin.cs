@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using Testbed.Clients.Connections;
+using Testbed.Transport;
 
 namespace Testbed.Clients.Resp;
 
@@ -38,6 +39,8 @@ internal sealed class RespLogin
     }
 
     public ClientSecurity Security { get; }
+
+    public ByteCounters Network { get; } = new();
 
     /// <inheritdoc cref="ExternalClientOptions.RoundTrip"/>
     public TimeSpan RoundTrip { get; }

@@ -63,10 +63,13 @@ internal sealed class RespNode : IDisposable
     public bool WasTried => _tried.Task.IsCompleted;
 
     /// <summary>
-    /// True if the node last reported that it is the primary. Becomes false if an operation fails and the node does not
-    /// confirm its role in time.
+    /// True if the node last reported that it is the primary. Becomes false if an operation fails and the node then
+    /// neither confirms its role in time nor answers earlier requests.
     /// </summary>
-    public bool IsPrimary => Role is { IsReplica: false } && Time.NowMillis() < Volatile.Read(ref _silentFrom);
+    public bool IsPrimary => Role is { IsReplica: false } role && (!IsRoleOverdue || role.Connection.IsResponding);
+
+    private bool IsRoleOverdue =>
+        Volatile.Read(ref _silentFrom) is not long.MaxValue and var limit && Time.NowMillis() >= limit;
 
     /// <summary>The error with which the server refused the last connection, or null.</summary>
     public string? Refusal => _refusal;
@@ -118,7 +121,7 @@ internal sealed class RespNode : IDisposable
         {
             if (_readOnly is not { IsClosed: false })
             {
-                _readOnly = new RespConnection(Address, _login.Security, _stop.Token);
+                _readOnly = new RespConnection(Address, _login, _stop.Token);
                 _ = LogInOrCloseAsync(_readOnly);
                 _ = _readOnly.AskAsync(long.MaxValue, "READONLY");
             }
@@ -188,7 +191,12 @@ internal sealed class RespNode : IDisposable
             await Task.WhenAny(Task.Delay(Pause, Time), connection.Ended);
             _doubted = NewSignal();
             _line.Asked();
-            role = await RespRole.AskAgainAsync(connection, Address, MaxSilenceMillis);
+            do
+            {
+                role = await RespRole.AskAgainAsync(connection, Address, MaxSilenceMillis);
+            }
+            while (role is null && connection.IsResponding);
+
             if (role is not null)
             {
                 _line.Heard();

@@ -26,14 +26,14 @@ internal sealed class RespQueries : INodeQueries
     /// <summary>Sends a command whose words are separated by spaces. Each item of the reply gets a line.</summary>
     public async Task<string> QueryAsync(string query, CancellationToken cancel)
     {
-        using var connection = new RespConnection(_address, _login.Security, cancel);
+        using var connection = new RespConnection(_address, _login, cancel);
         return await AskAsync(connection, isNew: true, query);
     }
 
     public async Task<string> PollAsync(string query, CancellationToken cancel)
     {
         var isNew = _polling is null;
-        _polling ??= new RespConnection(_address, _login.Security, CancellationToken.None);
+        _polling ??= new RespConnection(_address, _login, CancellationToken.None);
         using var closing = cancel.Register(_polling.Dispose);
         try
         {
@@ -49,7 +49,7 @@ internal sealed class RespQueries : INodeQueries
 
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
     {
-        using var connection = new RespConnection(_address, _login.Security, cancel);
+        using var connection = new RespConnection(_address, _login, cancel);
         var role = await RespRole.AskAsync(connection, _address, _login.SendAsync(connection), int.MaxValue);
         RequireLogin(role?.Refusal);
 
@@ -69,7 +69,7 @@ internal sealed class RespQueries : INodeQueries
 
     public async Task<TimeSpan> RoundTripAsync(CancellationToken cancel)
     {
-        using var connection = new RespConnection(_address, _login.Security, cancel);
+        using var connection = new RespConnection(_address, _login, cancel);
         await _login.SendAsync(connection);
         var shortest = await RoundTrips.MeasureAsync(connection.Time, () => connection.AskAsync(long.MaxValue, "PING"));
         return connection.IsClosed ? throw new IOException("no connection") : shortest;
@@ -82,7 +82,7 @@ internal sealed class RespQueries : INodeQueries
             return null;
         }
 
-        using var connection = new RespConnection(_address, _login.Security, cancel);
+        using var connection = new RespConnection(_address, _login, cancel);
         SentinelLogin? accepted = null;
         RespReply? refusal = null;
         foreach (var login in SentinelLogin.Candidates(_settings).Where(login => login.Command is not null))

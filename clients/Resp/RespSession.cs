@@ -10,13 +10,15 @@ internal sealed class RespSession(RespRole firstRole) : IConnection
 
     public RespConnection Connection => firstRole.Connection;
 
+    public long HeardAt => Connection.HeardAt;
+
     /// <summary>Logs in. Throws <see cref="RespRefusalException"/> or <see cref="IOException"/> on failure.</summary>
     /// <param name="cancel">Ends the login.</param>
     /// <param name="stop">Closes the connection at any later time.</param>
     public static async Task<RespSession> OpenAsync(
         DnsEndPoint address, RespLogin login, CancellationToken cancel, CancellationToken stop)
     {
-        var connection = new RespConnection(address, login.Security, stop);
+        var connection = new RespConnection(address, login, stop);
         using var late = cancel.Register(connection.Dispose);
         var role = await RespRole.AskAsync(connection, address, login.SendAsync(connection), int.MaxValue);
         if (role is { Refusal: null })

@@ -34,7 +34,7 @@ internal sealed class RespWriter
     /// <summary>Completes once writes can be sent, or never will be.</summary>
     public Task Opened => Task.WhenAny(_opened.Task, _reader.Connection.Ended);
 
-    /// <summary>Replaces the connection if every write has timed out for a while, since it alone may be dead.</summary>
+    /// <summary>Replaces the connection if it stays silent after timeouts, since it alone may be dead.</summary>
     public void Ended(Delivery delivery)
     {
         if (delivery != Delivery.Late)
@@ -45,9 +45,9 @@ internal sealed class RespWriter
 
         var now = _reader.Connection.Time.NowMillis();
         _lateSince = Math.Min(_lateSince, now);
-        if (now - _lateSince > MaxLateMillis)
+        if (now - _lateSince > MaxLateMillis && _writes?.Connection is { IsResponding: false } silent)
         {
-            _writes?.Connection.Dispose();
+            silent.Dispose();
         }
     }
 

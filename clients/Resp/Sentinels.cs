@@ -38,7 +38,7 @@ internal sealed class Sentinels(
     {
         while (!stop.IsCancellationRequested)
         {
-            using var connection = new RespConnection(sentinel, login.Security, stop);
+            using var connection = new RespConnection(sentinel, login, stop);
             if (own.Command is { } command)
             {
                 await AskAsync(connection, command);

@@ -87,6 +87,15 @@ public abstract class KvOperation
     /// <summary>True if the request timed out because of that wait, and so says nothing about the store.</summary>
     public bool EndedInQueue { get; set; }
 
+    /// <summary>True if the client refused to send the request, in order to spare a store that was answering.</summary>
+    public bool WasShed { get; set; }
+
+    /// <summary>
+    /// How often the client sent the request, including resends and redirects. It is 0 if the request never left the
+    /// client. A request that consists of several messages, such as a transaction, counts once.
+    /// </summary>
+    public int Sends { get; set; }
+
     /// <summary>
     /// The operation's timeout. A write that times out has the outcome <see cref="Outcome.Unknown"/>. A read that times
     /// out is reported as failed, since it has no side effects.

@@ -91,6 +91,9 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
 
     protected override bool HasInput => !_inbox.IsEmpty || !_submitted.IsEmpty || _waiting.Count > 0;
 
+    /// <summary>False for ECC without a gateway, whose requests are rounds of messages to several nodes.</summary>
+    private bool AsksOneNode => _options.DataElements == 0 || _options.PinnedNode is not null;
+
     public IEnumerable<Type> PrepareForFaults()
     {
         CodecWarmUp.Run(_options);
@@ -101,6 +104,8 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     {
         ArgumentNullException.ThrowIfNull(operation);
         operation.DeadlineMicros = NowMicros() + operation.TimeoutMicros;
+        operation.Sends = 0;
+        operation.WasShed = false;
         if (IsOwner)
         {
             // Called from a completion callback on the event loop's thread, so no synchronization is needed.
@@ -203,6 +208,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         _slots[slot] = null;
         _freeSlots.Push(slot);
         _window.Leave(operation, result.Outcome, _batchMicros);
+        operation.Sends = AsksOneNode ? result.Rounds : 1;
         End(operation, result);
     }
 
@@ -312,7 +318,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     private void HandleFrame(StreamLink link, ReadOnlyMemory<byte> frame)
     {
         _framesReceived++;
-        _answering = _options.DataElements == 0 || _options.PinnedNode is not null ? link.Target.Index : null;
+        _answering = AsksOneNode ? link.Target.Index : null;
         link.Unhandled.Leave(frame.Length);
         var messages = new FrameReader(frame);
         while (!_closed && messages.TryNext(out var message))
@@ -342,6 +348,9 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         foreach (var operation in _window.TakeRefused(_batchMicros))
         {
             _refused++;
+
+            // An operation is held until its deadline only if the cluster has stopped answering.
+            operation.WasShed = _batchMicros < operation.DeadlineMicros;
             Fail(operation, "not sent, because too many earlier requests were unanswered");
         }
 
@@ -427,7 +436,8 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         sink.Counter("frames_rx_bytes", _traffic.Received);
         sink.Counter("frames_tx_bytes", _traffic.Sent);
         sink.Gauge("outstanding", _slots.Length - _freeSlots.Count + _window.HeldCount);
-        sink.Counter("refused_unsent", _refused);
+        sink.Counter(ClientCounterNames.Refused, _refused);
+        sink.Counter(ClientCounterNames.Connections, _network.Connections);
         if (_fault is null)
         {
             _core.Report(sink);

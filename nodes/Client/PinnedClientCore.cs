@@ -140,6 +140,7 @@ internal sealed class PinnedClientCore(int pinned) : IClientCore
             return;
         }
 
+        it.Sends++;
         var operation = it.Operation;
         (it.SentTo, it.CorrelationId) = (node, (++_sends << SlotBits) | (uint)it.Slot);
         var request = new KvRequest(
@@ -161,7 +162,7 @@ internal sealed class PinnedClientCore(int pinned) : IClientCore
     private void End(Pending it, in ClientResult result, IClientOutput output)
     {
         _pending.Remove(it.Slot);
-        output.Complete(it.Slot, result);
+        output.Complete(it.Slot, result with { Rounds = byte.CreateSaturating(it.Sends) });
     }
 
     private sealed record Pending(int Slot, ClientOperation Operation)
@@ -170,6 +171,8 @@ internal sealed class PinnedClientCore(int pinned) : IClientCore
         /// The node whose response is awaited, or null while the operation waits to be sent or retried.
         /// </summary>
         public int? SentTo { get; set; }
+
+        public int Sends { get; set; }
 
         public ulong CorrelationId { get; set; }
 

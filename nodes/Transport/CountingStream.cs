@@ -4,15 +4,20 @@ using System.Runtime.CompilerServices;
 
 namespace Testbed.Transport;
 
-/// <summary>Thread-safe counters of the bytes sent and received on sockets.</summary>
+/// <summary>Thread-safe counters of the sockets opened, and of the bytes sent and received on them.</summary>
 internal sealed class ByteCounters
 {
     private long _received;
     private long _sent;
+    private long _connections;
+
+    public long Connections => Interlocked.Read(ref _connections);
 
     public long Received => Interlocked.Read(ref _received);
 
     public long Sent => Interlocked.Read(ref _sent);
+
+    public void AddConnection() => Interlocked.Increment(ref _connections);
 
     public void AddReceived(long bytes) => Interlocked.Add(ref _received, bytes);
 
@@ -48,6 +53,7 @@ internal sealed class CountingStream(Socket socket, ByteCounters counters)
                 EventThread.Serves(socket);
             }
 
+            counters.AddConnection();
             return new CountingStream(socket, counters);
         }
         catch

@@ -35,7 +35,7 @@ internal static class StageCharts
         double[] good = TimelineChart.MovingMean(all.DeliveredPerSecond, new int[all.Seconds.Length]);
         List<(LegendEntry Entry, List<(double X, double Y)> Points)> lines =
             [(Offered, planned), (Goodput, [.. all.Seconds.Zip(good)])];
-        if (findings.Total.Any(each => each.Retries > 0))
+        if (findings.Total.Any(each => each.Retries + each.Unsent > 0))
         {
             lines.Add((Attempts,
             [

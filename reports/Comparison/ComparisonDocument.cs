@@ -15,6 +15,7 @@ internal static class ComparisonDocument
             Remarks =
             [
                 .. model.Fails.Select(rule => rule.Sentence),
+                .. RequestText.Policies(model.Sides.Select(side => (side.Side, side.Run.Run.Summary))),
                 .. NoiseText.Cautions(model.Runs.Select(run => run.Run.Summary)),
             ],
             Blocks =

@@ -21,6 +21,7 @@ internal static class OperationBlocks
                 new Labelled("network", [.. NetworkText.Lines(findings), .. PoolText.RoundTrip(findings.Run.Summary)]),
                 new Labelled("pool wait", PoolText.Wait(findings.Run.Summary)),
                 StageBlocks.Retries(findings),
+                new Labelled("requests", RequestText.Lines(findings.Run.Summary)),
                 LoadPhaseText.Line(findings)),
             Section.Appendix("Details by phase", Outcomes(Table.Of(byPhase).Text("phase", o => o.Phase), Percentiles)),
         ]);

@@ -35,6 +35,11 @@ internal static class OverloadNews
         {
             yield return lasting;
         }
+
+        if (RequestText.Shedding(findings.Run.Summary) is { } shedding)
+        {
+            yield return new News(NewsRank.Outage, shedding);
+        }
     }
 
     private static NewsRank RankOf(StageRow? firstBehind) => firstBehind?.LimitedBy switch
@@ -91,7 +96,7 @@ internal static class OverloadNews
         }
 
         double seconds = findings.Clock.Phases.Where(each => each.Name == last.Name).Sum(each => each.End - each.Start);
-        long attempts = offered + operations.Sum(each => each.Retries - each.Shed);
+        long attempts = operations.Sum(each => each.Attempts);
         return new News(NewsRank.Outage,
             $"Goodput was {Units.Rate(operations.Sum(each => each.GoodputPerSecond))} of {Units.Rate(offered / seconds)} "
             + $"after the fault, and had not recovered {Units.Nanos(observed)} later{Retries(offered / seconds, attempts / seconds)}");

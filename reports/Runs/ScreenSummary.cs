@@ -71,6 +71,7 @@ internal static class ScreenSummary
             has(Part.FurtherEvents) ? new("neighbours", [.. ContainerNews.Neighbours(findings.Run).Take(events)]) : null,
             RunDocument.Cache(findings.Run, events),
             StageBlocks.Retries(findings),
+            has(Part.OutageRemarks) && RequestText.IsNotable(summary) ? new("requests", RequestText.Lines(summary)) : null,
             new("pool wait", PoolText.Wait(summary)),
             new("network", NetworkText.Lines(findings)),
             has(Part.Distance) ? new("network", PoolText.RoundTrip(summary)) : null,

@@ -29,22 +29,23 @@ internal static class StageBlocks
     public static Labelled Retries(Findings findings)
     {
         long retries = findings.Total.Sum(each => each.Retries);
-        long sent = findings.Total.Sum(each => each.Offered - each.Shed);
+        long begun = findings.Total.Sum(each => each.Offered - each.Shed);
+        long attempts = findings.Total.Sum(each => each.Attempts);
         return new Labelled("retries", retries == 0 ? [] :
         [
-            $"{Units.Count(sent, "operation")} took {Units.Count(sent + retries, "attempt")}; "
+            $"{Units.Count(begun, "operation")} took {Units.Count(attempts, "attempt")}; "
                 + $"a retry got the answer for {Units.Count(findings.Total.Sum(each => each.AnsweredAfterRetry))}",
         ]);
     }
 
     private static Table Rows(Findings findings, IEnumerable<StageRow> rows)
     {
-        bool hasRetries = findings.Total.Any(each => each.Retries > 0);
+        bool showsAttempts = findings.Total.Any(each => each.Retries + each.Unsent > 0);
         return Table.Of(rows)
             .Text("stage", row => Units.Count(row.Stage) + (row.Step == 0 ? "" : "." + Units.Count(row.Step)))
             .Number("until", row => Units.Seconds(findings.Clock.Seconds(row.EndNs)))
             .Number("offered", row => Units.Rate(row.OfferedPerSecond))
-            .Number("attempts", row => hasRetries ? Units.Rate(row.AttemptsPerSecond) : "")
+            .Number("attempts", row => showsAttempts ? Units.Rate(row.AttemptsPerSecond) : "")
             .Number("goodput", row => Units.Rate(row.GoodputPerSecond))
             .Number("failed", row => Units.Count(row.Failed + row.Unknown + row.Shed))
             .Number("p50", row => Latency(row, row.OfferedP50Us))

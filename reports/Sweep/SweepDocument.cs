@@ -26,6 +26,8 @@ internal static class SweepDocument
             [
                 .. SweepText.Crossovers(model, model.Metrics.Where(metric => metric.Metric.IsPrimary)),
                 .. model.Pairs.Where(pair => pair.Rules.HasBudget).Select(CompareText.Headline),
+                .. RequestText.Policies(
+                    model.AllRuns.Select(run => (run.Run.Manifest.SystemFacts.Title, run.Run.Summary))),
                 .. NoiseText.Cautions(model.AllRuns.Select(run => run.Run.Summary)),
             ],
             Blocks =

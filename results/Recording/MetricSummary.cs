@@ -99,18 +99,19 @@ internal sealed class MetricSummary(PhaseBook phases, long endNanos)
     {
         long Count(Outcome outcome) => cells[Window.CellOf(type, outcome)]?.Count ?? 0;
 
+        long Sum(Func<PhaseCell, long> count) => Enum.GetValues<Outcome>()
+            .Select(outcome => cells[Window.CellOf(type, outcome)]).OfType<PhaseCell>().Sum(count);
+
         LongHistogram? latency = null;
         LongHistogram? service = null;
         long degraded = 0;
         long all = 0;
-        long retries = 0;
         long answeredAfterRetry = 0;
         for (var outcome = 0; outcome < OutcomeNames.Count; outcome++)
         {
             var cell = cells[Window.CellOf(type, (Outcome)outcome)];
             all += cell?.Count ?? 0;
             degraded += cell?.Degraded ?? 0;
-            retries += cell?.Retries ?? 0;
             if (((Outcome)outcome).IsAnswer())
             {
                 answeredAfterRetry += cell?.Retried ?? 0;
@@ -138,7 +139,11 @@ internal sealed class MetricSummary(PhaseBook phases, long endNanos)
             Offered(999), Offered(950))
         {
             Aborted = Count(Outcome.Aborted),
-            Retries = retries,
+            Retries = Sum(cell => cell.Retries),
+            Requests = Sum(cell => cell.Requests),
+            Resends = Sum(cell => cell.Resends),
+            Unsent = Sum(cell => cell.Unsent),
+            HeldBack = Sum(cell => cell.HeldBack),
             AnsweredAfterRetry = answeredAfterRetry,
             LatencyMeanUs = Histograms.MeanMicros(latency),
             ServiceMeanUs = Histograms.MeanMicros(service),

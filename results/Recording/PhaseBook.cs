@@ -10,6 +10,10 @@ internal sealed class PhaseCell
     public long Fills;
     public long Retries;
     public long Retried;
+    public long Requests;
+    public long Resends;
+    public long Unsent;
+    public long HeldBack;
     public LongHistogram? Latency;
     public LongHistogram? Service;
     public LongHistogram? Lag;
@@ -23,6 +27,10 @@ internal sealed class PhaseCell
         Fills += sample.IsFill ? 1 : 0;
         Retries += sample.Retries;
         Retried += sample.Retries > 0 ? 1 : 0;
+        Requests += sample.Sent.Requests;
+        Resends += sample.Sent.Resends;
+        Unsent += sample.Sent.Unsent;
+        HeldBack += sample.EndedInQueue ? 1 : 0;
         (Latency ??= Histograms.Create()).RecordValue(sample.LatencyNanos);
         (Service ??= Histograms.Create()).RecordValue(sample.ServiceNanos);
         (Lag ??= Histograms.Create()).RecordValue(sample.LagNanos);
@@ -36,6 +44,10 @@ internal sealed class PhaseCell
         Fills += other.Fills;
         Retries += other.Retries;
         Retried += other.Retried;
+        Requests += other.Requests;
+        Resends += other.Resends;
+        Unsent += other.Unsent;
+        HeldBack += other.HeldBack;
         Histograms.Merge(ref Latency, other.Latency);
         Histograms.Merge(ref Service, other.Service);
         Histograms.Merge(ref Lag, other.Lag);

@@ -14,12 +14,12 @@ internal sealed class PoolWaitSums
     {
         _operations++;
         _latencyNanos += sample.LatencyNanos;
-        if (sample.QueuedNanos > 0)
+        if (sample.PoolWaitNanos > 0)
         {
             _waited++;
             _gaveUp += sample.EndedInQueue ? 1 : 0;
-            _waitNanos += sample.QueuedNanos;
-            _maxNanos = Math.Max(_maxNanos, sample.QueuedNanos);
+            _waitNanos += sample.PoolWaitNanos;
+            _maxNanos = Math.Max(_maxNanos, sample.PoolWaitNanos);
         }
     }
 

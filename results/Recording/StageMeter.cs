@@ -108,6 +108,7 @@ internal sealed class StageMeter
         private readonly long[] _due = new long[OutcomeNames.Count];
         private readonly long[] _ended = new long[OutcomeNames.Count];
         private long _retries;
+        private long _unsent;
         private double _latencyNanos;
         private double _lagNanos;
         private double _queuedNanos;
@@ -127,9 +128,10 @@ internal sealed class StageMeter
         {
             _due[(int)outcome]++;
             _retries += sample.Retries;
+            _unsent += sample.Sent.Unsent;
             _latencyNanos += sample.LatencyNanos;
             _lagNanos += sample.LagNanos;
-            _queuedNanos += sample.QueuedNanos;
+            _queuedNanos += sample.PoolWaitNanos;
             if (outcome.IsAnswer())
             {
                 _latency.RecordValue(sample.LatencyNanos);
@@ -149,6 +151,7 @@ internal sealed class StageMeter
 
             _latency.Add(other._latency);
             _retries += other._retries;
+            _unsent += other._unsent;
             _latencyNanos += other._latencyNanos;
             _lagNanos += other._lagNanos;
             _queuedNanos += other._queuedNanos;
@@ -164,7 +167,7 @@ internal sealed class StageMeter
             var planned = stage.RateAt(((time.From + until) / 2) - stageStartNanos);
             return new StageRow(
                 number, step, originNanos + time.From, originNanos + until, Math.Round(planned, 3),
-                PerSecond(offered), PerSecond(offered - shed + _retries), PerSecond(good), offered,
+                PerSecond(offered), PerSecond(offered - shed + _retries - _unsent), PerSecond(good), offered,
                 _due[(int)Outcome.Failed] + _due[(int)Outcome.Corrupt], _due[(int)Outcome.Unknown], shed,
                 Histograms.MicrosAt(_latency, 50), Histograms.MicrosAt(_latency, 99),
                 OfAll(LatencyPoint.P50), OfAll(LatencyPoint.P99),

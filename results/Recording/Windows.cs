@@ -6,7 +6,7 @@ namespace Testbed.Results;
 /// <param name="OffsetNanos">The intended start, relative to the start of the window.</param>
 /// <param name="LatencyNanos">The latency, which is the schedule lag, the time queued and the service time.</param>
 internal readonly record struct WindowSample(
-    int OffsetNanos, bool Degraded, bool IsFill, long LatencyNanos, long ServiceNanos)
+    int OffsetNanos, bool Degraded, bool IsFill, bool WasShed, long LatencyNanos, long ServiceNanos)
 {
     /// <inheritdoc cref="CompletedOperation.QueuedNanos"/>
     public long QueuedNanos { get; init; }
@@ -15,6 +15,11 @@ internal readonly record struct WindowSample(
     public bool EndedInQueue { get; init; }
 
     public byte Retries { get; init; }
+
+    public SendCounts Sent { get; init; }
+
+    /// <summary>The wait for a connection. A client that sheds load has no pool.</summary>
+    public long PoolWaitNanos => WasShed ? 0 : QueuedNanos;
 
     public long LagNanos => Math.Max(0, LatencyNanos - QueuedNanos - ServiceNanos);
 }
@@ -88,9 +93,10 @@ internal sealed class OpenWindows
         }
 
         var offset = (int)(Math.Max(0, intendedNanos) - (index * WindowRow.LengthNanos));
-        var sample = new WindowSample(offset, operation.Degraded, operation.IsFill, latency, service)
+        var sample = new WindowSample(offset, operation.Degraded, operation.IsFill, operation.WasShed, latency, service)
         {
             QueuedNanos = operation.QueuedNanos, EndedInQueue = operation.EndedInQueue, Retries = operation.Retries,
+            Sent = operation.Sent,
         };
         _last.Add(Window.CellOf(operation.Type, operation.Outcome), sample);
     }

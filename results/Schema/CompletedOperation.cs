@@ -32,8 +32,16 @@ public readonly record struct CompletedOperation
     /// </summary>
     public long QueuedNanos { get; init; }
 
-    /// <summary>True if the operation timed out during that wait, so that it says nothing about the store.</summary>
+    /// <summary>
+    /// True if every attempt timed out during that wait or was shed by the client, so that the operation says nothing
+    /// about the store.
+    /// </summary>
     public bool EndedInQueue { get; init; }
+
+    /// <summary>True if the client shed an attempt. <c>QueuedNanos</c> is then the time that this cost.</summary>
+    public bool WasShed { get; init; }
+
+    public SendCounts Sent { get; init; }
 
     /// <summary>
     /// True if the operation needed a parity element, or its value was stored with fewer than k data elements.

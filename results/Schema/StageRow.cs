@@ -9,7 +9,7 @@ namespace Testbed.Results;
 /// </summary>
 /// <param name="Stage">The number of the stage, from 1.</param>
 /// <param name="Step">The number of the step within a ramp, from 1, or 0 for a whole stage.</param>
-/// <param name="AttemptsPerSecond">The rate of the operations that were sent, and of their retries.</param>
+/// <param name="AttemptsPerSecond">The rate of the first attempts and retries that were sent.</param>
 /// <param name="LatencyP50Us">The median over the answered operations.</param>
 /// <param name="OfferedP50Us">The median over all operations, or null if it falls among the unanswered.</param>
 /// <param name="LimitedBy">One of <see cref="StageLimits"/>.</param>

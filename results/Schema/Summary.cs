@@ -241,12 +241,32 @@ public sealed record OperationSummary(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Aborted { get; init; }
 
-    /// <summary>The attempts after the first ones. All other counts are of operations.</summary>
+    /// <summary>The attempts after the first ones, whether or not they were sent.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Retries { get; init; }
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long AnsweredAfterRetry { get; init; }
+
+    /// <summary>The requests that were sent, including retries and resends. It is 0 in runs up to 0.8.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Requests { get; init; }
+
+    /// <summary>The requests that the client repeated by itself, as after a redirect or a failover.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Resends { get; init; }
+
+    /// <summary>The first attempts and retries that ended in the client without being sent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Unsent { get; init; }
+
+    /// <summary>The operations that failed only because the client shed them or had no free connection.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long HeldBack { get; init; }
+
+    /// <summary>The first attempts and retries that were sent.</summary>
+    [JsonIgnore]
+    public long Attempts => Offered - Shed + Retries - Unsent;
 
     /// <summary>The mean latency. Null if no operation was answered, and in runs before 0.6.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

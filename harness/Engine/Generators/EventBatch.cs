@@ -10,14 +10,14 @@ using Testbed.Results;
 namespace Testbed.Harness.Generators;
 
 /// <summary>
-/// Encodes a generator's events in little-endian binary. A history event takes 44 bytes. A completed operation takes 37
+/// Encodes a generator's events in little-endian binary. A history event takes 44 bytes. A completed operation takes 42
 /// bytes plus up to 255 for its failure reason. In total, about 130 bytes per operation are sent to the harness.
 /// A successful scan is followed by its limit, its number of records, and the records.
 /// </summary>
 internal sealed class EventBatch
 {
     private const int HistoryBytes = 44;
-    private const int OperationBytes = 37;
+    private const int OperationBytes = 42;
     private const int ScanBytes = 8;
     private const int RecordBytes = 16;
     private const int MaxReasonBytes = byte.MaxValue;
@@ -27,6 +27,7 @@ internal sealed class EventBatch
     private const byte DegradedMark = 0x01;
     private const byte FillMark = 0x02;
     private const byte QueueMark = 0x04;
+    private const byte ShedMark = 0x08;
 
     private byte[] _buffer = new byte[1 << 16];
 
@@ -62,6 +63,7 @@ internal sealed class EventBatch
         var to = Take(OperationBytes + length);
         to[0] = (byte)(OperationMark | (operation.Degraded ? DegradedMark : 0) | (operation.IsFill ? FillMark : 0));
         to[0] |= operation.EndedInQueue ? QueueMark : (byte)0;
+        to[0] |= operation.WasShed ? ShedMark : (byte)0;
         to[1] = (byte)operation.Type;
         to[2] = (byte)operation.Outcome;
         to[3] = (byte)length;
@@ -70,6 +72,9 @@ internal sealed class EventBatch
         BinaryPrimitives.WriteInt64LittleEndian(to[20..], operation.EndNanos);
         BinaryPrimitives.WriteInt64LittleEndian(to[28..], operation.QueuedNanos);
         to[36] = operation.Retries;
+        BinaryPrimitives.WriteUInt16LittleEndian(to[37..], operation.Sent.Requests);
+        BinaryPrimitives.WriteUInt16LittleEndian(to[39..], operation.Sent.Resends);
+        to[41] = operation.Sent.Unsent;
         reason[..length].CopyTo(to[OperationBytes..]);
     }
 
@@ -115,6 +120,10 @@ internal sealed class EventBatch
                 QueuedNanos = BinaryPrimitives.ReadInt64LittleEndian(from[28..]),
                 EndedInQueue = (from[0] & QueueMark) != 0,
                 Retries = from[36],
+                WasShed = (from[0] & ShedMark) != 0,
+                Sent = new SendCounts(
+                    BinaryPrimitives.ReadUInt16LittleEndian(from[37..]),
+                    BinaryPrimitives.ReadUInt16LittleEndian(from[39..]), from[41]),
                 Reason = reason == 0 ? null : Encoding.UTF8.GetString(from.Slice(OperationBytes, reason)),
             });
             from = from[(OperationBytes + reason)..];

@@ -150,7 +150,7 @@ internal sealed class GeneratorSession(
         clock.OriginNanos = order.OriginNanos;
         using var end = new CancellationTokenSource();
         var sending = _sink!.RunAsync(end.Token);
-        var cpuBefore = CpuAtAsync(order.CountFromNanos, end.Token);
+        var cpuBefore = BeginCountingAsync(order.CountFromNanos, end.Token);
         LoadReport? report = null;
         string? problem = null;
         try
@@ -166,12 +166,15 @@ internal sealed class GeneratorSession(
         await end.CancelAsync();
         await sending;
         var before = await cpuBefore;
-        await EndAsync(report, problem ?? _client!.Fault, Environment.CpuUsage.TotalTime - before);
+        _client!.EndCounting();
+        await EndAsync(report, problem ?? _client.Fault, Environment.CpuUsage.TotalTime - before);
     }
 
-    private async Task<TimeSpan> CpuAtAsync(long nanos, CancellationToken sooner)
+    /// <summary>Waits for the start of the measurement, and returns the CPU time used until then.</summary>
+    private async Task<TimeSpan> BeginCountingAsync(long nanos, CancellationToken sooner)
     {
         await clock.DelayUntilAsync(nanos, sooner).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _client!.BeginCounting();
         return Environment.CpuUsage.TotalTime;
     }
 

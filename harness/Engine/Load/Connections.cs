@@ -30,6 +30,8 @@ internal sealed class Connections : IKvClient
     private readonly TimeProvider _time;
     private readonly bool _hasTransactions;
     private uint _submitted;
+    private long? _openedBefore;
+    private long? _newConnections;
 
     /// <param name="options">The first client's options. The others differ only in the seed, which identifies a
     /// client.</param>
@@ -120,7 +122,23 @@ internal sealed class Connections : IKvClient
 
     public void Submit(KvOperation operation) => ClientOf(operation).Submit(operation);
 
-    public IReadOnlyDictionary<string, long> Counters() => Sum(_working.SelectMany(one => one.Counters()));
+    /// <summary>Marks the start of the measurement, from which connections count as new.</summary>
+    public void BeginCounting() => _openedBefore = CountOpened();
+
+    /// <summary>Marks the end of the measurement.</summary>
+    public void EndCounting() => _newConnections = CountOpened() - _openedBefore;
+
+    public IReadOnlyDictionary<string, long> Counters()
+    {
+        var counters = _working.SelectMany(one => one.Counters());
+        if (_newConnections is { } count)
+        {
+            // A login that was under way at the start is taken back if it never reaches the server.
+            counters = counters.Append(new(ClientCounterNames.NewConnections, Math.Max(0, count)));
+        }
+
+        return Sum(counters);
+    }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(Created.Select(one => one.DisposeAsync().AsTask()));
 
@@ -132,6 +150,8 @@ internal sealed class Connections : IKvClient
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancel.ThrowIfCancellationRequested();
     }
+
+    private long? CountOpened() => Counters().TryGetValue(ClientCounterNames.Connections, out var count) ? count : null;
 
     private IKvClient ClientOf(KvOperation operation) => operation switch
     {

@@ -194,6 +194,9 @@ internal sealed class LoadEngine
         slot.EarlierQueuedNanos = 0;
         slot.Retries = 0;
         slot.MayHaveWritten = false;
+        slot.HasStoreFailed = false;
+        slot.WasEverShed = false;
+        slot.Sent = default;
         slot.Connection = _nextConnection;
         _nextConnection = (_nextConnection + 1) % _options.Connections;
 
@@ -207,7 +210,7 @@ internal sealed class LoadEngine
         slot.Key = _keys.Name(operation.Key, slot.KeyBuffer, out slot.KeyHash);
         Counters.Attempted++;
         Shape.Begin(slot);
-        Send(slot, startNanos);
+        Send(slot, startNanos, beginsAttempt: true);
     }
 
     private LoadSlot CreateSlot(int number)
@@ -217,7 +220,7 @@ internal sealed class LoadEngine
         return new LoadSlot(this, number, processes, _maxKeyBytes);
     }
 
-    private void Send(LoadSlot slot, long nowNanos)
+    private void Send(LoadSlot slot, long nowNanos, bool beginsAttempt)
     {
         // A follow-up request nominally starts when its predecessor ended. But in the history, an invocation must not
         // predate an already recorded completion. The later time is valid because the request is sent after it.
@@ -225,6 +228,11 @@ internal sealed class LoadEngine
         slot.TimeoutMicros = _options.TimeoutMicros;
         slot.QueuedNanos = 0;
         slot.EndedInQueue = false;
+        slot.WasShed = false;
+        slot.BeginsAttempt = beginsAttempt;
+
+        // A client that does not count is taken to send each request once.
+        slot.Sends = 1;
         if (slot.RecordedAs is not (HistoryKind.Read or HistoryKind.Scan))
         {
             Written.Mark(slot.Work);
@@ -321,6 +329,8 @@ internal sealed class LoadEngine
         }
 
         _latestEndNanos = Math.Max(_latestEndNanos, slot.EndNanos);
+        slot.Sent = slot.Sent.Add(slot.Sends, slot.BeginsAttempt);
+        slot.WasEverShed |= slot.WasShed;
         if (_reporter.Answered(slot))
         {
             slot.Process = _nextProcess++;
@@ -330,7 +340,7 @@ internal sealed class LoadEngine
         {
             slot.FirstDegraded |= slot.Degraded;
             slot.EarlierQueuedNanos += slot.QueuedNanos;
-            Send(slot, slot.EndNanos);
+            Send(slot, slot.EndNanos, beginsAttempt: false);
             return;
         }
 
@@ -364,12 +374,15 @@ internal sealed class LoadEngine
 
             slot.Retries++;
             slot.MayHaveWritten |= OperationReporter.OutcomeOf(slot) == Outcome.Unknown;
-            slot.EarlierQueuedNanos += slot.QueuedNanos;
+            slot.HasStoreFailed |= !slot.WasHeldBack;
+
+            // If only the client has held the operation back so far, the backoff is not the store's time either.
+            slot.EarlierQueuedNanos += slot.HasStoreFailed ? slot.QueuedNanos : now - slot.RequestNanos;
 
             // Each attempt writes new values. The earlier one may still take effect, and the checker must be able to
             // distinguish the two.
             Shape.Begin(slot);
-            Send(slot, now);
+            Send(slot, now, beginsAttempt: true);
         }
 
         Volatile.Write(ref _nextRetryNanos, _backingOff.TryPeek(out var next) ? next.ReadyNanos : long.MaxValue);

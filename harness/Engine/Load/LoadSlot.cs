@@ -1,6 +1,7 @@
 using Testbed.Checker;
 using Testbed.Client;
 using Testbed.Operations;
+using Testbed.Results;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Load;
@@ -89,10 +90,25 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, i
     /// <summary>True if an earlier attempt at the operation had an unknown outcome.</summary>
     public bool MayHaveWritten;
 
+    /// <summary>True if the store is responsible for the failure of an earlier attempt.</summary>
+    public bool HasStoreFailed;
+
+    /// <summary>True if the client has shed any request of the operation.</summary>
+    public bool WasEverShed;
+
+    /// <summary>True if the current request is the first of its attempt.</summary>
+    public bool BeginsAttempt;
+
+    /// <summary>The counts of the operation's completed requests.</summary>
+    public SendCounts Sent;
+
     /// <summary>The time at which the slot's backoff ends.</summary>
     public long ReadyNanos;
 
     public LoadSlot? NextFinished;
+
+    /// <summary>True if the client, not the store, is responsible for the failure of the current request.</summary>
+    public bool WasHeldBack => EndedInQueue || WasShed;
 
     /// <summary>A buffer for a key that is not cached in the key table.</summary>
     public byte[] KeyBuffer { get; } = new byte[maxKeyBytes];

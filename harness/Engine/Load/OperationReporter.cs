@@ -75,6 +75,8 @@ internal sealed class OperationReporter(IOperationSink sink)
         Metrics(slot, outcome, slot.EndNanos, slot.Degraded || slot.FirstDegraded, slot.Reason);
         if (IsFill(slot))
         {
+            // The read's counts already include the fill's requests.
+            var fill = new SendCounts { Unsent = slot.Sends == 0 ? (byte)1 : (byte)0 };
             NextOperation() = new CompletedOperation
             {
                 Type = OperationType.Update,
@@ -84,7 +86,8 @@ internal sealed class OperationReporter(IOperationSink sink)
                 StartNanos = slot.RequestNanos,
                 EndNanos = slot.EndNanos,
                 QueuedNanos = slot.QueuedNanos,
-                EndedInQueue = slot.EndedInQueue,
+                EndedInQueue = slot.WasHeldBack,
+                Sent = fill,
                 Reason = slot.Reason,
             };
         }
@@ -153,7 +156,9 @@ internal sealed class OperationReporter(IOperationSink sink)
             StartNanos = slot.StartNanos,
             EndNanos = endNanos,
             QueuedNanos = slot.EarlierQueuedNanos + slot.QueuedNanos,
-            EndedInQueue = slot.EndedInQueue && !outcome.IsAnswer() && slot.Retries == 0,
+            EndedInQueue = slot.WasHeldBack && !outcome.IsAnswer() && !slot.HasStoreFailed,
+            WasShed = slot.WasEverShed,
+            Sent = slot.Sent,
             Retries = slot.Retries,
             Degraded = degraded,
             Reason = outcome == Outcome.Corrupt

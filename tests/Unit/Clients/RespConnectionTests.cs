@@ -199,7 +199,7 @@ public sealed class RespConnectionTests : IDisposable
     private static string Command(string word) => $"*1\r\n${word.Length}\r\n{word}\r\n";
 
     private static RespConnection Connect(DnsEndPoint server) => new(
-        server, new ClientSecurity(new ExternalClientOptions { Nodes = [], Seed = 1 }), CancellationToken.None);
+        server, new RespLogin(new ExternalClientOptions { Nodes = [], Seed = 1 }), CancellationToken.None);
 
     private RespCall Send(string word, long millis = 60_000) =>
         _connection.Send(TimeProvider.System.After(millis), false, Encoding.ASCII.GetBytes(word));

@@ -29,8 +29,8 @@ public sealed class StageMeterTests
         {
             var isPlain = i < 100 || i % 2 == 0;
             var offset = (int)(i * 10 * Milli);
-            var sample = isPlain ? new WindowSample(offset, false, false, Milli, Milli)
-                : new WindowSample(offset, false, false, (lag + queued + service) * Milli, service * Milli)
+            var sample = isPlain ? new WindowSample(offset, false, false, false, Milli, Milli)
+                : new WindowSample(offset, false, false, false, (lag + queued + service) * Milli, service * Milli)
                 {
                     QueuedNanos = queued * Milli,
                 };
@@ -52,7 +52,7 @@ public sealed class StageMeterTests
         var window = new Window();
         for (var i = 0; i < 200; i++)
         {
-            var sample = new WindowSample((int)(i * 10 * Milli), false, false, 1000 * Milli, 1000 * Milli);
+            var sample = new WindowSample((int)(i * 10 * Milli), false, false, false, 1000 * Milli, 1000 * Milli);
             window.Add(Window.CellOf(OperationType.Read, i < 100 ? Outcome.Ok : Outcome.Failed), sample);
         }
 
@@ -72,7 +72,7 @@ public sealed class StageMeterTests
         var window = new Window();
         for (var millis = 0; millis < 2000; millis += millis < 1000 ? 50 : 10)
         {
-            var sample = new WindowSample((int)(millis * Milli), false, false, 600 * Milli, 600 * Milli);
+            var sample = new WindowSample((int)(millis * Milli), false, false, false, 600 * Milli, 600 * Milli);
             window.Add(Window.CellOf(OperationType.Read, Outcome.Ok), sample);
         }
 
