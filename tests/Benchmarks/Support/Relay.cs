@@ -11,19 +11,22 @@ namespace Testbed.Benchmarks.Support;
 /// </summary>
 internal sealed class Relay : IDisposable
 {
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly ConcurrentDictionary<int, Link> _links = new();
+    private Socket _listener = Bind(new IPEndPoint(IPAddress.Loopback, 0));
     private int _accepted;
     private int _hung;
 
     public Relay(params string[] targets)
     {
         Targets = targets;
-        _listener.Start();
-        _ = AcceptAsync();
+        Address = _listener.LocalEndPoint!.ToString()!;
+        Listen();
     }
 
-    public string Address => _listener.LocalEndpoint.ToString()!;
+    public string Address { get; }
+
+    /// <summary>Sees each piece of data from a client as it arrives, and returns an additional delay for it.</summary>
+    public Func<byte[], TimeSpan> Inspect { get; init; } = _ => TimeSpan.Zero;
 
     /// <summary>The servers, to which new connections lead in turn.</summary>
     public IReadOnlyList<string> Targets { get; set; }
@@ -66,17 +69,37 @@ internal sealed class Relay : IDisposable
         }
     }
 
+    /// <summary>Refuses new connections until <see cref="Listen"/> is called, but keeps the port.</summary>
+    public void Refuse()
+    {
+        _listener.Dispose();
+        _listener = Bind(IPEndPoint.Parse(Address));
+    }
+
+    public void Listen()
+    {
+        _listener.Listen();
+        _ = AcceptAsync(_listener);
+    }
+
     public void Dispose()
     {
         _listener.Dispose();
         Break(Open);
     }
 
-    private async Task AcceptAsync()
+    private static Socket Bind(IPEndPoint address)
+    {
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(address);
+        return socket;
+    }
+
+    private async Task AcceptAsync(Socket listener)
     {
         while (true)
         {
-            var client = await _listener.AcceptSocketAsync();
+            var client = await listener.AcceptAsync();
             _ = ForwardAsync(new Link(client), Interlocked.Increment(ref _accepted));
         }
     }
@@ -99,7 +122,11 @@ internal sealed class Relay : IDisposable
                 await link.Server.ConnectAsync(IPEndPoint.Parse(targets[number % targets.Count]));
             }
 
-            var requests = PassAsync(link, link.Client, link.Server, () => LastUsed = number);
+            var requests = PassAsync(link, link.Client, link.Server, bytes =>
+            {
+                LastUsed = number;
+                return Inspect(bytes);
+            });
             var responses = link.Server.Connected ? PassAsync(link, link.Server, link.Client, null) : requests;
             await Task.WhenAny(requests, responses);
             if (link.IsMute)
@@ -115,12 +142,12 @@ internal sealed class Relay : IDisposable
     }
 
     /// <summary>Forwards one direction, with each piece half a round trip late.</summary>
-    private async Task PassAsync(Link link, Socket from, Socket to, Action? received)
+    private async Task PassAsync(Link link, Socket from, Socket to, Func<byte[], TimeSpan>? received)
     {
-        var delay = RoundTrip / 2;
-        var pieces = Channel.CreateUnbounded<(long At, byte[] Bytes)>();
+        var travel = RoundTrip / 2;
+        var pieces = Channel.CreateUnbounded<(long At, TimeSpan Delay, byte[] Bytes)>();
         _ = ReceiveAsync();
-        await foreach (var (at, bytes) in pieces.Reader.ReadAllAsync())
+        await foreach (var (at, delay, bytes) in pieces.Reader.ReadAllAsync())
         {
             // Timers follow a coarser clock, so they can fire a few milliseconds early.
             while (delay - TimeProvider.System.GetElapsedTime(at) is { Ticks: > 0 } left)
@@ -141,8 +168,9 @@ internal sealed class Relay : IDisposable
             {
                 while (await from.ReceiveAsync(buffer) is > 0 and var count)
                 {
-                    received?.Invoke();
-                    pieces.Writer.TryWrite((TimeProvider.System.GetTimestamp(), buffer[..count]));
+                    var piece = buffer[..count];
+                    var extra = received?.Invoke(piece) ?? TimeSpan.Zero;
+                    pieces.Writer.TryWrite((TimeProvider.System.GetTimestamp(), travel + extra, piece));
                 }
             }
             finally

@@ -39,6 +39,9 @@ public sealed class KvClientTests
         await client.DisposeAsync();
 
         Assert.Equal((Outcome.Failed, "client full"), (expired.Outcome, refused.Reason));
+
+        // A cluster that answers nothing is down, so the failure is not the client's.
+        Assert.Equal((0, false), (expired.Sends, expired.WasShed));
         Assert.All(await Task.WhenAll(held), put => Assert.Equal(Outcome.Failed, put.Outcome));
         Assert.All(await Task.WhenAll(sent), put => Assert.Equal(Outcome.Unknown, put.Outcome));
         Assert.Equal(SendWindow.Floor, _core.Submitted);

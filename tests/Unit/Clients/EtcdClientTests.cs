@@ -47,6 +47,19 @@ public sealed class EtcdClientTests
     }
 
     [Theory]
+    [InlineData(8, "etcdserver: too many requests", 1)]
+    [InlineData(14, "etcdserver: no leader", 2)]
+    public async Task A_busy_member_gets_a_request_of_the_workload_only_once(int code, string text, int sends)
+    {
+        await using var server = await EtcdStandIn.StartAsync(FailsOnce(new(code, text)), Cancel);
+        await using var client = Connect(server.Address);
+
+        var read = await WorkloadRead.SendAsync(client);
+
+        Assert.Equal((sends, sends), (read.Sends, server.Requests.Count));
+    }
+
+    [Theory]
     [InlineData(14, "etcdserver: leader changed", true)]
     [InlineData(14, "etcdserver: request timed out", true)]
     [InlineData(14, "etcdserver: no leader", true)]

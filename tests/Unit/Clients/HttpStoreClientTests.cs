@@ -67,6 +67,20 @@ public sealed partial class HttpStoreClientTests
         Assert.Equal(leader.Requests.Count, client.Counters()["resends"] + client.Counters()["redirects"]);
     }
 
+    [Theory]
+    [InlineData(429, 1)]
+    [InlineData(503, 2)]
+    public async Task A_busy_node_gets_a_request_of_the_workload_at_most_once(int status, int sends)
+    {
+        using var first = new HttpStandIn(_ => Answer(status));
+        using var second = new HttpStandIn(_ => Answer(status));
+        await using var client = Connect(Plain, [first.Address, second.Address]);
+
+        var read = await WorkloadRead.SendAsync(client);
+
+        Assert.Equal((sends, sends), (read.Sends, first.Requests.Count + second.Requests.Count));
+    }
+
     [Fact]
     public async Task A_redirect_to_a_server_outside_the_cluster_is_not_followed()
     {

@@ -62,13 +62,43 @@ public sealed class RetryTests
         Assert.Equal((Outcome.Failed, 1), (Assert.Single(bench.Sink.Operations).Outcome, bench.Client.Submitted.Count));
     }
 
+    // Each letter is an attempt: it timed out in the pool's Queue, was Shed, or Failed at the store after a resend.
+    [Theory]
+    [InlineData("QQQ", true, 20)]
+    [InlineData("SSS", true, 20)]
+    [InlineData("QSF", false, 20)]
+    [InlineData("FQQ", false, 0)]
+    [InlineData("SFS", false, 10)]
+    public void An_operation_counts_against_the_store_only_from_its_first_attempt_that_was_sent(
+        string attempts, bool isTheClients, int ownMillis)
+    {
+        var bench = Writes();
+        var script = new Queue<char>(attempts);
+        bench.Client.Script = request =>
+        {
+            var attempt = script.Dequeue();
+            request.EndedInQueue = attempt == 'Q';
+            request.WasShed = attempt == 'S';
+            request.Sends = attempt == 'F' ? 2 : 0;
+            return Outcome.Failed;
+        };
+        bench.Begin(bench.Generator.CreateOpenPhase(2000 * Milli));
+
+        bench.Pass(10 * Milli);
+        bench.Pass(10 * Milli);
+
+        var operation = Assert.Single(bench.Sink.Operations);
+        Assert.Equal((isTheClients, ownMillis * Milli), (operation.EndedInQueue, operation.QueuedNanos));
+        Assert.Equal(isTheClients ? new SendCounts(0, 0, 3) : new SendCounts(2, 1, 2), operation.Sent);
+    }
+
     [Fact]
     public void A_generator_reports_its_retries()
     {
         var sent = new CompletedOperation
         {
             Type = OperationType.Update, Outcome = Outcome.Failed, IntendedNanos = 1, StartNanos = 2, EndNanos = 3,
-            Retries = 100, Reason = "busy",
+            Retries = 100, Reason = "busy", WasShed = true, Sent = new SendCounts(1000, 900, 1),
         };
         var (batch, sink) = (new EventBatch(), new RecordingSink());
 

@@ -1,0 +1,207 @@
+using System.Diagnostics;
+using System.Text;
+using Testbed.Benchmarks.Support;
+using Testbed.Client;
+using Testbed.Harness;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Load;
+using Testbed.Harness.Systems;
+using Testbed.Harness.Workloads;
+using Testbed.Operations;
+using Testbed.Results;
+using Testbed.Tests.EndToEnd.Nodes;
+using Testbed.Workloads;
+
+namespace Testbed.Tests.EndToEnd.Clients;
+
+/// <summary>
+/// The real engine, client and recorder, behind a relay for each node. The relays count requests by their keys, and so
+/// need not know any protocol.
+/// </summary>
+internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
+{
+    public const int Rate = 80;
+
+    // Its length is a multiple of three, so its Base64 form does not depend on what follows.
+    private const string KeyPrefix = "countedkeys_";
+    private const int PoolSize = 4;
+    private const double Tolerance = 0.02;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(10);
+    private static readonly byte[] PlainKey = Encoding.ASCII.GetBytes(KeyPrefix);
+    private static readonly byte[] EncodedKey = Encoding.ASCII.GetBytes(Convert.ToBase64String(PlainKey));
+
+    private readonly Lock _lock = new();
+    private readonly ScratchDirectory _files = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly RunClock _clock = new(TimeProvider.System);
+    private readonly string _name;
+    private readonly Connections _client;
+    private readonly RunRecorder _recorder;
+    private readonly WorkerRecorder _worker;
+    private readonly LoadGenerator _generator;
+    private Task _running = Task.CompletedTask;
+    private IReadOnlyList<int> _firstConnections = [];
+    private int _acceptedBefore;
+    private long _received;
+    private long _writes;
+    private long _ended;
+    private TimeSpan _busyUntil;
+
+    public CountedLoad(string condition, Cluster cluster, int retries, ulong seed)
+    {
+        _name = $"{condition}, {retries} retries";
+        Relays = [.. cluster.Addresses.Select(address => new Relay(address) { Inspect = Receive })];
+        var options = new KvClientOptions
+        {
+            Strategy = cluster.Options.Strategy, Nodes = [.. Relays.Select(relay => relay.Address)],
+            Seed = seed, MaxConnections = PoolSize,
+        };
+        _client = new Connections(
+            1, options, _clock.Time, each => cluster.Options.System.Client.Connect(each, SystemSettings.None));
+        var directory = RunDirectory.Create(_files.Path, DateTimeOffset.UnixEpoch, "store", "a", "none");
+        _recorder = new RunRecorder(directory, DateTimeOffset.UnixEpoch, () => _clock.NowNanos);
+        _worker = _recorder.CreateWorker();
+        var spec = WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, ["fieldlength=10", "writeallfields=true"]).Spec!;
+        var load = new LoadOptions
+        {
+            Seed = seed, Shape = LoadShape.Of(Rate), Arrival = ArrivalKind.Constant, TimeoutMicros = 300_000,
+            Retries = retries, BackoffNanos = 10_000_000, OpenConnections = PoolSize,
+        };
+        var workload = new YcsbWorkload(spec with { KeyPrefix = KeyPrefix });
+        _generator = new LoadGenerator(_client, workload, load, this, _clock);
+    }
+
+    public IReadOnlyList<Relay> Relays { get; }
+
+    /// <summary>The delay of everything that the client sends, including its logins and pings.</summary>
+    public TimeSpan Delay { get; set; }
+
+    /// <summary>The time for which each request occupies one shared queue. Logins and pings do not enter it.</summary>
+    public TimeSpan ServiceTime { get; set; }
+
+    public IReadOnlyList<OperationSummary> Reported { get; private set; } = [];
+
+    /// <summary>True if every connection to the first node that was open at the start still is.</summary>
+    public bool HasKeptConnections => !_firstConnections.Except(Relays[0].Open).Any();
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    private int Accepted => Relays.Sum(relay => relay.Accepted);
+
+    public async Task StartAsync()
+    {
+        var first = await _client.GetAsync("first"u8.ToArray(), Patience);
+        Assert.Equal(Outcome.NotFound, first.Outcome);
+        await _client.OpenForMeasuringAsync(_generator.Options, Cancel);
+        await UntilAsync(() =>
+        {
+            _client.BeginCounting();
+            _acceptedBefore = Accepted;
+            return _client.Counters()[ClientCounterNames.Connections] == _acceptedBefore;
+        }, Settling);
+        _recorder.SetPhase(PhaseNames.Steady, _clock.NowNanos);
+        _running = _generator.RunAsync(2 * (long)Patience.TotalNanoseconds, 0, null, _stop.Token);
+        await AwaitWritesAsync();
+        _firstConnections = Relays[0].Open;
+    }
+
+    /// <summary>Waits until some more writes have succeeded.</summary>
+    public async Task AwaitWritesAsync()
+    {
+        var goal = Interlocked.Read(ref _writes) + 10;
+        Assert.True(await UntilAsync(() => Interlocked.Read(ref _writes) >= goal, Patience), $"{_name}: no service");
+    }
+
+    /// <summary>Waits until this many more operations have ended, with any outcome.</summary>
+    public async Task AwaitOperationsAsync(int count)
+    {
+        var goal = Interlocked.Read(ref _ended) + count;
+        Assert.True(await UntilAsync(() => Interlocked.Read(ref _ended) >= goal, Patience), $"{_name}: no progress");
+    }
+
+    /// <summary>Ends the load, and asserts that its report agrees with the relays.</summary>
+    /// <param name="lost">The number of requests or connections that may have met a socket just as it closed.</param>
+    public async Task EndAsync(int lost)
+    {
+        await _stop.CancelAsync();
+        await _running;
+        Reported = [.. _recorder.Finish(_clock.NowNanos).Operations.Where(each => each.Phase == PhaseNames.Measured)];
+        var requests = Reported.Sum(each => each.Requests);
+        var text = "";
+        var agrees = await UntilAsync(() =>
+        {
+            _client.EndCounting();
+            var connections = _client.Counters()[ClientCounterNames.NewConnections];
+            var accepted = Accepted - _acceptedBefore;
+            var received = Interlocked.Read(ref _received);
+            text = $"{this}; requests {requests} of {received}, new connections {connections} of {accepted}";
+            return IsClose(requests, received) && IsClose(connections, accepted);
+        }, Settling);
+        TestContext.Current.TestOutputHelper?.WriteLine(text);
+        Assert.True(agrees, text);
+
+        bool IsClose(long reported, long counted) => Math.Abs(reported - counted) <= lost + (Tolerance * counted);
+    }
+
+    public override string ToString() =>
+        $"{_name}: {Reported.Sum(each => each.Offered)} operations, {Reported.Sum(each => each.Attempts)} attempts";
+
+    public void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations)
+    {
+        _worker.Record(operations);
+        Interlocked.Add(ref _ended, operations.Length);
+        foreach (var operation in operations)
+        {
+            Interlocked.Add(ref _writes, operation is { Type: OperationType.Update, Outcome: Outcome.Ok } ? 1 : 0);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running;
+        foreach (var relay in Relays)
+        {
+            relay.Dispose();
+        }
+
+        await _client.DisposeAsync();
+        _recorder.Dispose();
+        _files.Dispose();
+        _stop.Dispose();
+    }
+
+    private static async Task<bool> UntilAsync(Func<bool> isDone, TimeSpan limit)
+    {
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < limit; await pace.WaitForNextTickAsync(Cancel))
+        {
+            if (isDone())
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private TimeSpan Receive(byte[] piece)
+    {
+        var requests = piece.AsSpan().Count(PlainKey) + piece.AsSpan().Count(EncodedKey);
+        if (requests == 0)
+        {
+            return Delay;
+        }
+
+        Interlocked.Add(ref _received, requests);
+        lock (_lock)
+        {
+            var now = Stopwatch.GetElapsedTime(0);
+            var start = _busyUntil > now ? _busyUntil : now;
+            _busyUntil = start + (requests * ServiceTime);
+            return Delay + _busyUntil - now;
+        }
+    }
+}
