@@ -131,7 +131,9 @@ internal sealed class RespClient : ExternalClient, IBatchClient
                     ? node.ReadOnly() : writes?.Connection ?? role.Connection;
                 var call = RespCommands.Send(connection, operation, deadline, isAsked);
                 var replicated = _replicas > 0 ? writes?.AreReplicatedAsync() : null;
-                var delivery = await node.AwaitAsync(call);
+                node.Asked();
+                var delivery = await call.Task;
+                node.Ended(delivery);
                 operation.Sends += delivery is Delivery.Unreachable or Delivery.Refused ? 0 : 1;
                 if (writes is not null)
                 {
@@ -142,9 +144,10 @@ internal sealed class RespClient : ExternalClient, IBatchClient
                 {
                     var answer = replicated is not null && outcome == Outcome.Ok
                         ? await OnceAsync(replicated, deadline)
-                        : new ClientAnswer(outcome) { Value = operation.IsRead ? call.Reply.Bytes : null };
+                        : new ClientAnswer(outcome) { Value = call.Value };
                     var mayForward = role is { IsReplica: false, Slots: null };
                     End(operation, answer with { Node = node.Number, MayBeForwarded = mayForward });
+                    call.Release();
                     return;
                 }
 

@@ -20,7 +20,8 @@ internal static class RespCommands
 
     public static RespCall Send(RespConnection to, KvOperation it, long deadline, bool isAsked) => it.Kind switch
     {
-        RequestKind.Get => to.Send(deadline, isAsked, Get, it.Key),
+        RequestKind.Get =>
+            to.Send(new RespCall(deadline, isLoad: true) { Borrows = !it.RetainsResult }, isAsked, Get, it.Key),
         _ when it is BatchWrite { Records.Count: > 1 } batch => to.Send(deadline, isAsked, WordsOf(batch)),
         RequestKind.Put => to.Send(deadline, isAsked, Set, it.Key, it.Value),
         RequestKind.Delete => to.Send(deadline, isAsked, Delete, it.Key),

@@ -8,8 +8,42 @@ namespace Testbed.Clients.Resp;
 
 internal sealed class RespCall(long deadline, bool isLoad) : PendingCall(deadline, isLoad)
 {
+    private byte[]? _borrowed;
+    private int _valueBytes;
+
+    /// <summary>
+    /// True if a bulk string is needed only as <see cref="Value"/>, and only until <see cref="Release"/>. Allocating
+    /// an array for each value would keep evicting the CPU's caches.
+    /// </summary>
+    public bool Borrows { get; init; }
+
     /// <summary>The reply. Valid once the call is <see cref="Delivery.Answered"/>.</summary>
-    public RespReply Reply { get; set; }
+    public RespReply Reply { get; private set; }
+
+    /// <summary>The content of a bulk string. Empty for other replies.</summary>
+    public ReadOnlyMemory<byte> Value => new(_borrowed ?? Reply.Bytes, 0, _valueBytes);
+
+    public void Answer(in RespReply reply, ReadOnlySpan<byte> bulk)
+    {
+        _valueBytes = bulk.Length;
+        Reply = Borrows || bulk.IsEmpty ? reply : reply with { Bytes = bulk.ToArray() };
+        if (Borrows)
+        {
+            _borrowed = ArrayPool<byte>.Shared.Rent(bulk.Length);
+            bulk.CopyTo(_borrowed);
+        }
+
+        TrySetResult(Delivery.Answered);
+    }
+
+    /// <summary>Gives the memory of a borrowed value back. Call it at most once.</summary>
+    public void Release()
+    {
+        if (_borrowed is not null)
+        {
+            ArrayPool<byte>.Shared.Return(_borrowed);
+        }
+    }
 }
 
 /// <summary>
@@ -30,22 +64,18 @@ internal sealed class RespConnection : PipelinedConnection
 
     /// <summary>Sends a command of the load. Its arguments are copied before this returns.</summary>
     /// <param name="isAsked">True to send <c>ASKING</c> first, as required after an <c>ASK</c> redirect.</param>
-    public RespCall Send(long deadline, bool isAsked, params ReadOnlySpan<ReadOnlyMemory<byte>> words)
-    {
-        var call = new RespCall(deadline, isLoad: true);
-        Enqueue(call, isAsked, words);
-        return call;
-    }
+    public RespCall Send(long deadline, bool isAsked, params ReadOnlySpan<ReadOnlyMemory<byte>> words) =>
+        Send(new RespCall(deadline, isLoad: true), isAsked, words);
 
     /// <summary>Sends any other command and returns its reply, or null if none arrived.</summary>
     public async Task<RespReply?> AskAsync(long deadline, params string[] words)
     {
         var call = new RespCall(deadline, isLoad: false);
-        Enqueue(call, isAsked: false, [.. words.Select(Encoding.UTF8.GetBytes)]);
+        Send(call, isAsked: false, [.. words.Select(Encoding.UTF8.GetBytes)]);
         return await call.Task == Delivery.Answered ? call.Reply : null;
     }
 
-    private void Enqueue(RespCall call, bool isAsked, ReadOnlySpan<ReadOnlyMemory<byte>> words)
+    public RespCall Send(RespCall call, bool isAsked, params ReadOnlySpan<ReadOnlyMemory<byte>> words)
     {
         lock (Gate)
         {
@@ -61,11 +91,12 @@ internal sealed class RespConnection : PipelinedConnection
         }
 
         Flush();
+        return call;
     }
 
     protected override int Take(ReadOnlySpan<byte> received)
     {
-        var length = RespReply.Read(received, out var reply);
+        var length = RespReply.ReadInPlace(received, out var reply, out var bulk);
         if (length > 0)
         {
             RespCall call;
@@ -74,8 +105,7 @@ internal sealed class RespConnection : PipelinedConnection
                 call = _calls.Dequeue();
             }
 
-            call.Reply = reply;
-            call.TrySetResult(Delivery.Answered);
+            call.Answer(reply, bulk);
         }
 
         return length;

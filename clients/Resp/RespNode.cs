@@ -81,17 +81,15 @@ internal sealed class RespNode : IDisposable
         await (Role?.Writer?.Opened ?? Task.CompletedTask);
     }
 
-    /// <summary>Waits for the reply to a command, and tells the line whether the node responds.</summary>
-    public async ValueTask<Delivery> AwaitAsync(RespCall call)
+    /// <summary>Records that a command was sent. Record its result with <see cref="Ended"/>.</summary>
+    public void Asked() => _line.Asked();
+
+    public void Ended(Delivery delivery)
     {
-        _line.Asked();
-        var delivery = await call.Task;
         if (delivery == Delivery.Answered)
         {
             _line.Heard();
         }
-
-        return delivery;
     }
 
     /// <summary>Reconnects if the address now leads to another primary.</summary>

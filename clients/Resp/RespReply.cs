@@ -22,7 +22,21 @@ internal readonly record struct RespReply(char Type, byte[]? Bytes = null, long 
     /// </summary>
     public static int Read(ReadOnlySpan<byte> bytes, out RespReply reply, int depth = 0)
     {
+        var length = ReadInPlace(bytes, out reply, out var bulk, depth);
+        if (!bulk.IsEmpty)
+        {
+            reply = reply with { Bytes = bulk.ToArray() };
+        }
+
+        return length;
+    }
+
+    /// <summary>Like <see cref="Read"/>, but leaves it to the caller to copy the content of a bulk string.</summary>
+    public static int ReadInPlace(
+        ReadOnlySpan<byte> bytes, out RespReply reply, out ReadOnlySpan<byte> bulk, int depth = 0)
+    {
         reply = default;
+        bulk = default;
         var end = bytes.IndexOf("\r\n"u8);
         if (end < 0)
         {
@@ -44,7 +58,8 @@ internal readonly record struct RespReply(char Type, byte[]? Bytes = null, long 
             case '$' or '*' when number > bytes.Length - length - (type == '$' ? 2 : 0):
                 return 0;
             case '$' when number >= 0 && bytes[(length + (int)number)..].StartsWith("\r\n"u8):
-                reply = new RespReply(type, bytes.Slice(length, (int)number).ToArray());
+                reply = new RespReply(type, Bytes: []);
+                bulk = bytes.Slice(length, (int)number);
                 return length + (int)number + 2;
             case '*' when number >= 0 && depth < MaxDepth:
                 var items = new RespReply[number];

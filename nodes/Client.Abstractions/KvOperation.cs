@@ -104,7 +104,10 @@ public abstract class KvOperation
 
     public Outcome Outcome { get; internal set; }
 
-    /// <summary>The value returned by a successful get. It is immutable and may be retained.</summary>
+    /// <summary>False if the client may reuse the memory of the result once <c>OnCompleted</c> has returned.</summary>
+    public virtual bool RetainsResult => true;
+
+    /// <summary>The value returned by a successful get. It is immutable if <see cref="RetainsResult"/>.</summary>
     public ReadOnlyMemory<byte> Result { get; internal set; }
 
     /// <summary>The entries returned by a successful scan, otherwise null.</summary>

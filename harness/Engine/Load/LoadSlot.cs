@@ -110,6 +110,8 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, i
     /// <summary>True if the client, not the store, is responsible for the failure of the current request.</summary>
     public bool WasHeldBack => EndedInQueue || WasShed;
 
+    public override bool RetainsResult => false;
+
     /// <summary>A buffer for a key that is not cached in the key table.</summary>
     public byte[] KeyBuffer { get; } = new byte[maxKeyBytes];
 
