@@ -115,16 +115,9 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
     }
 
     protected sealed override Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
-        int node, StoreCall call, CancellationToken cancel)
-    {
-        return _nodes[node].SendAsync(call.IsRead, !call.ReadsReplica, call.Deadline, Send, cancel);
-
-        Task<(ClientAnswer?, StoreFault?)> Send(T connection, CancellationToken token)
-        {
-            call.CountSend();
-            return SendAsync(connection, node, call, token);
-        }
-    }
+        int node, StoreCall call, CancellationToken cancel) => _nodes[node].SendAsync(
+        call.IsRead, !call.ReadsReplica, call.Deadline, (connection, token) => SendAsync(connection, node, call, token),
+        cancel);
 
     protected override ValueTask ReleaseAsync()
     {

@@ -129,6 +129,7 @@ internal abstract class RoutingClient : ExternalClient
 
     /// <summary>
     /// Makes one attempt, and returns either a result or an error. Must return promptly when cancelled.
+    /// Calls <see cref="StoreCall.CountSend"/> if it sends the request.
     /// </summary>
     protected abstract Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
         int node, StoreCall call, CancellationToken cancel);

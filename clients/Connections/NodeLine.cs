@@ -33,7 +33,7 @@ internal sealed class NodeLine<T> : IDisposable
     private readonly Lock _lock = new();
     private readonly TimeProvider _time;
     private readonly TimeSpan _roundTrip;
-    private readonly Dialer<T> _dialer;
+    private readonly Dialer<(long DialledAt, T Connection)> _dialer;
     private readonly ITimer _timer;
     private volatile Held? _held;
     private TaskCompletionSource<Held>? _next;
@@ -52,7 +52,9 @@ internal sealed class NodeLine<T> : IDisposable
     {
         _time = time;
         _roundTrip = roundTrip;
-        _dialer = new Dialer<T>(logIn, fresh => _ = AdoptAsync(fresh), Fail, time);
+        _dialer = new(
+            async cancel => (time.GetTimestamp(), await logIn(cancel)),
+            fresh => _ = AdoptAsync(fresh.Connection, fresh.DialledAt), Fail, time);
         if (isLoginProven)
         {
             _dialer.Restart();
@@ -265,7 +267,7 @@ internal sealed class NodeLine<T> : IDisposable
         }
     }
 
-    private async Task AdoptAsync(T fresh)
+    private async Task AdoptAsync(T fresh, long dialledAt)
     {
         Held? former;
         Func<T, Task<bool>>? isBetter;
@@ -274,7 +276,9 @@ internal sealed class NodeLine<T> : IDisposable
         {
             _dialEndedAt = _time.GetTimestamp();
             former = _held;
-            isMute = former is not null && IsMute(former);
+
+            // A slow login that began before the ping has not overtaken it.
+            isMute = former is not null && IsMute(former) && former.PingedAt <= dialledAt;
             isBetter = _isBetter;
         }
 

@@ -72,6 +72,7 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
     protected override async Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
         MongoConnection connection, int node, StoreCall call, CancellationToken cancel)
     {
+        call.CountSend();
         if (call.IsRead)
         {
             return (await ReadAsync(connection, node, call, cancel), null);

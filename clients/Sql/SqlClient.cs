@@ -91,6 +91,14 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
         var begunAt = primary.Now;
         try
         {
+            // A plain query does not show the role of the server that answers it.
+            var isPlain = call is { Kind: RequestKind.Scan } or { Kind: RequestKind.Get, IsWorkload: true };
+            if (isPlain && !call.ReadsReplica && !await session.ReachesPrimaryAsync(cancel))
+            {
+                return (null, Standby);
+            }
+
+            call.CountSend();
             ClientAnswer? answer = call.Kind switch
             {
                 RequestKind.Get => await GetAsync(session, call, cancel),
@@ -154,7 +162,7 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
         if (call.IsWorkload || call.ReadsReplica)
         {
             var found = await ReadAsync(session, call, Select, [call.Key], cancel);
-            return found is { Rows: var rows } ? AnswerOf(rows.FirstOrDefault()?[0]) : null;
+            return AnswerOf(found.Rows.FirstOrDefault()?[0]);
         }
 
         // The final read must not mistake a late standby behind a proxy for lost writes.
@@ -165,21 +173,16 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
             column is byte[] value ? new(Outcome.Ok) { Value = value } : new(Outcome.NotFound);
     }
 
-    /// <summary>Reads a range of keys. Returns null if the node is a standby that must not serve the read.</summary>
-    private static async Task<ClientAnswer?> ScanAsync(SqlSession session, StoreCall call, CancellationToken cancel)
+    private static async Task<ClientAnswer> ScanAsync(SqlSession session, StoreCall call, CancellationToken cancel)
     {
-        if (await ReadAsync(session, call, Scan, [call.Key, call.ScanLimit], cancel) is not { } result)
-        {
-            return null;
-        }
-
+        var result = await ReadAsync(session, call, Scan, [call.Key, call.ScanLimit], cancel);
         var entries = result.Rows.ConvertAll(row => new KvEntry((byte[])row[0], (byte[])row[1]));
         return new ClientAnswer(Outcome.Ok) { Entries = entries };
     }
 
-    private static async Task<SqlResult?> ReadAsync(
+    private static Task<SqlResult> ReadAsync(
         SqlSession session, StoreCall call, string sql, object[] values, CancellationToken cancel) => call.ReadsReplica
-        ? await session.RunAsync(sql, values, cancel) : await session.ReadAtPrimaryAsync(sql, values, cancel);
+        ? session.RunAsync(sql, values, cancel) : session.ReadAtPrimaryAsync(sql, values, cancel);
 
     private async Task<ClientAnswer> WriteAsync(SqlSession session, StoreCall call, CancellationToken cancel)
     {

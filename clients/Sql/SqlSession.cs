@@ -43,16 +43,13 @@ internal sealed class SqlSession(SqlDialect dialect, DbConnection connection, Pr
     public Task<SqlResult> RunAsync(string sql, object[] values, CancellationToken cancel) =>
         AwaitAsync(ExecuteAsync(sql, values), cancel);
 
-    /// <summary>
-    /// Runs a query that only a primary may serve, without changing its text. Returns null if the node is a standby.
-    /// </summary>
-    public async Task<SqlResult?> ReadAtPrimaryAsync(string sql, object[] values, CancellationToken cancel)
-    {
-        if (!primary.Trusts(_confirmedAt) && await IsStandbyAsync(cancel))
-        {
-            return null;
-        }
+    /// <summary>Returns false if the node is a standby. Asks only if its role is in doubt.</summary>
+    public async ValueTask<bool> ReachesPrimaryAsync(CancellationToken cancel) =>
+        primary.Trusts(_confirmedAt) || !await IsStandbyAsync(cancel);
 
+    /// <summary>Runs a query that only a primary may serve. Call <see cref="ReachesPrimaryAsync"/> first.</summary>
+    public async Task<SqlResult> ReadAtPrimaryAsync(string sql, object[] values, CancellationToken cancel)
+    {
         var result = await RunAsync(sql, values, cancel);
         if (primary.TakeTurnToAsk())
         {

@@ -464,6 +464,7 @@ internal sealed class RunPhases(
         cluster.Syncs?.BeginMeasuring();
         watch.Cpu.Begin();
         _sentBefore = load.SentBytes ?? 0;
+        load.Client.BeginCounting();
     }
 
     private async Task BeginPhaseAsync(CancellationToken cancel)
@@ -492,6 +493,7 @@ internal sealed class RunPhases(
         await watch.Sampler.SampleAsync(CancellationToken.None);
         watch.Sampler.Measuring = false;
         watch.Cpu.End();
+        load.Client.EndCounting();
         Found = Found with { ClientSentBytes = load.SentBytes - _sentBefore, Syncs = cluster.Syncs?.Take() };
     }
 

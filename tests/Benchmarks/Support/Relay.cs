@@ -25,8 +25,10 @@ internal sealed class Relay : IDisposable
 
     public string Address { get; }
 
-    /// <summary>Sees each piece of data from a client as it arrives, and returns an additional delay for it.</summary>
-    public Func<byte[], TimeSpan> Inspect { get; init; } = _ => TimeSpan.Zero;
+    /// <summary>
+    /// Sees a client's data as it arrives, with the number of its connection, and cuts it into the pieces to forward.
+    /// </summary>
+    public Func<int, byte[], List<Piece>> Inspect { get; init; } = (_, bytes) => [new Piece(bytes)];
 
     /// <summary>The servers, to which new connections lead in turn.</summary>
     public IReadOnlyList<string> Targets { get; set; }
@@ -125,7 +127,7 @@ internal sealed class Relay : IDisposable
             var requests = PassAsync(link, link.Client, link.Server, bytes =>
             {
                 LastUsed = number;
-                return Inspect(bytes);
+                return Inspect(number, bytes);
             });
             var responses = link.Server.Connected ? PassAsync(link, link.Server, link.Client, null) : requests;
             await Task.WhenAny(requests, responses);
@@ -142,7 +144,7 @@ internal sealed class Relay : IDisposable
     }
 
     /// <summary>Forwards one direction, with each piece half a round trip late.</summary>
-    private async Task PassAsync(Link link, Socket from, Socket to, Func<byte[], TimeSpan>? received)
+    private async Task PassAsync(Link link, Socket from, Socket to, Func<byte[], List<Piece>>? received)
     {
         var travel = RoundTrip / 2;
         var pieces = Channel.CreateUnbounded<(long At, TimeSpan Delay, byte[] Bytes)>();
@@ -168,9 +170,11 @@ internal sealed class Relay : IDisposable
             {
                 while (await from.ReceiveAsync(buffer) is > 0 and var count)
                 {
-                    var piece = buffer[..count];
-                    var extra = received?.Invoke(piece) ?? TimeSpan.Zero;
-                    pieces.Writer.TryWrite((TimeProvider.System.GetTimestamp(), travel + extra, piece));
+                    var data = buffer[..count];
+                    foreach (var piece in received?.Invoke(data) ?? [new Piece(data)])
+                    {
+                        pieces.Writer.TryWrite((TimeProvider.System.GetTimestamp(), travel + piece.Delay, piece.Bytes));
+                    }
                 }
             }
             finally
@@ -179,6 +183,9 @@ internal sealed class Relay : IDisposable
             }
         }
     }
+
+    /// <summary>Data that is forwarded after a delay, in addition to half a round trip.</summary>
+    internal readonly record struct Piece(byte[] Bytes, TimeSpan Delay = default);
 
     private sealed class Link : IDisposable
     {

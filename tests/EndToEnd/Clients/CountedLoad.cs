@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
 using Testbed.Benchmarks.Support;
@@ -41,8 +42,8 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
     private readonly RunRecorder _recorder;
     private readonly WorkerRecorder _worker;
     private readonly LoadGenerator _generator;
+    private readonly ConcurrentDictionary<int, bool> _usedConnections = new();
     private Task _running = Task.CompletedTask;
-    private IReadOnlyList<int> _firstConnections = [];
     private int _acceptedBefore;
     private long _received;
     private long _writes;
@@ -83,28 +84,36 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
 
     public IReadOnlyList<OperationSummary> Reported { get; private set; } = [];
 
-    /// <summary>True if every connection to the first node that was open at the start still is.</summary>
-    public bool HasKeptConnections => !_firstConnections.Except(Relays[0].Open).Any();
+    /// <summary>True if every connection that has carried a request to an only node is still open.</summary>
+    public bool HasKeptConnections => !_usedConnections.Keys.Except(Relays[0].Open).Any();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     private int Accepted => Relays.Sum(relay => relay.Accepted);
 
+    public async Task ConnectAsync()
+    {
+        var clock = Stopwatch.StartNew();
+        while (await _client.ProbeAsync() is { Outcome: not Outcome.NotFound } probe)
+        {
+            Assert.True(clock.Elapsed < Patience, probe.Reason);
+        }
+
+        await _client.OpenForMeasuringAsync(_generator.Options, Cancel);
+    }
+
     public async Task StartAsync()
     {
-        var first = await _client.GetAsync("first"u8.ToArray(), Patience);
-        Assert.Equal(Outcome.NotFound, first.Outcome);
-        await _client.OpenForMeasuringAsync(_generator.Options, Cancel);
+        // Let the last logins end. The totals may still differ, because a slow start makes the client check for TLS.
         await UntilAsync(() =>
         {
             _client.BeginCounting();
             _acceptedBefore = Accepted;
             return _client.Counters()[ClientCounterNames.Connections] == _acceptedBefore;
-        }, Settling);
+        }, TimeSpan.FromSeconds(2));
         _recorder.SetPhase(PhaseNames.Steady, _clock.NowNanos);
         _running = _generator.RunAsync(2 * (long)Patience.TotalNanoseconds, 0, null, _stop.Token);
         await AwaitWritesAsync();
-        _firstConnections = Relays[0].Open;
     }
 
     /// <summary>Waits until some more writes have succeeded.</summary>
@@ -142,7 +151,11 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
         TestContext.Current.TestOutputHelper?.WriteLine(text);
         Assert.True(agrees, text);
 
-        bool IsClose(long reported, long counted) => Math.Abs(reported - counted) <= lost + (Tolerance * counted);
+        bool IsClose(long reported, long counted)
+        {
+            var margin = Math.Ceiling(Tolerance * counted);
+            return counted - margin <= reported && reported <= counted + margin + lost;
+        }
     }
 
     public override string ToString() =>
@@ -187,21 +200,36 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
         return false;
     }
 
-    private TimeSpan Receive(byte[] piece)
+    /// <summary>Counts the requests, and cuts the data before each key, so that each waits for its own turn.</summary>
+    private List<Relay.Piece> Receive(int connection, byte[] data)
     {
-        var requests = piece.AsSpan().Count(PlainKey) + piece.AsSpan().Count(EncodedKey);
-        if (requests == 0)
+        var key = data.AsSpan().IndexOf(PlainKey) >= 0 ? PlainKey : EncodedKey;
+        List<Relay.Piece> pieces = [];
+        foreach (var range in new ReadOnlySpan<byte>(data).Split(new ReadOnlySpan<byte>(key)))
         {
-            return Delay;
+            if (pieces.Count == 0)
+            {
+                pieces.Add(new Relay.Piece(data[range], Delay));
+                continue;
+            }
+
+            _usedConnections[connection] = true;
+            Interlocked.Increment(ref _received);
+            pieces.Add(new Relay.Piece([.. key, .. data[range]], Delay + Enqueue()));
         }
 
-        Interlocked.Add(ref _received, requests);
+        return pieces;
+    }
+
+    /// <summary>Returns the time until a request that arrives now has been served.</summary>
+    private TimeSpan Enqueue()
+    {
         lock (_lock)
         {
             var now = Stopwatch.GetElapsedTime(0);
             var start = _busyUntil > now ? _busyUntil : now;
-            _busyUntil = start + (requests * ServiceTime);
-            return Delay + _busyUntil - now;
+            _busyUntil = start + ServiceTime;
+            return _busyUntil - now;
         }
     }
 }

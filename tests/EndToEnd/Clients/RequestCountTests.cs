@@ -17,8 +17,8 @@ namespace Testbed.Tests.EndToEnd.Clients;
 [Concurrent]
 public sealed class RequestCountTests : IDisposable
 {
-    /// <summary>The requests or connections that a client may begin before it notices that a node has died.</summary>
-    private const int LostInCrash = 5;
+    /// <summary>The requests or connections that a client may begin before it notices a closed socket.</summary>
+    private const int LostInClosing = CountedLoad.Rate / 4;
 
     private readonly ScratchDirectory _files = new();
     private Cluster _cluster = null!;
@@ -85,6 +85,8 @@ public sealed class RequestCountTests : IDisposable
         await using var plain = new CountedLoad(condition, _cluster, retries: 0, ++_lastSeed);
         await using var retrying = new CountedLoad(condition, _cluster, retries: 1, ++_lastSeed);
         CountedLoad[] loads = [plain, retrying];
+        await plain.ConnectAsync();
+        await retrying.ConnectAsync();
         await Task.WhenAll(loads.Select(load => load.StartAsync()));
 
         await apply(loads);
@@ -94,15 +96,15 @@ public sealed class RequestCountTests : IDisposable
             if (isFault)
             {
                 await load.AwaitWritesAsync();
-                await load.EndAsync(LostInCrash);
+                await load.EndAsync(LostInClosing);
                 return;
             }
 
-            await load.EndAsync(lost: 0);
-            Assert.True(load.Reported.All(each => each.Requests == each.Attempts), $"{load}: requests were resent");
-
             // HTTP/1.1 can abandon a request only by closing its connection.
-            Assert.True(load.HasKeptConnections || _store == "http", $"{load}: a connection was replaced");
+            var closes = _store == "http";
+            await load.EndAsync(closes ? LostInClosing : 0);
+            Assert.True(load.Reported.All(each => each.Requests == each.Attempts), $"{load}: requests were resent");
+            Assert.True(load.HasKeptConnections || closes, $"{load}: a connection was replaced");
         }));
         Assert.True(
             isFault || condition == "health" || plain.Reported.Any(each => each.Answered < each.Offered),
