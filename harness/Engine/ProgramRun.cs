@@ -9,6 +9,9 @@ internal sealed record ProgramResult(int ExitCode, string Output, string Errors)
     /// <summary>True if the program was killed for exceeding the output limit.</summary>
     public bool IsEndless { get; init; }
 
+    /// <summary>True if the program did not exit by itself, so that it has no exit code.</summary>
+    public bool IsStopped { get; init; }
+
     /// <summary>The last non-empty line of output, for use in error messages.</summary>
     public string LastLine => (Output + "\n" + Errors)
         .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
@@ -54,17 +57,7 @@ internal static class ProgramRun
         CancellationToken cancel, IEnumerable<string>? unset = null, Func<ProcessStartInfo, Process?>? start = null,
         bool mayLeaveHelpers = false)
     {
-        var info = new ProcessStartInfo(command[0], command.Skip(1))
-        {
-            WorkingDirectory = directory,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-
-            // Git writes paths in UTF-8, also on Windows, where .NET would assume the console's code page.
-            StandardOutputEncoding = Encoding.UTF8,
-            StandardErrorEncoding = Encoding.UTF8,
-        };
+        var info = new ProcessStartInfo(command[0], command.Skip(1)) { WorkingDirectory = directory };
         Apply((unset ?? []).ToDictionary(name => name, string? (_) => null), info.Environment);
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
         {
@@ -72,10 +65,9 @@ internal static class ProgramRun
         }
 
         var mark = info.Environment[Mark] = Guid.NewGuid().ToString("N");
-        using var process = Start(info, start ?? Process.Start);
+        using var process = StartWithPipes(info, start ?? Process.Start);
         try
         {
-            process.StandardInput.Close();
             var stop = mayLeaveHelpers ? DrainedAsync(process, cancel) : null;
             var output = ReadAsync(process.StandardOutput, stop, cancel);
             var errors = ReadAsync(process.StandardError, stop, cancel);
@@ -96,23 +88,6 @@ internal static class ProgramRun
         }
     }
 
-    /// <summary>Runs a command line in the user's shell.</summary>
-    public static Task<ProgramResult> InShellAsync(string command, string directory, CancellationToken cancel)
-    {
-        if (!OperatingSystem.IsWindows())
-        {
-            var shell = Environment.GetEnvironmentVariable("SHELL") is { } own && File.Exists(own) ? own : "/bin/sh";
-            return RunAsync([shell, "-c", command], directory, null, cancel, mayLeaveHelpers: true);
-        }
-
-        // cmd.exe does not understand the way in which .NET quotes a list of arguments.
-        return RunAsync(["cmd.exe"], directory, null, cancel, mayLeaveHelpers: true, start: info =>
-        {
-            info.Arguments = $"/d /s /c \"{command}\"";
-            return Process.Start(info);
-        });
-    }
-
     /// <summary>
     /// Applies changes to an environment. A null value removes the variable; with <c>NAME*</c> it removes all variables
     /// with that prefix.
@@ -130,11 +105,21 @@ internal static class ProgramRun
         }
     }
 
-    private static Process Start(ProcessStartInfo info, Func<ProcessStartInfo, Process?> start)
+    /// <summary>Starts a program with an empty input. Throws <see cref="UsageException"/> if that fails.</summary>
+    public static Process StartWithPipes(ProcessStartInfo info, Func<ProcessStartInfo, Process?> start)
     {
+        info.RedirectStandardInput = true;
+        info.RedirectStandardOutput = true;
+        info.RedirectStandardError = true;
+
+        // Git writes paths in UTF-8, also on Windows, where .NET would assume the console's code page.
+        info.StandardOutputEncoding = Encoding.UTF8;
+        info.StandardErrorEncoding = Encoding.UTF8;
         try
         {
-            return start(info)!;
+            var process = start(info)!;
+            process.StandardInput.Close();
+            return process;
         }
         catch (System.ComponentModel.Win32Exception e)
         {

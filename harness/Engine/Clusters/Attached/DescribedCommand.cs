@@ -1,7 +1,7 @@
-using System.ComponentModel;
-using System.Diagnostics;
+using Testbed.Clients.Connections;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Injectors;
+using Testbed.Results;
 using static System.FormattableString;
 
 namespace Testbed.Harness.Clusters;
@@ -12,10 +12,7 @@ namespace Testbed.Harness.Clusters;
 internal sealed record DescribedCommand(
     IReadOnlyList<string> Words, string Text, string WorkingDirectory, TimeSpan Timeout)
 {
-    /// <summary>
-    /// Runs the command through the shell wrapper used for nodes, so that Ctrl-C does not interrupt it and any server
-    /// that it starts does not inherit the harness's pipes. Throws <see cref="NodeControlException"/>.
-    /// </summary>
+    /// <summary>Runs the command to its end, even after Ctrl-C. Throws <see cref="NodeControlException"/>.</summary>
     public async Task RunAsync(string log, Func<string, string> redact, TimeProvider time)
     {
         if (Words.Count == 0)
@@ -25,25 +22,32 @@ internal sealed record DescribedCommand(
 
         Directory.CreateDirectory(Path.GetDirectoryName(log)!);
         await File.AppendAllTextAsync(log, $"$ {Text}\n");
-        var info = NodeProgram.StartInfo(Words, log, tied: false);
-        info.WorkingDirectory = WorkingDirectory;
+
+        // Windows has no relay for a server's output, so that goes straight to the log.
+        var info = OperatingSystem.IsWindows()
+            ? NodeProgram.StartInfo(Words, log, tied: false) : UserCommand.OnUnix(Words);
+        using var limit = new TimeLimit(Timeout, time, CancellationToken.None);
         try
         {
-            using var process = Process.Start(info)!;
-            await process.WaitForExitAsync().WaitAsync(Timeout, time)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var failure = !process.HasExited ? Invariant($"did not finish within {Timeout.TotalSeconds} s")
-                : process.ExitCode != 0 ? Invariant($"failed with exit code {process.ExitCode}") : null;
-            if (failure is not null)
+            var result = await UserCommand.RunAsync(info, WorkingDirectory, limit.Token);
+            new DiskGuard().Try(() => File.AppendAllText(log, redact(result.Output)));
+            if (FailureOf(result) is { } failure)
             {
-                process.Kill(entireProcessTree: true);
                 throw new NodeControlException(
                     redact($"{Text} {failure}; {Path.GetFileName(log)} ends with: {LogTail.LastLine(log)}"));
             }
         }
-        catch (Win32Exception e)
+        catch (UsageException e)
         {
             throw new NodeControlException($"{Text} could not be started: {e.Message}");
         }
     }
+
+    private string? FailureOf(ProgramResult result) => result switch
+    {
+        { IsEndless: true } => $"was stopped, because {ProgramRun.Endless}",
+        { IsStopped: true } => Invariant($"did not finish within {Timeout.TotalSeconds} s"),
+        { ExitCode: 0 } => null,
+        _ => Invariant($"failed with exit code {result.ExitCode}"),
+    };
 }

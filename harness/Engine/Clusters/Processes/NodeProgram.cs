@@ -72,8 +72,6 @@ internal static class NodeProgram
             : $"{{ ulimit -S -w {mark} || ulimit -S -x {mark}; }} 2>/dev/null; ";
         var script = marking + Script + (answers ? "" : " >&2") + (tied ? "" : " </dev/null");
         string[] shell = ["/bin/sh", "-c", script, "testbed-node", logFile, .. command];
-
-        // A fault's command is not tied, and keeps the terminal because it may ask for a password.
         var unix = tied ? OwnSession.StartInfoOfMeasured(shell) : new ProcessStartInfo(shell[0], shell[1..]);
         unix.RedirectStandardOutput = answers;
         var info = OperatingSystem.IsWindows() ? OnWindows(command, logFile, tied) : unix;

@@ -25,6 +25,7 @@ internal sealed class FailoverSeries(
 
     private readonly FailoverWitness _witness = new(store, cluster, isTriggered: faults.Trigger is not null);
     private readonly List<Failover> _attempts = [];
+    private Task<TriggerResult>? _command;
     private long _originNanos;
     private long _untilNanos;
     private long? _roundBeganNanos;
@@ -85,9 +86,18 @@ internal sealed class FailoverSeries(
         }
     }
 
-    /// <summary>Restarts a node that is still down.</summary>
+    /// <summary>Waits for a trigger that still runs, and restarts a node that is still down.</summary>
     public async Task HealAsync(CancellationToken cancel)
     {
+        if (_command is { IsCompleted: false })
+        {
+            Tell("waiting for the trigger to finish");
+            if (await _command is { Failure: { } failure } result)
+            {
+                Tell($"the trigger {failure}; {result.Output}");
+            }
+        }
+
         var open = tracker.Records.Where(record => record.State is FaultState.Applied or FaultState.NotHealed);
         foreach (var record in open.Where(record => record.Fault.Kind.EndsNode))
         {
@@ -241,9 +251,10 @@ internal sealed class FailoverSeries(
         // Probe while the command runs, because it may return only when the cluster is complete again.
         var deadline = NextDeadline;
         var running = trigger.RunAsync(cancel);
+        _command = running;
         await AwaitSuccessorAsync(
             deadline, () => running is { IsCompletedSuccessfully: true, Result.Failure: not null }, cancel);
-        var result = await running;
+        var result = await running.WaitAsync(cancel);
         var attempt = _attempts[^1];
         record = record with { State = FaultState.Healed, HealRequestedNanos = attempt.TakeoverNs ?? Now };
         if (result.Failure is not null || attempt.Successor is null)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Testbed.Clients.Connections;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
@@ -21,26 +20,35 @@ internal sealed class TriggerCommand(
     private const int ShownLines = 3;
     private const int ShownChars = 300;
 
+    /// <summary>A command that is stopped halfway may leave a node down, so it gets this long after Ctrl-C.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
+
     private readonly string _command = ShellPasswords.Expand(faults.Trigger ?? "");
 
-    /// <summary>Runs the command. It is killed if it takes longer than <c>--failover-wait</c>.</summary>
+    /// <summary>Runs the command. It is stopped if it takes longer than <c>--failover-wait</c>.</summary>
     public async Task<TriggerResult> RunAsync(CancellationToken cancel)
     {
         var wait = faults.FailoverWaitNanos;
-        using var limit = new TimeLimit(TimeSpan.FromTicks(wait / TimeSpan.NanosecondsPerTick), context.Time, cancel);
+        using var grace = new TimeLimit(Timeout.InfiniteTimeSpan, context.Time);
+        using var interruption = cancel.Register(() => grace.Restart(Grace));
+        using var limit =
+            new TimeLimit(TimeSpan.FromTicks(wait / TimeSpan.NanosecondsPerTick), context.Time, grace.Token);
         try
         {
             var result = await context.Shell(_command, context.DirectoryPath, limit.Token);
-            var code = result.ExitCode.ToString(CultureInfo.InvariantCulture);
+            var end = result.IsStopped ? "stopped" : FormattableString.Invariant($"exit code {result.ExitCode}");
             var output = Redact(result.Output + result.Errors);
-            new DiskGuard().Try(() => Log($"$ {Redact(_command)}\n{output}\nexit code {code}\n"));
-            return new TriggerResult(result.ExitCode == 0 ? null : $"failed with exit code {code}", Quote(output));
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            return new TriggerResult(
-                $"did not finish within {DurationText.Format(wait)}",
-                "it was killed, so check that all nodes run, and raise --failover-wait");
+            new DiskGuard().Try(() => Log($"$ {Redact(_command)}\n{output}\n{end}\n"));
+            var failure = result switch
+            {
+                { IsEndless: true } => $"was stopped, because {ProgramRun.Endless}",
+                { IsStopped: true } when grace.IsCancellationRequested => "was stopped with the run",
+                { IsStopped: true } => $"did not finish within {DurationText.Format(wait)} (--failover-wait)",
+                { ExitCode: 0 } => null,
+                _ => $"failed with {end}",
+            };
+            var advice = result.IsStopped ? "; check that all nodes run" : "";
+            return new TriggerResult(failure, Quote(output) + advice);
         }
         catch (UsageException e)
         {

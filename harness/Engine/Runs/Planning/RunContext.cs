@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Slices;
 using Testbed.Judging;
 
@@ -60,7 +61,8 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
     public Func<string, MachineCapacity> RoomOf { get; init; } = MachineCapacity.Now;
 
     /// <summary>Runs a command in the user's shell, given the command and its working directory.</summary>
-    public Func<string, string, CancellationToken, Task<ProgramResult>> Shell { get; init; } = ProgramRun.InShellAsync;
+    public Func<string, string, CancellationToken, Task<ProgramResult>> Shell { get; init; } =
+        UserCommand.InShellAsync;
 
     /// <summary>Additional node arguments, for tests only.</summary>
     public IReadOnlyList<string> TestArguments { get; init; } = [];

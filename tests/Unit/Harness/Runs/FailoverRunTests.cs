@@ -23,7 +23,8 @@ public sealed class FailoverRunTests : IDisposable
     private readonly MemoryStore _store;
     private TimeSpan _election = TimeSpan.FromSeconds(2);
     private Action _elected = () => { };
-    private Func<string, Task<ProgramResult>> _shell = _ => throw new InvalidOperationException("no trigger");
+    private Func<string, CancellationToken, Task<ProgramResult>> _shell =
+        (_, _) => throw new InvalidOperationException("no trigger");
     private int _leader;
     private long? _lostAt;
 
@@ -155,9 +156,25 @@ public sealed class FailoverRunTests : IDisposable
     }
 
     [Fact]
+    public void A_trigger_that_times_out_keeps_its_output_without_passwords()
+    {
+        _shell = async (command, stop) =>
+        {
+            await Task.WhenAny(Task.Delay(TimeSpan.FromHours(1), _time, stop));
+            return new ProgramResult(-1, "running " + command, "") { IsStopped = true };
+        };
+
+        var run = Run("--trigger=redis-cli -a hunter2 failover", "--failover-wait=10s");
+
+        var log = Directory.GetFiles(_results.FullPath, "trigger.log", SearchOption.AllDirectories)[0];
+        Assert.Contains("did not finish within", run.Summary.VerdictReason, StringComparison.Ordinal);
+        Assert.EndsWith("running redis-cli -a {env:TESTBED_PASSWORD} failover\nstopped\n", File.ReadAllText(log), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_trigger_replaces_the_kill()
     {
-        _shell = async _ =>
+        _shell = async (_, _) =>
         {
             await Task.Delay(TimeSpan.FromSeconds(1), _time);
             _leader = (_leader + 1) % 3;
@@ -175,7 +192,7 @@ public sealed class FailoverRunTests : IDisposable
     [InlineData(7, "failed with exit code 7")]
     public void A_failing_or_idle_trigger_is_void_and_its_output_is_shown_without_passwords(int code, string how)
     {
-        _shell = command => Task.FromResult(new ProgramResult(code, "", "cannot run " + command));
+        _shell = (command, _) => Task.FromResult(new ProgramResult(code, "", "cannot run " + command));
 
         var run = Run("--trigger=redis-cli -a hunter2 failover");
 
@@ -246,7 +263,7 @@ public sealed class FailoverRunTests : IDisposable
 
         var context = new RunContext(_results.FullPath, _results.FullPath, Seed: 7)
         {
-            Time = _time, Shell = (command, _, _) => _shell(command),
+            Time = _time, Shell = (command, _, stop) => _shell(command, stop),
         };
         var request = RunResolver.Resolve(spec, context).WithoutReport();
         var run = _time.Run(() => RunExecutor.MakeAsync(request, new SilentView(), _ => _host, CancellationToken.None));
