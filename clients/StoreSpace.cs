@@ -57,6 +57,9 @@ internal sealed record StoreSpace(Func<MeanRecord, SpaceCost> CostOf)
     /// </summary>
     public string? Doubt { get; init; }
 
+    /// <summary>Identifies the server process that keeps the counters. Empty if the server does not say.</summary>
+    public string Process { get; init; } = "";
+
     /// <summary>The amount that the server has evicted since it started, in <see cref="EvictionUnit"/>.</summary>
     public long Evicted { get; init; }
 

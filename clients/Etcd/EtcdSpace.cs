@@ -38,7 +38,7 @@ internal sealed class EtcdSpace(string address, ClientSecurity security)
             size ??= ValueOf(SizeMetric, metrics);
         }
 
-        var space = new StoreSpace(CostOf) { UsedBytes = size };
+        var space = new StoreSpace(CostOf) { UsedBytes = size, Process = $"{status?.Header?.MemberId}" };
         if (status?.Errors.Any(error => error.Contains("NOSPACE", StringComparison.Ordinal)) == true)
         {
             space = space with

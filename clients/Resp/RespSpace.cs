@@ -22,7 +22,9 @@ internal static class RespSpace
     public static StoreSpace Of(string reply, string database)
     {
         var start = reply.IndexOf($"# Store_DB_{database}\r", StringComparison.Ordinal);
-        return start < 0 ? OfRedis(new RespInfo(reply)) : OfGarnet(new RespInfo(reply[start..]));
+        var info = new RespInfo(reply);
+        var space = start < 0 ? OfRedis(info) : OfGarnet(new RespInfo(reply[start..]));
+        return space with { Process = info.Text("run_id") ?? "" };
     }
 
     private static StoreSpace OfRedis(RespInfo info)

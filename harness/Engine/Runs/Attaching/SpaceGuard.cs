@@ -84,16 +84,25 @@ internal sealed class SpaceGuard : IDisposable
         ServerSpace before, INodeQueries queries, WritePlan plan, Task work, CancellationTokenSource stop)
     {
         var cost = before.Space.CostOf(plan.Record);
-        var evicts = before.Space.Limit?.WhenFull == WhenFull.Evicts;
         var last = before.Space;
+        Dictionary<string, StoreSpace> firstReadings = new() { [last.Process] = last };
         var responds = true;
         string? shortage = null;
         while (true)
         {
+            var evicts = last.Limit?.WhenFull == WhenFull.Evicts;
             var interval = IntervalFor(last.FreeBytes ?? long.MaxValue, evicts, responds && plan.IsOpenEnded(cost));
             var isLast = await Task.WhenAny(work, Task.Delay(interval, _time, CancellationToken.None)) == work;
             var now = await TryAsync(queries.SpaceAsync, Patience, CancellationToken.None);
             responds = now?.UsedBytes is not null;
+            if (responds && now!.Process != last.Process)
+            {
+                // After a failover or a restart, the address leads to a process with counters of its own.
+                firstReadings.TryAdd(now.Process, now);
+                before = before with { Space = firstReadings[now.Process] };
+                last = now;
+            }
+
             if (responds && HarmOf(before, now!) is { } harm)
             {
                 await stop.CancelAsync();

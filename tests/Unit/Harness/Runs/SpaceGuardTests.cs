@@ -1,5 +1,6 @@
 using CsCheck;
 using Testbed.Clients;
+using Testbed.Clients.Resp;
 using Testbed.Harness;
 using Testbed.Harness.Runs;
 using Testbed.Workloads;
@@ -126,6 +127,18 @@ public sealed class SpaceGuardTests
         var before = Space(used: 0, new SpaceCost(1000)) with { Evicted = 5 };
 
         Assert.Contains("evicted 2 keys", await WatchAsync(before, before with { Evicted = 7 }), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("a:0 b:50 b:50 b:52")]
+    [InlineData("a:50 b:0 b:2")]
+    [InlineData("a:0 b:50 a:0 b:52")]
+    public async Task Evictions_are_counted_within_one_server_process(string readings)
+    {
+        var spaces = readings.Split(' ').Select(each => RespSpace.Of(
+            $"run_id:{each[0]}\nevicted_keys{each[1..]}\nused_memory:1\nmaxmemory:100000000", "0"));
+
+        Assert.Contains("evicted 2 keys", await WatchAsync([.. spaces]), StringComparison.Ordinal);
     }
 
     [Fact]
