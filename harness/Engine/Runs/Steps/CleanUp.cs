@@ -25,10 +25,13 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
     private delegate Task<string?> KeyStep(byte[] key);
 
     /// <summary>The message shown when the run leaves its records in the store.</summary>
-    public string Left => $"the run leaves {Keys} in the store; use --clean-up to delete a run's keys when it ends";
+    public string Left =>
+        $"the run leaves {Count} with {Prefix} in the store; use --clean-up to delete a run's keys when it ends";
 
-    private string Keys =>
-        $"{Units.Count(load.Own.WrittenKeyCount, "key")} with the prefix '{load.Own.Spec.KeyPrefix}'";
+    /// <summary>An upper bound, because a write may have failed, and the workload may have deleted a key.</summary>
+    private string Count => $"at most {Units.Count(load.Own.WrittenKeyCount, "key")}";
+
+    private string Prefix => $"the prefix '{load.Own.Spec.KeyPrefix}'";
 
     /// <summary>
     /// Deletes each key that the run tried to write, by exact name, so that no other key is affected. The deletes are
@@ -37,7 +40,7 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
     /// <param name="isAsked">False if the records go because the store is full.</param>
     public async Task<string> DeleteAsync(bool isAsked)
     {
-        var done = $"{(isAsked ? "--clean-up" : "the harness")} deleted the run's {Keys}";
+        var done = $"{(isAsked ? "--clean-up" : "the harness")} deleted the run's data, {Count} with {Prefix}";
         if (load.Client.AcceptsBatches && await TryBatchesAsync())
         {
             return done;
@@ -87,7 +90,7 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
             }
         }
 
-        return why is null ? null : $"WARNING: --clean-up could not delete {Units.Count(left)} of the run's {Keys}: {why}";
+        return why is null ? null : $"WARNING: --clean-up could not delete up to {Units.Count(left)} of the run's keys with {Prefix}: {why}";
     }
 
     private async Task<string?> RepeatAsync(KeyStep step, string key)
