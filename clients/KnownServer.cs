@@ -24,6 +24,9 @@ internal sealed record KnownServer
     /// <summary>Matches only on the primary. Null if the bundled description has its own leader probe.</summary>
     public required ServerRequest? Primary { get; init; }
 
+    /// <summary>Matches on a member that only votes. Null if the store has no such members.</summary>
+    public ServerRequest? Arbiter { get; init; }
+
     /// <summary>Captures the host that a replica copies from. Null if <see cref="Groups"/> covers replicas.</summary>
     public ServerRequest? Source { get; init; }
 

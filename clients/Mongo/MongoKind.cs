@@ -16,6 +16,7 @@ internal static partial class MongoKind
             PlaceOf = setting => KnownServer.PlaceIn("collection", setting, MongoStoreClient.DefaultDatabase),
             Self = new("{ hello: 1 }", "\"processId\" : ([^,]+)"),
             Groups = [new("{ hello: 1 }", @"""hosts"" : \[([^\]]+)")], ClientsFollowMembers = true,
+            Arbiter = new("{ hello: 1 }", "\"arbiterOnly\" : true"),
             DataDirectory = new("{ getCmdLineOpts: 1 }", "\"dbPath\" : \"(/[^\"]*)"),
             Writer = [new("{ hello: 1 }", @"""primary"" : ""(?<id>(?<name>[^""]+))")],
             ReadLoginsAsync = ReadLoginsAsync,

@@ -13,6 +13,9 @@ internal sealed record FoundNode(string Id, string Name, int Port, string? Addre
     /// <summary>"primary" or "replica" before the run, or null if the store has no such roles.</summary>
     public string? Role { get; init; }
 
+    /// <summary>True if the node only votes. Such nodes come last, and get no requests for data.</summary>
+    public bool IsArbiter { get; init; }
+
     /// <summary>The login from a container that the server accepted, or null if it accepted the client's.</summary>
     public FoundLogin? Login { get; init; }
 

@@ -39,7 +39,8 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
 
         // Nodes keep the numbers that their addresses have without containers.
         var nodes = members.Select(each => each.Node with { Role = Membership.RoleOf(each, members) })
-            .OrderBy(node => addresses.TakeWhile(address => address != node.Address).Count()).ToList();
+            .OrderBy(node => node.IsArbiter)
+            .ThenBy(node => addresses.TakeWhile(address => address != node.Address).Count()).ToList();
         var others = all.Where(each => !nodes.Exists(node => node.Id == each.Id)).ToList();
         return new FoundContainers(
             nodes, leaders is [var only] ? nodes.FindIndex(node => node.Id == only.Node.Id) : null,

@@ -35,9 +35,12 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
 
     public string Title => $"{Server.Scheme.Title} in {string.Join(", ", Members.Select(each => each.Node.ShortName))}";
 
-    // A replica that accepts writes would look like a second primary to the client.
+    // A replica that accepts writes would look like a second primary to the client, and an arbiter has no users.
     private Entrance Direct => new(
-        [.. Members.Where(each => !each.IsWritableReplica).Select(each => $"{each.Node.ShortName}:{each.Node.Port}")],
+        [
+            .. Members.Where(each => !each.IsWritableReplica && !each.Node.IsArbiter)
+                .Select(each => $"{each.Node.ShortName}:{each.Node.Port}"),
+        ],
         "directly");
 
     /// <summary>Groups the servers of one kind into databases. A server without a group is one by itself.</summary>

@@ -86,8 +86,8 @@ internal static class ContainerSurvey
     private static async Task<(StoreFacts Store, FoundContainers Found)> WithMembersAsync(
         StoreFacts store, FoundContainers found, ContainerNames names)
     {
-        // A member that refused the client's login, as an arbiter does, would stop the run.
-        var missing = found.Nodes.Where(node => node is { Address: null, Login: null }).ToList();
+        // A member that refused the client's login would stop the run.
+        var missing = found.Nodes.Where(node => node is { Address: null, Login: null, IsArbiter: false }).ToList();
         if (missing.Count == 0)
         {
             return (store, found);

@@ -39,15 +39,18 @@ internal static class ReplicaCheck
         RunClock clock, CancellationToken cancel)
     {
         var system = store.System;
-        if (cluster.Count < 2 || !system.Client.ReadsSingleNodes)
+        var holders = store.Containers?.Nodes.Count(node => !node.IsArbiter) ?? cluster.Count;
+        if (holders < 2 || !system.Client.ReadsSingleNodes)
         {
             return ReplicaComparison.NotCompared(
-                cluster.Count == 1 ? "the run knows only one node" : "the client cannot query individual nodes");
+                holders == 1 ? "the run knows only one node" : "the client cannot query individual nodes");
         }
 
+        var addresses = store.Containers is null ? cluster.NodeAddresses : [.. cluster.NodeAddresses.Take(holders)];
+
         // Another login could see other tables than the load did.
-        var isBehindProxy = !cluster.NodeAddresses.SequenceEqual(cluster.Addresses);
-        if (isBehindProxy && store.Containers!.Nodes.Any(node => node.Login is not null))
+        var isBehindProxy = !addresses.SequenceEqual(cluster.Addresses);
+        if (isBehindProxy && store.Containers!.Nodes.Take(holders).Any(node => node.Login is not null))
         {
             return ReplicaComparison.NotCompared("the nodes themselves do not accept the client's login");
         }
@@ -62,7 +65,7 @@ internal static class ReplicaCheck
             return ReplicaComparison.NotCompared("only one node answered reads in the trial round");
         }
 
-        var all = Enumerable.Range(0, cluster.Count).ToList();
+        var all = Enumerable.Range(0, holders).ToList();
         var samples = await Task.WhenAll(all.Select(node => cluster.SampleAsync(node, cancel)));
         var statuses = system.Admin.ChangesMembers
             ? await Task.WhenAll(all.Select(node => cluster.StatusAsync(node, cancel))) : [];
@@ -83,7 +86,7 @@ internal static class ReplicaCheck
         }
 
         await using var own = !isBehindProxy ? null : new Connections(
-            0, load.Client.Options with { Nodes = cluster.NodeAddresses }, clock.Time,
+            0, load.Client.Options with { Nodes = addresses }, clock.Time,
             options => system.Client.Connect(options, store.Settings));
         try
         {
