@@ -15,8 +15,8 @@ internal interface INodeQueries : IDisposable
     /// <summary>Measures a request that costs the server nothing, on a connection that is already open.</summary>
     Task<TimeSpan> RoundTripAsync(CancellationToken cancel);
 
-    /// <summary>Returns the number of further connections that the server would grant, or null if unknown.</summary>
-    Task<long?> FreeConnectionsAsync(CancellationToken cancel) => Task.FromResult<long?>(null);
+    /// <summary>Returns the further connections that the address would grant, or null if unknown.</summary>
+    Task<SpareConnections?> FreeConnectionsAsync(CancellationToken cancel) => Task.FromResult<SpareConnections?>(null);
 
     /// <summary>
     /// Reads how much more the server can store, and what operations use up. Calls must not overlap with each other or

@@ -22,6 +22,14 @@ internal sealed record Caveat(Weakness Weakness, string Why)
     public bool SkipsDisk { get; init; }
 }
 
+/// <summary>The value that an application gets for a client setting, where our client would choose another.</summary>
+/// <param name="Note">The line that names the value in the plan.</param>
+/// <param name="Caveat">The anomaly that the value permits, or null.</param>
+internal sealed record UsualSetting(string Name, string Value, string Note, Caveat? Caveat)
+{
+    public bool IsForTransactions { get; init; }
+}
+
 /// <summary>The role and configuration of an attached node, as seen with the client's settings.</summary>
 /// <param name="WriteGroup">Identifies the data that a write at this node changes. Nodes with different groups are
 /// separate primaries. Null if the node accepts no writes.</param>
@@ -50,6 +58,12 @@ internal sealed record NodeSurvey(string? WriteGroup, IReadOnlyList<Caveat> Cave
 
     /// <summary>True if the address belongs to a connection pooler, whose own limits are unknown.</summary>
     public bool IsPooler { get; init; }
+
+    /// <summary>A line that names the server's defaults which the client's requests get, or null.</summary>
+    public string? Defaults { get; init; }
+
+    /// <summary>A setting that the client must be given to behave as an application does, or null.</summary>
+    public UsualSetting? Usual { get; init; }
 
     /// <summary>A note about a part of the configuration that the user may not read, or null.</summary>
     public string? Doubt { get; init; }

@@ -33,6 +33,22 @@ internal sealed class MongoHello(BsonDocument response)
         }
     }
 
+    /// <summary>
+    /// True if writes wait for a majority unless somebody has set a default. That is so since version 5.0, except where
+    /// arbiters leave no data member to spare (MongoDB's manual, "Implicit Default Write Concern").
+    /// </summary>
+    public bool ImpliesMajority
+    {
+        get
+        {
+            const int wireVersionOfFive = 13;
+            var arbiters = Count("arbiters");
+            var others = Count("hosts") + Count("passives");
+            var hasSpare = arbiters == 0 || others > ((others + arbiters) / 2) + 1;
+            return hasSpare && !IsStandalone && response.GetValue("maxWireVersion", 0).ToInt32() >= wireVersionOfFive;
+        }
+    }
+
     private bool IsRouter => Text("msg") == "isdbgrid";
 
     /// <summary>Returns the replica set's visible members that hold data, or null if this server is in none.</summary>

@@ -1,6 +1,7 @@
 using MongoDB.Bson;
 using MongoDB.Driver;
 using Testbed.Clients.Connections;
+using Testbed.Operations;
 
 namespace Testbed.Clients.Mongo;
 
@@ -10,30 +11,33 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
     /// <summary>The name of the setting that keeps the harness from adding the members that a server names.</summary>
     public const string DirectSetting = "direct_connection";
 
-    private readonly MongoConcerns _concerns = new(options.Settings);
+    private readonly MongoConcerns _concerns = new(options.Settings, options.IsAttached);
     private readonly ProbePool<MongoConnection> _pool =
         new(address, new MongoLogin(address, options).OpenAsync, MongoFaults.Of, options.Time);
 
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
     {
         var hello = await HelloAsync(cancel);
-        BsonArray? members = null;
-        var journalsMajority = true;
-        try
+        var set = hello is { IsPrimary: true, SetName: not null } ? await TryAsync("replSetGetConfig", cancel) : null;
+        var config = set?["config"].AsBsonDocument;
+        var members = config?["members"].AsBsonArray;
+        var journalsMajority = config?.GetValue("writeConcernMajorityJournalDefault", true).ToBoolean() ?? true;
+        if (!options.IsAttached || !hello.IsPrimary)
         {
-            if (hello is { IsPrimary: true, SetName: not null })
-            {
-                var config = (await RunAsync(new("replSetGetConfig", 1), cancel))["config"].AsBsonDocument;
-                members = config["members"].AsBsonArray;
-                journalsMajority = config.GetValue("writeConcernMajorityJournalDefault", true).ToBoolean();
-            }
-        }
-        catch (MongoCommandException)
-        {
-            // The command needs the role clusterMonitor.
+            return hello.Survey(_concerns, members, journalsMajority);
         }
 
-        return hello.Survey(_concerns, members, journalsMajority);
+        // Nobody can change the defaults of a standalone server.
+        var defaults = hello.IsStandalone ? [] : await TryAsync("getDefaultRWConcern", cancel);
+        var effective = _concerns.On(defaults, hello.ImpliesMajority);
+        var survey = hello.Survey(effective, members, journalsMajority);
+        if (_concerns.DescribeOpen(effective, survey.Level == Durability.Fsync) is not { } open)
+        {
+            return survey;
+        }
+
+        var doubt = defaults is null ? ", which this user may not read; the run assumes" : ":";
+        return survey with { Defaults = $"requests get the server's defaults{doubt} {open}; --client-setting changes them" };
     }
 
     /// <summary>Runs a command in the admin database. The command and the response are JSON.</summary>
@@ -55,10 +59,10 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
         RoundTrips.MeasureAsync(options.Time, () => HelloAsync(cancel));
 
     /// <summary>Counts each of our connections twice, because of its monitor. Needs the role clusterMonitor.</summary>
-    public async Task<long?> FreeConnectionsAsync(CancellationToken cancel)
+    public async Task<SpareConnections?> FreeConnectionsAsync(CancellationToken cancel)
     {
         var status = await RunAsync(new("serverStatus", 1), cancel);
-        return status["connections"]["available"].ToInt64() / 2;
+        return new SpareConnections(status["connections"]["available"].ToInt64() / 2);
     }
 
     public async Task<StoreSpace> SpaceAsync(CancellationToken cancel)
@@ -92,6 +96,19 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
     public StoreFault FaultOf(Exception exception) => MongoFaults.Of(exception);
 
     public void Dispose() => _pool.Dispose();
+
+    /// <summary>Runs a command that needs the role clusterMonitor. Returns null if the server refuses it.</summary>
+    private async Task<BsonDocument?> TryAsync(string command, CancellationToken cancel)
+    {
+        try
+        {
+            return await RunAsync(new(command, 1), cancel);
+        }
+        catch (MongoCommandException)
+        {
+            return null;
+        }
+    }
 
     private Task<MongoHello> HelloAsync(CancellationToken cancel) =>
         _pool.UseAsync(connection => connection.HelloAsync().WaitAsync(cancel), cancel);

@@ -16,6 +16,7 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
 
     private readonly string _database;
     private readonly MongoConcerns _concerns;
+    private readonly bool _isAttached;
     private string? _readConcern;
 
     public MongoStoreClient(ExternalClientOptions options)
@@ -28,7 +29,8 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
                 + $"choose a client setting '{DatabaseSetting}' without spaces and without any of /\\.\"$");
         }
 
-        _concerns = new MongoConcerns(options.Settings);
+        _isAttached = options.IsAttached;
+        _concerns = new MongoConcerns(options.Settings, _isAttached);
         _readConcern = _concerns.Read;
         MongoLogin[] logins = [.. options.Nodes.Select(node => new MongoLogin(node, options))];
         Start((node, cancel) => logins[node].OpenAsync(cancel));
@@ -64,8 +66,12 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
             await connection.RunAsync(_database, find).WaitAsync(cancel);
         }
 
-        // A standalone server rejects linearizable reads.
-        _readConcern ??= hello.IsStandalone ? "local" : "linearizable";
+        if (!_isAttached)
+        {
+            // A standalone server rejects linearizable reads.
+            _readConcern ??= hello.IsStandalone ? "local" : "linearizable";
+        }
+
         return null;
     }
 
@@ -78,8 +84,9 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
             return (await ReadAsync(connection, node, call, cancel), null);
         }
 
+        var wanted = _concerns.Write(call.TimeoutMillis);
         Task<BsonDocument> WriteAsync(BsonDocument command) =>
-            RunAsync(connection, command.Add("writeConcern", _concerns.Write(call.TimeoutMillis)), call, isWrite: true, cancel);
+            RunAsync(connection, command.Add("writeConcern", wanted, wanted is not null), call, isWrite: true, cancel);
         if (call.Batch is not null)
         {
             var fault = await MongoBatches.WriteAsync(Collection, call, WriteAsync);
@@ -125,11 +132,15 @@ internal sealed class MongoStoreClient : PooledClient<MongoConnection>, IBatchCl
         {
             { "find", Collection },
             { "filter", new BsonDocument("_id", isScan ? new BsonDocument("$gte", IdOf(call)) : IdOf(call)) },
-            { "readConcern", new BsonDocument("level", call.ReadsReplica ? "local" : _readConcern) },
 
             // On a direct connection the driver would let a secondary serve any read.
             { "$readPreference", new BsonDocument("mode", call.ReadsReplica ? _concerns.Preference ?? "nearest" : "primary") },
         };
+        if ((call.ReadsReplica ? "local" : _readConcern) is { } level)
+        {
+            command.Add("readConcern", new BsonDocument("level", level));
+        }
+
         if (isScan)
         {
             command.Add("sort", new BsonDocument("_id", 1)).Add("limit", call.ScanLimit).Add("batchSize", call.ScanLimit + 1L);

@@ -30,6 +30,12 @@ internal sealed partial class MySqlDialect : SqlDialect
     /// </summary>
     private const string Writable = $"~0 + ({ReadOnly})";
 
+    /// <summary>
+    /// Makes one statement on a Galera node of MariaDB wait for the writes that other nodes acknowledged. The load
+    /// keeps the server's setting, but the final read must not mistake a late node for lost writes.
+    /// </summary>
+    private const string CaughtUp = "/*M! SET STATEMENT wsrep_sync_wait = 1 FOR */ ";
+
     private const string Row = $"INTO testbed_kv VALUES (IF({Writable}, ?, NULL), ?)";
     private const string Upsert = $"INSERT {Row} ON DUPLICATE KEY UPDATE v = ";
 
@@ -58,6 +64,9 @@ internal sealed partial class MySqlDialect : SqlDialect
         WHERE table_schema = DATABASE() AND table_name = 'testbed_kv' AND extra NOT LIKE '%INVISIBLE%'
         ORDER BY ordinal_position
         """;
+
+    public override string ClientPort =>
+        "SELECT SUBSTRING_INDEX(host, ':', -1) FROM information_schema.processlist WHERE id = CONNECTION_ID()";
 
     public override string Put => Upsert + "VALUES(v)";
 
@@ -91,17 +100,21 @@ internal sealed partial class MySqlDialect : SqlDialect
         return counts["user"] > 0 ? Math.Min(free, counts["user"] - counts["own"]) : free;
     }
 
+    /// <summary>
+    /// Detects a pooler by the connection id that it makes up for the login. ProxySQL would answer a plain query for
+    /// that id itself (sysown/proxysql#1797).
+    /// </summary>
+    public override async Task<bool> IsPoolerAsync(SqlSession session, CancellationToken cancel)
+    {
+        var greeted = unchecked((uint)((MySqlConnection)session.Connection).ServerThread);
+        var actual = await session.RunAsync("SELECT CONCAT(CONNECTION_ID() % 4294967296)", [], cancel);
+        return actual.Rows is [[string id]] && id != greeted.ToString(CultureInfo.InvariantCulture);
+    }
+
     public override async Task<bool> SetUpAsync(
         SqlSession session, ExternalClientOptions options, CancellationToken cancel)
     {
         List<string> assignments = [];
-        if (options.IsAttached)
-        {
-            // By default, a Galera node responds without first applying the writes that other nodes acknowledged.
-            var galera = await session.RunAsync("SHOW VARIABLES LIKE 'wsrep_on'", [], cancel);
-            assignments.AddRange(galera.Rows is [[_, "ON"]] ? ["wsrep_sync_wait = @@wsrep_sync_wait | 7"] : []);
-        }
-
         assignments.AddRange(options.Settings.GetValueOrDefault(SessionSetting) is [_, ..] own ? [own] : []);
 
         // Without autocommit, an acknowledged write might never be committed.
@@ -115,6 +128,13 @@ internal sealed partial class MySqlDialect : SqlDialect
             // In this format read-only replicas execute our statements too, and a failure would stop replication.
             session.Translate = sql =>
                 sql.Replace(Writable, $"~0 + ({ReadOnly} AND @@global.server_id = {id})", StringComparison.Ordinal);
+        }
+
+        if (options.IsAttached
+            && await session.RunAsync("SHOW VARIABLES LIKE 'wsrep_on'", [], cancel) is { Rows: [[_, "ON"]] })
+        {
+            var plain = session.Translate;
+            session.Translate = sql => plain(sql.EndsWith(AtPrimary, StringComparison.Ordinal) ? CaughtUp + sql : sql);
         }
 
         return true;

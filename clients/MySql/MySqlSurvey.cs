@@ -16,7 +16,8 @@ internal static class MySqlSurvey
     // Unlike SELECT, SHOW skips the variables that a server does not have.
     private const string Query = """
         SHOW VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only', 'hostname', 'port', 'datadir',
-          'server_id', 'wsrep_on', 'wsrep_sync_wait', 'innodb_flush_log_at_trx_commit', 'log_bin', 'sync_binlog')
+          'server_id', 'wsrep_on', 'wsrep_sync_wait', 'innodb_flush_log_at_trx_commit', 'log_bin', 'sync_binlog',
+          'transaction_isolation', 'tx_isolation')
           OR Variable_name LIKE 'rpl_semi_sync_%';
         SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_cluster_state_uuid', 'wsrep_cluster_size', 'Slaves_connected')
           OR Variable_name LIKE 'Rpl_semi_sync_%_status' OR Variable_name LIKE 'Rpl_semi_sync_%_clients'
@@ -49,7 +50,9 @@ internal static class MySqlSurvey
             }
         }
 
-        return Of(variables);
+        // MariaDB has the first name only since version 11.1.
+        var isolation = variables.GetValueOrDefault("transaction_isolation") ?? variables.GetValueOrDefault("tx_isolation", "");
+        return Of(variables) with { Usual = DefaultIsolation.Of(isolation) };
     }
 
     public static NodeSurvey Of(IReadOnlyDictionary<string, string> variables)
@@ -90,6 +93,8 @@ internal static class MySqlSurvey
             {
                 Level = level, Members = Number("wsrep_cluster_size"), Voters = Number("wsrep_cluster_size"),
                 Following = Number("wsrep_cluster_size") - 1,
+                Defaults = $"sessions have wsrep_sync_wait={Value("wsrep_sync_wait")}; "
+                    + "--client-setting session=wsrep_sync_wait=N changes that",
             };
         }
 

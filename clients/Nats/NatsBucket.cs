@@ -33,5 +33,23 @@ internal static class NatsBucket
         }
     }
 
+    /// <summary>
+    /// Returns the setting for direct gets, which the official clients use if the bucket allows them (NATS ADR-8).
+    /// Returns null if it does not. A new bucket does.
+    /// </summary>
+    public static UsualSetting? DirectGets(JsonNode? config, bool isCluster)
+    {
+        if (config is not null && (bool?)config["allow_direct"] != true)
+        {
+            return null;
+        }
+
+        const string name = ExternalClientOptions.ReplicaReadsSetting;
+        var mayHaveReplicas = isCluster && (int?)config?["num_replicas"] != 1;
+        return new UsualSetting(name, "true",
+            $"reads are direct gets, as in NATS's own clients; --client-setting {name}=false sends them to the leader",
+            mayHaveReplicas ? new Caveat(Weakness.UnsafeReads, "any replica may answer a direct get, so it can be stale") : null);
+    }
+
     private static Caveat Loses(string why) => new(Weakness.LosesWrites, why);
 }

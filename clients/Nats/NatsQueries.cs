@@ -46,10 +46,11 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
         await RequireJetStreamAsync(link.Connection, token);
         var config = await ConfigAsync(link.Connection, token);
         var replicas = (int?)config?["num_replicas"];
-        var isNewInCluster = replicas is null && link.Connection.ServerInfo?.Cluster is not null;
+        var isCluster = link.Connection.ServerInfo?.Cluster is not null;
         return new NodeSurvey(WriteGroup: "any server", [.. NatsBucket.Caveats(config)])
         {
-            Members = replicas, Voters = replicas, Doubt = isNewInCluster ? ReplicasNote : null,
+            Members = replicas, Voters = replicas, Defaults = replicas is null && isCluster ? ReplicasNote : null,
+            Usual = NatsBucket.DirectGets(config, isCluster),
         };
     }, cancel);
 

@@ -44,6 +44,8 @@ internal sealed class PostgresDialect : SqlDialect
         ORDER BY attnum
         """;
 
+    public override string ClientPort => "SELECT inet_client_port()::text";
+
     public override string Put => Insert + "UPDATE SET v = excluded.v";
 
     public override string PutIfAbsent => Insert + "NOTHING";
@@ -74,6 +76,12 @@ internal sealed class PostgresDialect : SqlDialect
 
     public override async Task<long> FreeConnectionsAsync(SqlSession session, CancellationToken cancel) =>
         (long)(await session.RunAsync(FreeConnections, [], cancel)).Rows[0][0];
+
+    public override Task<bool> IsPoolerAsync(SqlSession session, CancellationToken cancel)
+    {
+        var connection = (NpgsqlConnection)session.Connection;
+        return PgpoolProbe.IsAtAsync(connection.Host!, connection.Port, cancel);
+    }
 
     /// <summary>
     /// Detects a pooler by the process id that it makes up for the login (pgbouncer/pgbouncer#945). It may pass each

@@ -11,7 +11,7 @@ internal static class PostgresSurvey
     private const string Query = """
         SELECT current_setting('transaction_read_only'), extract(epoch FROM pg_postmaster_start_time())::text,
           current_setting('fsync'), current_setting('synchronous_commit'), current_setting('synchronous_standby_names'),
-          count(*), coalesce(bool_and(sync_state = 'async'), false)
+          count(*), coalesce(bool_and(sync_state = 'async'), false), current_setting('default_transaction_isolation')
         FROM pg_stat_replication
         WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE active_pid = pid AND slot_type = 'logical')
           AND CASE WHEN state IS NULL THEN application_name !~ '^(pg_receive|pg_basebackup|barman_|wal-g|pghoard)'
@@ -21,7 +21,8 @@ internal static class PostgresSurvey
     public static async Task<NodeSurvey> ReadAsync(SqlSession session, CancellationToken cancel)
     {
         var result = await session.RunAsync(Query, [], cancel);
-        if (result.Rows is not [["off", string started, var fsync, var commit, var names, long standbys, bool areAsync]])
+        if (result.Rows is not
+            [["off", string started, var fsync, var commit, var names, long standbys, bool areAsync, string isolation]])
         {
             return new NodeSurvey(null, []);
         }
@@ -47,6 +48,7 @@ internal static class PostgresSurvey
         return new NodeSurvey(started, caveats)
         {
             Level = level, Members = 1 + (int)standbys, Following = (int)standbys,
+            Usual = DefaultIsolation.Of(isolation),
         };
     }
 

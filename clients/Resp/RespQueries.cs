@@ -75,6 +75,14 @@ internal sealed class RespQueries : INodeQueries
         return connection.IsClosed ? throw new IOException("no connection") : shortest;
     }
 
+    /// <summary>Redis reports its limit since version 6.2. The links of a Redis Cluster count against it.</summary>
+    public async Task<SpareConnections?> FreeConnectionsAsync(CancellationToken cancel)
+    {
+        var info = new RespInfo(await QueryAsync("INFO clients", cancel));
+        var used = info.Number("connected_clients") + (info.Number("cluster_connections") ?? 0);
+        return info.Number("maxclients") - used is >= 0 and var free ? new SpareConnections(free) : null;
+    }
+
     public async Task<Discovery?> DiscoverAsync(CancellationToken cancel)
     {
         if (_hasSentinels)

@@ -82,6 +82,12 @@ internal abstract class SqlDialect
     /// <summary>Returns the number of further connections that the server would grant this user.</summary>
     public abstract Task<long> FreeConnectionsAsync(SqlSession session, CancellationToken cancel);
 
+    /// <summary>A query for the port from which the server sees the session come, as text.</summary>
+    public abstract string ClientPort { get; }
+
+    /// <summary>Returns true for a pooler that <see cref="SetUpAsync"/> may not notice.</summary>
+    public abstract Task<bool> IsPoolerAsync(SqlSession session, CancellationToken cancel);
+
     /// <summary>Returns true if the client can use a table with these columns.</summary>
     public abstract bool Fits(IReadOnlyList<SqlColumn> columns);
 

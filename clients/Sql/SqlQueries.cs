@@ -16,16 +16,16 @@ internal sealed class SqlQueries : INodeQueries
     private const int SplitTrials = 16;
 
     private static readonly TimeSpan SplitTrialsTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan PoolerProbeTimeout = TimeSpan.FromSeconds(3);
 
     private static readonly Caveat SplitReads =
         new(Weakness.UnsafeReads, "a proxy sends reads to a replica, so they can be stale");
 
-    /// <summary>A login that takes this much longer than the network needs is waiting in a pooler's queue.</summary>
-    private static readonly TimeSpan QueuedAfter = TimeSpan.FromSeconds(2);
-
     private readonly SqlDialect _dialect;
     private readonly SqlLogin _login;
     private readonly TimeProvider _time;
+    private readonly string _address;
+    private readonly bool _hasChosenPool;
     private readonly ProbePool<SqlSession> _pool;
     private bool? _splitsReads;
 
@@ -33,6 +33,8 @@ internal sealed class SqlQueries : INodeQueries
     {
         _dialect = dialect;
         _time = options.Time;
+        _address = options.Nodes[0];
+        _hasChosenPool = options.Settings.ContainsKey(RoutingClient.PoolSetting);
         _login = new SqlLogin(dialect, options.Nodes[0], options);
         _pool = new ProbePool<SqlSession>(options.Nodes[0], _login.OpenAsync, dialect.FaultOf, options.Time);
     }
@@ -59,17 +61,20 @@ internal sealed class SqlQueries : INodeQueries
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) =>
         RoundTrips.MeasureAsync(_time, () => QueryAsync("SELECT 1", cancel));
 
-    public async Task<long?> FreeConnectionsAsync(CancellationToken cancel)
+    public async Task<SpareConnections?> FreeConnectionsAsync(CancellationToken cancel)
     {
         var free = await _pool.UseAsync(session => _dialect.FreeConnectionsAsync(session, cancel), cancel);
-        if (!_login.IsPooler)
+        var entrance = await _pool.UseAsync(session => EntranceOfAsync(session, cancel), cancel);
+
+        // A trial could not change a pool whose size the user has chosen.
+        if (entrance == EntranceKind.Server || (entrance == EntranceKind.Proxy && _hasChosenPool))
         {
-            return free;
+            return new SpareConnections(free);
         }
 
-        var tried = Math.Min(ConnectionPolicy.PoolerTrialLogins, free - 1);
-        var granted = await TryLoginsAsync(tried, cancel);
-        return granted < tried ? granted : free;
+        var trial = new EntranceTrial(_login, await RoundTripAsync(cancel), _time);
+        return await (entrance == EntranceKind.Pooler
+            ? trial.OfPoolerAsync(free, cancel) : trial.OfProxyAsync(free, cancel));
     }
 
     public Task<StoreSpace> SpaceAsync(CancellationToken cancel) =>
@@ -88,15 +93,6 @@ internal sealed class SqlQueries : INodeQueries
     {
         var row = record.Bytes + RowOverheadBytes;
         return new SpaceCost(2 * row, 2 * row);
-    }
-
-    private static async Task CloseAsync(Task<SqlSession> login)
-    {
-        await ((Task)login).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (login.IsCompletedSuccessfully)
-        {
-            (await login).Close();
-        }
     }
 
     private static string LineOf(object[] row) =>
@@ -162,31 +158,29 @@ internal sealed class SqlQueries : INodeQueries
         return false;
     }
 
-    /// <summary>
-    /// Returns how many sessions a pooler serves at once, up to the given number. It does not report its limit.
-    /// </summary>
-    private async Task<long> TryLoginsAsync(long most, CancellationToken cancel)
+    private async Task<EntranceKind> EntranceOfAsync(SqlSession session, CancellationToken cancel)
     {
-        var patience = QueuedAfter + ConnectionPolicy.LoginTravel(await RoundTripAsync(cancel));
-        List<Task<SqlSession>> logins = [];
+        if (_login.IsPooler)
+        {
+            return EntranceKind.Pooler;
+        }
+
         try
         {
-            while (logins.Count < most)
+            var client = await session.RunAsync(_dialect.ClientPort, [], cancel);
+            if (client.Rows is [[string text]] && int.TryParse(text, CultureInfo.InvariantCulture, out var port)
+                && await EntranceTrial.IsDirectAsync(_address, port, cancel))
             {
-                logins.Add(_login.OpenAsync(cancel));
-                await logins[^1].WaitAsync(patience, _time, cancel);
+                return EntranceKind.Server;
             }
 
-            return logins.Count;
+            using var limit = new TimeLimit(PoolerProbeTimeout, _time, cancel);
+            return await _dialect.IsPoolerAsync(session, limit.Token) ? EntranceKind.Pooler : EntranceKind.Proxy;
         }
-        catch (Exception e) when (e is TimeoutException or DbException)
+        catch (Exception e) when (e is not OutOfMemoryException && !cancel.IsCancellationRequested)
         {
-            return logins.Count - 1;
-        }
-        finally
-        {
-            // A queued login ends only after the others are closed.
-            await Task.WhenAll(logins.Select(CloseAsync));
+            // In doubt, a trial finds out how many connections there are.
+            return EntranceKind.Proxy;
         }
     }
 }

@@ -83,11 +83,12 @@ public sealed class AttachedNoSqlTests : IDisposable
         var ann = $"{Ann} database=app auth_mechanism=SCRAM-SHA-256";
 
         var summary = await RunAsync(
-            string.Join(',', Enumerable.Reverse(_nodes)), ann + " replica_set=rs read_concern=local", "--clean-up");
+            string.Join(',', Enumerable.Reverse(_nodes)), ann + " replica_set=rs", "--clean-up");
 
         Assert.True(summary.Replicas is { State: ReplicaState.Equal, Nodes.Count: 2 });
         var promised = summary.Promises.Where(each => each.IsPromised).Select(each => each.Promise);
-        Assert.Equal([Promise.NoLostWrites, Promise.Converges], promised);
+        Assert.Equal([Promise.Converges], promised);
+        Assert.Contains(summary.Notes, note => note.Contains("the run assumes write_concern=1", StringComparison.Ordinal));
         await IsNamedAsync(1, ann, $"{_nodes[0]} as the primary");
         await IsNamedAsync(0, Ann, "not authorized on test");
         await IsNamedAsync(0, ann + " replica_set=other", "the replica set 'rs'");

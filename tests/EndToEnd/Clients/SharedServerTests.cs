@@ -4,6 +4,7 @@ using Testbed.Clients;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Results;
+using Testbed.Tests.EndToEnd.Compose;
 using Testbed.Tests.EndToEnd.Harness;
 using Testbed.Tests.EndToEnd.Nodes;
 
@@ -136,6 +137,7 @@ public sealed class SharedServerTests : IDisposable
 
         await RefusesTooManyRecordsAsync("max_file");
         await LoadsAndRunsOnADataSetAsync();
+        await ExpectAsync(0, "reads are direct gets", $"run --nodes {_nodes} --records 20 --dry-run");
         await RunAsync(Stopped, "max_file", $"--workload set --value-size 8KiB {Endless}");
 
         await application.AssertUnharmedAsync();
@@ -184,6 +186,7 @@ public sealed class SharedServerTests : IDisposable
         _nodes = $"postgres://ann@{server}/shop";
         await WarnsOfUnknownSpaceAsync();
         await AsksForManyConnectionsAsync("free ones");
+        await ExpectAsync(0, "default, isolation=read-committed", $"run --nodes {_nodes} --workload append --dry-run");
 
         await application.AssertUnharmedAsync();
         Assert.DoesNotContain("too many connections", File.ReadAllText(In("logs/n0.log")), StringComparison.Ordinal);
@@ -223,6 +226,68 @@ public sealed class SharedServerTests : IDisposable
     }
 
     [Fact]
+    public async Task Pgpool_counts_as_a_pooler_although_it_passes_on_the_servers_process_id()
+    {
+        await using var cluster = await StartAsync("postgres");
+        File.WriteAllText(In("pcp.conf"), "");
+        File.WriteAllLines(In("pgpool.conf"),
+        [
+            "backend_clustering_mode='streaming_replication'", "num_init_children=20", "listen_addresses='127.0.0.1'",
+            $"port={Port}", "pcp_listen_addresses='127.0.0.1'", $"pcp_port={_addresses[1].Split(':')[1]}",
+            "pool_passwd=''", "sr_check_period=0", "sr_check_user='postgres'", $"pid_file_name='{In("pgpool.pid")}'",
+            "socket_dir='.'", "unix_socket_directories='.'", "pcp_socket_dir='.'", "logdir='.'",
+            "backend_hostname0='127.0.0.1'", $"backend_port0={cluster.Addresses[0].Split(':')[1]}", "backend_weight0=1",
+        ]);
+        using var pooler = Start("pgpool", $"-n -f {In("pgpool.conf")} -F {In("pcp.conf")}");
+        try
+        {
+            await using var application = await BesideAsync(ClientKind.Postgres, $"postgres://postgres@{Address}/postgres");
+
+            var (summary, _) = await RunAsync(0, "of a pooler's", $"--records 20 {Greedy}");
+
+            Assert.InRange(summary!.ClientCounters["peak_connections"], 1, 5);
+            await application.AssertUnharmedAsync();
+        }
+        finally
+        {
+            // A kill would leave its child processes and its shared memory behind.
+            await Tool.MustAsync(PathOf("pgpool"), ["-f", In("pgpool.conf"), "-m", "immediate", "stop"]);
+        }
+    }
+
+    [Theory]
+    [InlineData("postgres", "postgres")]
+    [InlineData("mariadb", "root")]
+    public async Task A_proxy_with_a_lower_limit_than_its_server_keeps_connections_free(string store, string user)
+    {
+        const int maxConnections = 24;
+        await using var cluster = await StartAsync(store);
+        File.WriteAllLines(In("haproxy.cfg"),
+            ["listen store", $"bind {Address}", $"server only {cluster.Addresses[0]} maxconn {maxConnections}"]);
+        using var proxy = Start("haproxy", $"-db -n 200 -f {In("haproxy.cfg")}");
+        var kind = StoreContractTests.Require(store).File.Client.Kind;
+        await using var application = await BesideAsync(kind, $"{store}://{user}@{Address}");
+
+        var (summary, _) = await RunAsync(0, "half of the proxy's", $"--records 20 {Greedy}");
+
+        Assert.InRange(summary!.ClientCounters["peak_connections"], 1, maxConnections / 2);
+        await application.AssertUnharmedAsync();
+    }
+
+    [Fact]
+    public async Task Redis_keeps_its_last_connections()
+    {
+        using var server = Start("redis-server", $"--bind 127.0.0.1 --port {Port} --maxclients 16 --maxmemory 30mb");
+        await using var application = await BesideAsync(ClientKind.Resp, $"redis://{Address}");
+
+        await RunAsync(Refused, "free connections", $"--records 20 --connections 8 {Modest}");
+        await RunAsync(0, "20 records", $"--records 20 {Greedy}");
+
+        await application.AssertUnharmedAsync();
+        Assert.Contains("rejected_connections:0", await application.AskAsync("INFO stats"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task MariaDB_keeps_connections_free()
     {
         const int maxConnections = 24;
@@ -238,12 +303,14 @@ public sealed class SharedServerTests : IDisposable
         Assert.InRange(int.Parse(peak.Split(' ')[1], CultureInfo.InvariantCulture), 4, maxConnections - 1);
     }
 
-    private static RealStore Start(string program, string arguments)
+    private static RealStore Start(string program, string arguments) => new(PathOf(program), arguments.Split(' '));
+
+    private static string PathOf(string program)
     {
         // Debian installs some servers outside an ordinary user's PATH.
         var path = Installed.Find(program) ?? "/usr/sbin/" + program;
         Installed.Require(File.Exists(path), $"{program} is not installed");
-        return new RealStore(path, arguments.Split(' '));
+        return path;
     }
 
     private static async Task AdministerAsync(ClientKind kind, string address, params string[] statements)

@@ -29,7 +29,7 @@ public sealed class MongoConcernsTests
     [InlineData("write_concern=3", """{ "w" : 3, "j" : true, "wtimeout" : 1000 }""")]
     [InlineData("journal=false write_timeout_ms=5", """{ "w" : "majority", "j" : false, "wtimeout" : 5 }""")]
     public void A_write_waits_for_the_journal_and_times_out_by_default(string settings, string sent) =>
-        Assert.Equal(sent, Concerns(settings).Write(1000).ToString());
+        Assert.Equal(sent, Concerns(settings).Write(1000)?.ToString());
 
     [Theory]
     [InlineData("journal=false", false, true, Durability.Memory)]
@@ -49,8 +49,38 @@ public sealed class MongoConcernsTests
         Assert.Equal(level == Durability.Memory, survey.Caveats.Any(caveat => caveat.Weakness == Weakness.LosesWrites));
     }
 
-    private static MongoConcerns Concerns(string settings) =>
-        new(settings.Split(' ').Select(pair => pair.Split('=')).ToDictionary(pair => pair[0], pair => pair[1]));
+    [Theory]
+    [InlineData("", null)]
+    [InlineData("write_concern=1", """{ "w" : 1, "wtimeout" : 1000 }""")]
+    [InlineData("journal=true", """{ "j" : true, "wtimeout" : 1000 }""")]
+    public void An_attached_server_is_sent_only_the_concerns_that_the_user_chose(string settings, string? sent) =>
+        Assert.Equal(sent, Concerns(settings, isAttached: true).Write(1000)?.ToString());
+
+    [Theory]
+    [InlineData("hosts: [1, 2, 3], maxWireVersion: 13", "{}", "majority", false)]
+    [InlineData("hosts: [1, 2, 3], maxWireVersion: 9", "{}", "1", true)]
+    [InlineData("hosts: [1, 2], arbiters: [3], maxWireVersion: 13", "{}", "1", true)]
+    [InlineData("hosts: [1, 2, 3, 4], arbiters: [5], maxWireVersion: 13", "{}", "majority", false)]
+    [InlineData("hosts: [1, 2], arbiters: [3]", "{ defaultWriteConcern: { w: 'majority' } }", "majority", false)]
+    [InlineData("hosts: [1, 2, 3], maxWireVersion: 13", "{ defaultWriteConcern: { w: 'east', j: true } }", "east", true)]
+    public void The_promises_of_an_attached_set_follow_from_its_defaults(
+        string set, string defaults, string nodes, bool mayLose)
+    {
+        var hello = new MongoHello(BsonDocument.Parse($"{{ isWritablePrimary: true, setName: 's', {set} }}"));
+        var open = Concerns("", isAttached: true);
+
+        var effective = open.On(BsonDocument.Parse(defaults), hello.ImpliesMajority);
+
+        var caveats = hello.Survey(effective, members: null).Caveats;
+        Assert.StartsWith($"write_concern={nodes},", open.DescribeOpen(effective, isJournaled: true), StringComparison.Ordinal);
+        Assert.Equal(mayLose, caveats.Any(caveat => caveat.Weakness == Weakness.LosesWrites));
+        Assert.Contains(caveats, caveat => caveat.Weakness == Weakness.UnsafeReads);
+    }
+
+    private static MongoConcerns Concerns(string settings, bool isAttached = false) => new(
+        settings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('='))
+            .ToDictionary(pair => pair[0], pair => pair[1]),
+        isAttached);
 
     [Theory]
     [InlineData("1 1 1", false)]

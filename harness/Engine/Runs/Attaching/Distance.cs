@@ -21,8 +21,11 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
+    /// <summary>The program that limits the connections.</summary>
+    public EntranceKind LimitedBy { get; init; }
+
     /// <summary>True if a pooler is in front of the server. It may have far fewer connections than that.</summary>
-    public bool IsPooled { get; init; }
+    public bool IsPooled => LimitedBy == EntranceKind.Pooler;
 
     /// <summary>The further connections that are known to be granted, or null if unknown.</summary>
     public long? CertainConnections =>
@@ -78,10 +81,19 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
 
         var usesAll = client.ReadsReplicas || nodes.TrueForAll(node => node.IsStandby);
         var used = nodes.FindAll(node => usesAll || !node.IsStandby);
-        return new Distance(
-            used.Max(node => node.RoundTrip), nodes.Max(node => node.RoundTrip), used.Min(node => node.Free))
+
+        // The trials of several proxies in front of one server would together fill it, so the nodes take turns.
+        List<SpareConnections?> spare = [];
+        foreach (var driver in used.Select(node => node.Driver).OfType<INodeQueries>())
         {
-            IsPooled = used.Exists(node => node.IsPooler),
+            spare.Add(await OrNullAsync(driver.FreeConnectionsAsync, time, cancel));
+        }
+
+        var entrance = spare.Max(each => each?.LimitedBy) ?? EntranceKind.Server;
+        return new Distance(
+            used.Max(node => node.RoundTrip), nodes.Max(node => node.RoundTrip), spare.Min(each => each?.Count))
+        {
+            LimitedBy = used.Exists(node => node.IsPooler) ? EntranceKind.Pooler : entrance,
         };
     }
 
@@ -89,8 +101,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
     {
         var roundTrip = await driver.RoundTripAsync(cancel);
         var survey = await OrNullAsync(driver.SurveyAsync, time, cancel);
-        var free = await OrNullAsync(driver.FreeConnectionsAsync, time, cancel);
-        return new Node(roundTrip, survey is { WriteGroup: null }, free, survey?.IsPooler == true);
+        return new Node(roundTrip, survey is { WriteGroup: null }, driver, survey?.IsPooler == true);
     }
 
     /// <summary>Times reads of a key that is never written, for clients that have no cheaper request.</summary>
@@ -107,7 +118,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
                 throw new IOException(read.Reason);
             }
         });
-        return new Node(roundTrip, IsStandby: false, Free: null, IsPooler: false);
+        return new Node(roundTrip, IsStandby: false, Driver: null, IsPooler: false);
     }
 
     // A user may lack the right to ask. The run itself reports every error that matters.
@@ -126,5 +137,5 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
         }
     }
 
-    private sealed record Node(TimeSpan RoundTrip, bool IsStandby, long? Free, bool IsPooler);
+    private sealed record Node(TimeSpan RoundTrip, bool IsStandby, INodeQueries? Driver, bool IsPooler);
 }

@@ -134,7 +134,13 @@ internal static class ExternalAttachment
 
         notes.AddRange(surveys.Select(survey => survey.Doubt).OfType<string>().Distinct());
         var attached = FoundConfiguration.Of(surveys, probe.ProvenSecurity);
-        return store with { Caveats = [.. caveats.Distinct()], Remarks = notes, Attached = attached };
+        var defaults = surveys.Select(survey => survey.Defaults).OfType<string>().Distinct();
+        return store with
+        {
+            Caveats = [.. caveats.Distinct()], Remarks = notes, Attached = attached,
+            NodeNotes = [.. store.NodeNotes, .. defaults.Select(Shown)],
+            Usual = surveys.Find(survey => survey is { WriteGroup: not null, Usual: not null })?.Usual,
+        };
 
         string Shown(string text) => ErrorPhrases.Printable(store.System.Redact(text));
     }

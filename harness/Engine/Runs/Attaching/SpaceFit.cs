@@ -111,11 +111,21 @@ internal static class SpaceFit
 
         var pools = load.PoolsPerNode + load.IdlePools;
         var fewest = Distance.FewestConnections(pools);
-        var limit = distance.IsPooled ? "the pooler is known to have" : "the server or the user has";
+        var limit = distance.LimitedBy switch
+        {
+            EntranceKind.Pooler => "the pooler is known to have",
+            EntranceKind.Proxy => "the proxy is known to have",
+            _ => "the server or the user has",
+        };
         var advice = pools > 1 ? "use fewer --connections or --generators" : "raise the limit";
+        if (store.System.Client.Kind?.Settings.Contains(RoutingClient.PoolSetting) == true)
+        {
+            advice += ", or add --client-setting pool_size=1 if no application needs them";
+        }
+
         UsageException.ThrowIf(fewest >= distance.CertainConnections,
             $"the harness needs {fewest} more connections, and {limit} only {distance.CertainConnections} free connections; "
-            + $"{advice}, or add --client-setting pool_size=1 if no application needs them");
+            + advice);
         return !distance.IsPooled ? null
             : "the limit of the pooler in front of the server is unknown, so the harness takes only a few connections; "
             + "--client-setting pool_size=N takes more";

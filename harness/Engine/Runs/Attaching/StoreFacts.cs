@@ -1,4 +1,6 @@
+using Testbed.Clients;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Systems.External;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
@@ -31,7 +33,10 @@ internal sealed record StoreFacts : StoreSetup
     /// <summary>The measured distance to an attached store, or that of the run's own network, or null.</summary>
     public Distance? Distance { get; init; }
 
-    /// <summary>The lines that say which nodes were found or left out. They are shown before the run, too.</summary>
+    /// <inheritdoc cref="NodeSurvey.Usual"/>
+    public UsualSetting? Usual { get; init; }
+
+    /// <summary>The lines that say which nodes and defaults were found. They are shown before the run, too.</summary>
     public IReadOnlyList<string> NodeNotes { get; init; } = [];
 
     /// <summary>Remarks on the store's configuration.</summary>
@@ -68,6 +73,33 @@ internal sealed record StoreFacts : StoreSetup
 
     /// <summary>True unless it is certain that no other node can take over from the leader.</summary>
     public bool MayFailOver => System.Facts.HasLeader && (Tolerance is { } known ? known > 0 : Nodes > 1);
+
+    /// <summary>
+    /// Gives the client the setting that an application has. A user who chose that setting keeps it, and one who stated
+    /// promises, also in a description, keeps the client's choice for them.
+    /// </summary>
+    public StoreFacts WithUsualSetting(bool hasTransactions)
+    {
+        if (Usual is null || ChosenPromises is not null || System.File is not { Path: null } file)
+        {
+            return this;
+        }
+
+        var isChosen = file.Client.Settings.Keys.Any(name => JsonPart.Plain(name) == JsonPart.Plain(Usual.Name));
+        if (isChosen || (Usual.IsForTransactions && !hasTransactions))
+        {
+            return this;
+        }
+
+        Dictionary<string, string> settings = new(ClientSettings) { [Usual.Name] = Usual.Value };
+        return this with
+        {
+            System = System.WithClient(settings).WithRoundTrip(System.RoundTrip),
+            ClientSettings = settings,
+            Caveats = Usual.Caveat is null ? Caveats : [.. Caveats, Usual.Caveat],
+            NodeNotes = [.. NodeNotes, Usual.Note],
+        };
+    }
 
     public StoreFacts WithAddresses(IReadOnlyList<string> addresses, IEnumerable<string> notes) =>
         this with { AttachTo = addresses, Nodes = addresses.Count, NodeNotes = [.. NodeNotes, .. notes] };

@@ -130,12 +130,16 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
             return $"the harness opens at most {limit} by itself; raise the client setting 'pool_size'";
         }
 
-        return $"the harness takes at most half of the server's {free} free ones; {Advice(needs, wanted)}";
+        return $"the harness takes at most half of the {LimitOwner(needs)}'s {free} free ones; {Advice(needs, wanted)}";
     }
+
+    private static string LimitOwner(ConnectionNeeds needs) =>
+        needs.Distance?.LimitedBy == EntranceKind.Proxy ? "proxy" : "server";
 
     private static string Advice(ConnectionNeeds needs, int wanted) =>
         wanted * needs.Pools >= needs.Distance?.FreeConnections
-            ? "for more connections, raise the server's limit" : $"for more connections, use --client-setting pool_size={wanted}";
+            ? $"for more connections, raise the {LimitOwner(needs)}'s limit"
+            : $"for more connections, use --client-setting pool_size={wanted}";
 
     private static ConnectionNeeds NeedsOf(LoadSettings load, StoreFacts store, WorkloadSpec workload, string? poolSize)
     {

@@ -47,7 +47,7 @@ internal static class RunPlanner
         var store = await StoreSurvey.FindAsync(
             request.Store, request.Place, request.Context.UserContainers, request.Faults.AreAsked, request.Time,
             cancel);
-        return new SurveyedRun(request, store);
+        return new SurveyedRun(request, store.WithUsualSetting(request.Data.Workload.HasTransactions));
     }
 
     /// <summary>Returns the facts that the request's faults need, or null if they need no survey.</summary>

@@ -30,7 +30,8 @@ public sealed class ConnectionPlanTests
     [Fact]
     public void Behind_a_pooler_only_the_pool_size_takes_more_than_five_connections() => Loads.Sample(any =>
     {
-        var needs = any with { Distance = any.Distance! with { IsPooled = true }, Pools = 1, AreClientsChosen = true };
+        var pooler = any.Distance! with { LimitedBy = Testbed.Clients.EntranceKind.Pooler };
+        var needs = any with { Distance = pooler, Pools = 1, AreClientsChosen = true };
         var plan = ConnectionPlan.Of(needs);
 
         Assert.InRange(plan.Limit + 2, 4, 5);

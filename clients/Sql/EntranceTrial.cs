@@ -1,0 +1,93 @@
+using System.Data.Common;
+using System.Net;
+using System.Net.NetworkInformation;
+using Testbed.Clients.Connections;
+
+namespace Testbed.Clients.Sql;
+
+/// <summary>
+/// Finds the limit of a proxy or a pooler in front of a SQL server. Neither reports it to clients, so the trial logs in
+/// until a login waits or fails, and then closes its sessions at once.
+/// </summary>
+internal sealed class EntranceTrial(SqlLogin login, TimeSpan roundTrip, TimeProvider time)
+{
+    private const int MaxProxyLogins = 128;
+    private const int ProxyLoginsAtOnce = 8;
+
+    /// <summary>A login that takes this much longer than the network needs is waiting in a queue.</summary>
+    private static readonly TimeSpan QueuedAfter = TimeSpan.FromSeconds(2);
+
+    /// <summary>No login begins later. A slow entrance then counts as having only those that it has granted.</summary>
+    private static readonly TimeSpan MaxLength = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns true if the client that a server sees is a connection from here to the address.</summary>
+    public static async Task<bool> IsDirectAsync(string address, int clientPort, CancellationToken cancel)
+    {
+        var server = HostAndPort.Parse(address, 0);
+        var hosts = await Dns.GetHostAddressesAsync(server.Host, cancel);
+        return IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections()
+            .Where(each => each.State == TcpState.Established && each.LocalEndPoint.Port == clientPort)
+            .Select(each => each.RemoteEndPoint)
+            .Any(peer => peer.Port == server.Port && hosts.Select(Plain).Contains(Plain(peer.Address)));
+
+        static IPAddress Plain(IPAddress host) => host.IsIPv4MappedToIPv6 ? host.MapToIPv4() : host;
+    }
+
+    /// <param name="free">The free connections of the server behind the pooler.</param>
+    public async Task<SpareConnections> OfPoolerAsync(long free, CancellationToken cancel)
+    {
+        var tried = Math.Min(ConnectionPolicy.PoolerTrialLogins, free - 1);
+        var granted = await CountLoginsAsync(tried, atOnce: 1, cancel);
+        return new SpareConnections(granted < tried ? granted : free, EntranceKind.Pooler);
+    }
+
+    /// <param name="free">The free connections of the server behind the proxy.</param>
+    public async Task<SpareConnections> OfProxyAsync(long free, CancellationToken cancel)
+    {
+        // A run takes up to half of the server's connections, so the proxy must have somewhat more than that.
+        var tried = Math.Min(MaxProxyLogins, free * 3 / 5);
+        var granted = await CountLoginsAsync(tried, ProxyLoginsAtOnce, cancel);
+        return granted < tried ? new SpareConnections(granted, EntranceKind.Proxy) : new SpareConnections(free);
+    }
+
+    private static async Task CloseAsync(Task<SqlSession> opening)
+    {
+        await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (opening.IsCompletedSuccessfully)
+        {
+            (await opening).Close();
+        }
+    }
+
+    /// <summary>Returns how many sessions the entrance serves together, up to the given number.</summary>
+    private async Task<int> CountLoginsAsync(long most, int atOnce, CancellationToken cancel)
+    {
+        var patience = QueuedAfter + ConnectionPolicy.LoginTravel(roundTrip);
+        var begun = time.GetTimestamp();
+        List<Task<SqlSession>> logins = [];
+        try
+        {
+            while (logins.Count < most && time.GetElapsedTime(begun) < MaxLength)
+            {
+                var count = (int)Math.Min(atOnce, most - logins.Count);
+                logins.AddRange(Enumerable.Range(0, count).Select(_ => login.OpenAsync(cancel)));
+                foreach (var opening in logins.TakeLast(count))
+                {
+                    await opening.WaitAsync(patience, time, cancel);
+                }
+            }
+
+            return logins.Count;
+        }
+        catch (Exception e) when (e is TimeoutException or DbException or IOException)
+        {
+            return logins.Count(opening => opening.IsCompletedSuccessfully);
+        }
+        finally
+        {
+            // A queued login ends only after the others are closed, or much later if the entrance was already full.
+            await Task.WhenAll(logins.Select(CloseAsync)).WaitAsync(QueuedAfter, time, cancel)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}
