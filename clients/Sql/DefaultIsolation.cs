@@ -13,7 +13,7 @@ internal static class DefaultIsolation
             return null;
         }
 
-        var note = $"transactions use the server's default, isolation={level}; --client-setting isolation=LEVEL changes that";
+        var note = $"transactions use the server's default, isolation={level}; --promises chooses another level, and checks it";
         var caveat = level == "serializable" ? null
             : new Caveat(Weakness.WeakIsolation, $"with isolation={level}, transactions can interfere");
         return new UsualSetting("isolation", level, note, caveat) { IsForTransactions = true };

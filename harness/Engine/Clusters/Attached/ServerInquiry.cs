@@ -98,7 +98,7 @@ internal sealed class ServerInquiry(
 
         var identity = await ServerIdentity.AskAsync(asking, address, cancel);
         var status = await NodeStatus.AskAsync(probe, address, Timeout, time, cancel);
-        var arbiter = await ServerIdentity.ReadAsync(file, address, Server?.Arbiter, cancel);
+        var arbiter = await ServerIdentity.ReadAsync(asking, address, Server?.Arbiter, cancel);
         node = node with { IsArbiter = arbiter is not null };
         if (container.HasTemporaryTmpfs && Server is not null)
         {

@@ -118,7 +118,7 @@ internal static class SpaceFit
             _ => "the server or the user has",
         };
         var advice = pools > 1 ? "use fewer --connections or --generators" : "raise the limit";
-        if (store.System.Client.Kind?.Settings.Contains(RoutingClient.PoolSetting) == true)
+        if (store.System.Client.KnownSettings.Contains(RoutingClient.PoolSetting))
         {
             advice += ", or add --client-setting pool_size=1 if no application needs them";
         }

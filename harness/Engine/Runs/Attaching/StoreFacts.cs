@@ -1,6 +1,5 @@
 using Testbed.Clients;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Systems.External;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
@@ -80,13 +79,12 @@ internal sealed record StoreFacts : StoreSetup
     /// </summary>
     public StoreFacts WithUsualSetting(bool hasTransactions)
     {
-        if (Usual is null || ChosenPromises is not null || System.File is not { Path: null } file)
+        if (Usual is null || ChosenPromises is not null || System.Source.Path is not null)
         {
             return this;
         }
 
-        var isChosen = file.Client.Settings.Keys.Any(name => JsonPart.Plain(name) == JsonPart.Plain(Usual.Name));
-        if (isChosen || (Usual.IsForTransactions && !hasTransactions))
+        if (ClientSettings.ContainsKey(Usual.Name) || (Usual.IsForTransactions && !hasTransactions))
         {
             return this;
         }
