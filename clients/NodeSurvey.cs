@@ -44,6 +44,9 @@ internal sealed record NodeSurvey(string? WriteGroup, IReadOnlyList<Caveat> Cave
     /// <summary>Where the node has stored a write when it acknowledges it. Null if unknown, or on a standby.</summary>
     public Durability? Level { get; init; }
 
+    /// <summary>True if each request chooses its <see cref="Level"/>, so ours says nothing about other data.</summary>
+    public bool HasLevelPerRequest { get; init; }
+
     /// <summary>The number of the store's members that the node knows of, including itself. Null if unknown.</summary>
     public int? Members { get; init; }
 

@@ -30,7 +30,7 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
         // Nobody can change the defaults of a standalone server.
         var defaults = hello.IsStandalone ? [] : await TryAsync("getDefaultRWConcern", cancel);
         var effective = _concerns.On(defaults, hello.ImpliesMajority);
-        var survey = hello.Survey(effective, members, journalsMajority);
+        var survey = hello.Survey(effective, members, journalsMajority) with { HasLevelPerRequest = true };
         if (_concerns.DescribeOpen(effective, survey.Level == Durability.Fsync) is not { } open)
         {
             return survey;

@@ -34,7 +34,7 @@ internal sealed partial class MySqlDialect : SqlDialect
     /// Makes one statement on a Galera node of MariaDB wait for the writes that other nodes acknowledged. The load
     /// keeps the server's setting, but the final read must not mistake a late node for lost writes.
     /// </summary>
-    private const string CaughtUp = "/*M! SET STATEMENT wsrep_sync_wait = 1 FOR */ ";
+    private const string CaughtUp = "SET STATEMENT wsrep_sync_wait = 1 FOR ";
 
     private const string Row = $"INTO testbed_kv VALUES (IF({Writable}, ?, NULL), ?)";
     private const string Upsert = $"INSERT {Row} ON DUPLICATE KEY UPDATE v = ";
@@ -130,7 +130,7 @@ internal sealed partial class MySqlDialect : SqlDialect
                 sql.Replace(Writable, $"~0 + ({ReadOnly} AND @@global.server_id = {id})", StringComparison.Ordinal);
         }
 
-        if (options.IsAttached
+        if (options.IsAttached && session.Connection.ServerVersion.Contains("MariaDB", StringComparison.Ordinal)
             && await session.RunAsync("SHOW VARIABLES LIKE 'wsrep_on'", [], cancel) is { Rows: [[_, "ON"]] })
         {
             var plain = session.Translate;

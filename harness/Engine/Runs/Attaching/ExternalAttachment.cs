@@ -4,6 +4,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Runs;
 
@@ -139,6 +140,7 @@ internal static class ExternalAttachment
         {
             Caveats = [.. caveats.Distinct()], Remarks = notes, Attached = attached,
             NodeNotes = [.. store.NodeNotes, .. defaults.Select(Shown)],
+            IsInMemory = surveys.Exists(survey => survey is { Level: Durability.Memory, HasLevelPerRequest: false }),
             Usual = surveys.Find(survey => survey is { WriteGroup: not null, Usual: not null })?.Usual,
         };
 

@@ -32,6 +32,9 @@ internal sealed record StoreFacts : StoreSetup
     /// <summary>The measured distance to an attached store, or that of the run's own network, or null.</summary>
     public Distance? Distance { get; init; }
 
+    /// <summary>True if an attached server acknowledges the writes of all its users from memory.</summary>
+    public bool IsInMemory { get; init; }
+
     /// <inheritdoc cref="NodeSurvey.Usual"/>
     public UsualSetting? Usual { get; init; }
 

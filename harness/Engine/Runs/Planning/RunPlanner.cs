@@ -5,7 +5,6 @@ using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Runs.Upgrades;
 using Testbed.Harness.Systems.External;
-using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Workloads;
 
@@ -191,9 +190,8 @@ internal static class RunPlanner
     private static async Task CheckContainersAsync(RunPlan plan, CancellationToken cancel)
     {
         await plan.Context.UserContainers!.CheckAsync(plan.Store.Containers!, plan.ForCluster(plan.Schedule), cancel);
-        var isInMemory = plan.Store.Attached?.Durability == Durability.Memory.Word();
         var endsNode = plan.Schedule.Faults.Any(fault => fault.Kind.EndsNode);
-        UsageException.ThrowIf(isInMemory && endsNode && !plan.Faults.AllowOutage,
+        UsageException.ThrowIf(plan.Store.IsInMemory && endsNode && !plan.Faults.AllowOutage,
             "this store keeps writes only in memory, so ending a node can erase your own data; use pause, or accept that with --allow-outage");
     }
 
