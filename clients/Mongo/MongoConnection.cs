@@ -55,7 +55,7 @@ internal sealed class MongoConnection(MongoClient driver, string? setName) : Poo
     public override async Task<bool> SettleAsync()
     {
         await _command.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return _command.Exception?.InnerException is null
+        return _command.Exception?.InnerException is null or MongoExecutionTimeoutException
             or MongoCommandException and not (MongoNotPrimaryException or MongoNodeIsRecoveringException);
     }
 

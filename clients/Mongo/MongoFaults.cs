@@ -38,6 +38,9 @@ internal static class MongoFaults
         MongoCommandException { Code: LockTimeout or TemporarilyUnavailable or RateLimitExceeded } error =>
             Of(error.Result).AsBusy(),
         MongoCommandException { Result: { } result } => Of(result),
+
+        // The server enforces the timeout too. It may be slow, or a primary that has lost its majority.
+        MongoExecutionTimeoutException => new("no answer before the deadline", IsTransient: false) { DoubtsNode = true },
         MongoConnectionPoolPausedException => new("no connection", NothingDone: true),
         _ when exception.GetBaseException() is AuthenticationException => StoreFault.OfLogin(exception),
         MongoConnectionException or IOException or TimeoutException or ObjectDisposedException => StoreFault.Broken,

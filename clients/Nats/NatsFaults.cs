@@ -42,6 +42,9 @@ internal static class NatsFaults
         NatsException { InnerException: { } cause }
             when cause is AuthenticationException || cause.GetType() == typeof(NatsException) =>
             StoreFault.OfLogin(cause),
+
+        // It drops the socket's error if it cannot connect (InitialConnectAsync in NatsConnection.cs).
+        NatsException { InnerException: null } => StoreFault.OfConnection(exception) with { IsUnreachable = true },
         _ => StoreFault.OfConnection(exception),
     };
 }

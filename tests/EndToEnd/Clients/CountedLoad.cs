@@ -131,7 +131,7 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
     }
 
     /// <summary>Ends the load, and asserts that its report agrees with the relays.</summary>
-    /// <param name="lost">The number of requests or connections that may have met a socket just as it closed.</param>
+    /// <param name="lost">The number of requests that may have met a closing socket. Fewer logins do so.</param>
     public async Task EndAsync(int lost)
     {
         await _stop.CancelAsync();
@@ -146,12 +146,12 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
             var accepted = Accepted - _acceptedBefore;
             var received = Interlocked.Read(ref _received);
             text = $"{this}; requests {requests} of {received}, new connections {connections} of {accepted}";
-            return IsClose(requests, received) && IsClose(connections, accepted);
+            return IsClose(requests, received, lost) && IsClose(connections, accepted, lost / 4);
         }, Settling);
         TestContext.Current.TestOutputHelper?.WriteLine(text);
         Assert.True(agrees, text);
 
-        bool IsClose(long reported, long counted)
+        static bool IsClose(long reported, long counted, int lost)
         {
             var margin = Math.Ceiling(Tolerance * counted);
             return counted - margin <= reported && reported <= counted + margin + lost;

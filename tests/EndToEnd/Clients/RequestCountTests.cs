@@ -17,7 +17,7 @@ namespace Testbed.Tests.EndToEnd.Clients;
 [Concurrent]
 public sealed class RequestCountTests : IDisposable
 {
-    /// <summary>The requests or connections that a client may begin before it notices a closed socket.</summary>
+    /// <summary>The requests that a client may send before it notices a closed socket.</summary>
     private const int LostInClosing = CountedLoad.Rate / 4;
 
     private readonly ScratchDirectory _files = new();
@@ -111,7 +111,7 @@ public sealed class RequestCountTests : IDisposable
             $"{plain}: the condition had no effect");
     }
 
-    /// <summary>Makes the server answer at once that it is busy.</summary>
+    /// <summary>Makes the server answer at once that it is busy, or has run out of time.</summary>
     private async Task RefuseAsync(CountedLoad[] loads)
     {
         using var administrator = Administrator(0);
@@ -141,7 +141,7 @@ public sealed class RequestCountTests : IDisposable
             ["CREATE TRIGGER busy BEFORE INSERT ON testbed_kv FOR EACH ROW SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1205"],
             ["DROP TRIGGER busy"]),
         _ => (
-            ["{ configureFailPoint: 'failCommand', mode: 'alwaysOn', data: { failCommands: ['find', 'update'], errorCode: 365 } }"],
+            ["{ configureFailPoint: 'failCommand', mode: 'alwaysOn', data: { failCommands: ['find', 'update'], errorCode: 50 } }"],
             ["{ configureFailPoint: 'failCommand', mode: 'off' }"]),
     };
 
