@@ -37,6 +37,7 @@ internal sealed class ConnectionPool<T> : IDisposable
     private long _failedAt;
     private TimeSpan _pause;
     private long _checkedAt = long.MinValue;
+    private long? _redialedAt;
     private bool _hasServed;
     private bool _isDisposed;
 
@@ -50,7 +51,7 @@ internal sealed class ConnectionPool<T> : IDisposable
         _maxLogins = roundTrip < ConnectionPolicy.Nearby ? NearbyLogins : DistantLogins;
         _reads = new Lane(new ServiceWatch(roundTrip, time));
         _writes = new Lane(new ServiceWatch(roundTrip, time));
-        _dialer = new Dialer<T>(logIn, Add, Fail, time) { IsPatient = true };
+        _dialer = new Dialer<T>(logIn, Add, Fail, time);
         _timer = time.CreateTimer(_ => Locked(Dispatch), null, ConnectionPolicy.Tick, ConnectionPolicy.Tick);
     }
 
@@ -122,7 +123,7 @@ internal sealed class ConnectionPool<T> : IDisposable
     }
 
     /// <summary>Starts logins before a request waits for them, unless connections are idle.</summary>
-    public void OpenSpare(int count) => Locked(() => _dialer.Want(_idle.Count > 0 ? 0 : count));
+    public void OpenSpare(int count) => Locked(() => _dialer.Want(_idle.Count > 0 ? 0 : count, isPatient: true));
 
     public void Resize(PoolSize size) => Locked(() => _size = size);
 
@@ -166,6 +167,7 @@ internal sealed class ConnectionPool<T> : IDisposable
         {
             _reads.Service.Reconnected();
             _writes.Service.Reconnected();
+            _redialedAt = _time.GetTimestamp();
         }
 
         _dialer.Restart();
@@ -281,11 +283,22 @@ internal sealed class ConnectionPool<T> : IDisposable
 
         var waiting = Math.Min(_reads.Waiters.Count, RoomOf(_reads)) + Math.Min(_writes.Waiters.Count, RoomOf(_writes));
         var wanted = Math.Min(Math.Max(waiting, _target - _open.Count), room);
-        if (wanted > 0 && _time.GetElapsedTime(_failedAt) >= _pause)
+        if (wanted <= 0 || _time.GetElapsedTime(_failedAt) < _pause)
         {
-            // No request is being measured while the pool is filled.
-            _dialer.Want(Math.Min(wanted, _target > 0 ? DistantLogins : _maxLogins));
+            return;
         }
+
+        // Just after a failover, a balancer may still send every other login to the dead server, where it hangs.
+        var isUrgent = _open.Count == 0 && _redialedAt is { } redialed
+            && _time.GetElapsedTime(redialed) < ConnectionPolicy.RepeatedLoginTimeout;
+        if (isUrgent)
+        {
+            wanted = Math.Min(Math.Max(wanted, NearbyLogins), room);
+        }
+
+        // No request is being measured while the pool is filled.
+        var logins = Math.Min(wanted, _target > 0 ? DistantLogins : _maxLogins);
+        _dialer.Want(logins, isPatient: !isUrgent || _maxLogins == DistantLogins);
     }
 
     private Lane? NextLane()

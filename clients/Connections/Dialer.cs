@@ -33,14 +33,13 @@ internal sealed class Dialer<T>(
     // The start of the last login that got the full deadline while others hung. Null once any login has ended.
     private long? _patientSince;
 
-    /// <summary>True to wait for twice a login's usual time, which saves logins but notices a hang later.</summary>
-    public bool IsPatient { get; init; }
-
     /// <summary>Is called once a successful login no longer counts as in progress. May be null.</summary>
     public Action? Delivered { get; init; }
 
     /// <summary>Starts logins until the given number is in progress. Call it again while more are needed.</summary>
-    public void Want(int count)
+    /// <param name="isPatient">True to wait for twice a login's usual time, which saves logins but notices a hang
+    /// later.</param>
+    public void Want(int count, bool isPatient = false)
     {
         lock (_lock)
         {
@@ -49,7 +48,7 @@ internal sealed class Dialer<T>(
                 _waitingSince = null;
             }
 
-            if (_counted > 0 && time.GetElapsedTime(_changedAt) >= Patience())
+            if (_counted > 0 && time.GetElapsedTime(_changedAt) >= Patience(isPatient))
             {
                 WriteOff();
                 _isProven = false;
@@ -88,7 +87,7 @@ internal sealed class Dialer<T>(
         _counted = 0;
     }
 
-    private TimeSpan Patience()
+    private TimeSpan Patience(bool isPatient)
     {
         if (_lastLogin is not { } usual)
         {
@@ -96,7 +95,7 @@ internal sealed class Dialer<T>(
         }
 
         var patience = ConnectionPolicy.LoginPatience(time.GetElapsedTime(_waitingSince ?? _changedAt));
-        return IsPatient ? (2 * usual) + (4 * patience) : patience;
+        return isPatient ? (2 * usual) + (4 * patience) : patience;
     }
 
     /// <summary>
@@ -148,7 +147,12 @@ internal sealed class Dialer<T>(
     {
         lock (_lock)
         {
-            _changedAt = time.GetTimestamp();
+            // A balancer gives up old logins one after another. That is no progress for a newer one that hangs.
+            if (round == _round || took is not null)
+            {
+                _changedAt = time.GetTimestamp();
+            }
+
             _waitingSince = null;
             _patientSince = null;
             _isProven = took is not null;

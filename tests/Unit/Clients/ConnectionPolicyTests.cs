@@ -246,6 +246,34 @@ public sealed class ConnectionPolicyTests
         });
     }
 
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 250)]
+    public void After_a_failover_an_empty_pool_does_not_wait_for_logins_that_hang(int hanging, int maxMillis)
+    {
+        var time = new VirtualClock();
+        time.Run(async () =>
+        {
+            using var pool = new ConnectionPool<Scripted>(
+                LogInAsync, StoreFault.OfConnection, PoolSize.Of(4), TimeSpan.Zero, time);
+            pool.Add(new Scripted());
+            await pool.RentAsync(isRead: true, null, Cancel);
+            pool.DropOlderThan(long.MaxValue);
+            pool.Redial();
+
+            var waiting = pool.RentAsync(isRead: true, null, Cancel);
+            for (var login = 0; login < hanging; login++)
+            {
+                await NextLoginAsync();
+            }
+
+            (await NextLoginAsync()).SetResult(new Scripted());
+            await waiting;
+        });
+
+        Assert.InRange(time.Elapsed.TotalMilliseconds, 0, maxMillis);
+    }
+
     [Fact]
     public void Logins_that_hang_are_repeated_at_intervals_that_are_short_beside_the_outage_but_few()
     {
