@@ -125,6 +125,9 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     /// <summary>Opens the connections that the next phase needs. It may end early if the store refuses them.</summary>
     internal virtual Task OpenAsync(Opening opening, CancellationToken cancel) => Task.CompletedTask;
 
+    /// <summary>Waits until the server has ended the write of a client for a single use.</summary>
+    internal virtual Task SettleAsync() => Task.CompletedTask;
+
     /// <summary>Closes the pooled connections that are not in use.</summary>
     internal virtual void CloseIdle()
     {
@@ -190,7 +193,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     private protected async Task WatchTlsAsync(
         ClientSecurity security, IReadOnlyList<string> servers, CancellationToken stop)
     {
-        while (Fault is null)
+        while (Fault is null && !options.IsSingleUse)
         {
             await Task.Delay(TlsCheckPause, Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_hasRead || _hasWritten || stop.IsCancellationRequested)

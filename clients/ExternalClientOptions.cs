@@ -77,6 +77,12 @@ public sealed record ExternalClientOptions
     /// <summary>The size of a pool unless the setting <c>pool_size</c> is given. Null selects the default.</summary>
     public int? MaxConnections { get; init; }
 
+    /// <summary>
+    /// True if the client sends only one write to its only address, after another client has prepared the store. It
+    /// opens no second connection, since a round-robin balancer would then send each such write to the same server.
+    /// </summary>
+    public bool IsSingleUse { get; init; }
+
     /// <summary>The seed that determines which node the client contacts first.</summary>
     public required ulong Seed { get; init; }
 

@@ -9,6 +9,7 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
     private readonly ExternalClientOptions _options = options;
     private readonly ConnectionUse _use = new();
     private PooledNode<T>[] _nodes = [];
+    private SingleLogin<T>? _single;
 
     public override IEnumerable<string> Warnings
     {
@@ -58,6 +59,8 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
         })).WaitAsync(cancel);
     }
 
+    internal override Task SettleAsync() => _single?.SettleAsync() ?? Task.CompletedTask;
+
     internal override void CloseIdle() => Array.ForEach(_nodes, node => node.Pool.Shrink(int.MaxValue));
 
     /// <summary>
@@ -65,6 +68,13 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
     /// </summary>
     protected void Start(Func<int, CancellationToken, Task<T>> logIn)
     {
+        if (_options.IsSingleUse)
+        {
+            _single = new SingleLogin<T>(cancel => CountLoginAsync(logIn(0, cancel)));
+            Search();
+            return;
+        }
+
         _nodes =
         [
             .. _options.Nodes.Select((address, node) => new PooledNode<T>(
@@ -115,13 +125,19 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
     }
 
     protected sealed override Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
-        int node, StoreCall call, CancellationToken cancel) => _nodes[node].SendAsync(
-        call.IsRead, !call.ReadsReplica, call.Deadline, (connection, token) => SendAsync(connection, node, call, token),
-        cancel);
+        int node, StoreCall call, CancellationToken cancel)
+    {
+        return _single?.SendAsync(Send, cancel)
+            ?? _nodes[node].SendAsync(call.IsRead, !call.ReadsReplica, call.Deadline, Send, cancel);
+
+        Task<(ClientAnswer?, StoreFault?)> Send(T connection, CancellationToken token) =>
+            SendAsync(connection, node, call, token);
+    }
 
     protected override ValueTask ReleaseAsync()
     {
         Array.ForEach(_nodes, node => node.Dispose());
+        _single?.Dispose();
         return base.ReleaseAsync();
     }
 }

@@ -146,6 +146,13 @@ internal abstract class RoutingClient : ExternalClient
     protected void Search()
     {
         var server = _server;
+        if (_options.IsSingleUse)
+        {
+            // A probe could create a lost table again.
+            server.TrySetResult(0);
+            return;
+        }
+
         foreach (var node in Candidates())
         {
             _ = Task.Run(() => ProbeUntilFoundAsync(node, server));
@@ -260,7 +267,8 @@ internal abstract class RoutingClient : ExternalClient
             }
 
             call.IsWritten &= !fault.NothingDone;
-            var repeats = !call.IsWritten && fault.IsTransient && !(fault.IsBusy && call.IsWorkload);
+            var repeats = !call.IsWritten && fault.IsTransient && !(fault.IsBusy && call.IsWorkload)
+                && !_options.IsSingleUse;
             await Task.Delay(repeats ? Pause : TimeSpan.Zero, Time, deadline)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!repeats || deadline.IsCancellationRequested)

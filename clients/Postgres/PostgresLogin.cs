@@ -72,10 +72,10 @@ internal static class PostgresLogin
             return builder.Build();
         }
 
-        var encrypted = security.PrefersTls ? builder.Build() : null;
-        builder.ConnectionStringBuilder.SslMode = SslMode.Disable;
-        var plain = builder.Build();
-        return encrypted is null ? plain : new PreferredTlsSource(encrypted, plain, () => wasOffered);
+        var encrypted = security.PrefersTls && !options.IsSingleUse ? builder.Build() : null;
+        builder.ConnectionStringBuilder.SslMode = security.PrefersTls ? SslMode.Prefer : SslMode.Disable;
+        var lenient = builder.Build();
+        return encrypted is null ? lenient : new PreferredTlsSource(encrypted, lenient, () => wasOffered);
     }
 
     /// <summary>Translates libpq's list of the permitted methods, or of the forbidden ones, each after a "!".</summary>

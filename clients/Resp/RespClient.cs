@@ -103,7 +103,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
     {
         if (RespCommands.Exist(operation.Kind))
         {
-            _ = CarryOutAsync(operation);
+            _ = _login.IsSingleUse ? LogInAndCarryOutAsync(operation) : CarryOutAsync(operation);
         }
         else
         {
@@ -114,6 +114,12 @@ internal sealed class RespClient : ExternalClient, IBatchClient
     protected override async ValueTask CloseAsync() => await _stop.CancelAsync();
 
     protected override async ValueTask ReleaseAsync() => await _background;
+
+    private async Task LogInAndCarryOutAsync(KvOperation operation)
+    {
+        await _routes.OpenAsync(includesReplicas: false);
+        await CarryOutAsync(operation);
+    }
 
     private async Task CarryOutAsync(KvOperation operation)
     {
@@ -153,7 +159,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
 
                 fault = delivery == Delivery.Answered ? RespFault.Of(call.Reply) : RespFault.Of(delivery);
                 isBehind = fault.IsBusy || (delivery == Delivery.Late && connection.IsResponding);
-                if (delivery == Delivery.Answered && redirects++ < MaxRedirects
+                if (delivery == Delivery.Answered && redirects++ < MaxRedirects && !_login.IsSingleUse
                     && Redirection(node, call.Reply) is { Node.Role: not null } next)
                 {
                     (node, isAsked) = next;
@@ -174,7 +180,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
 
             var isUndone = fault.NothingDone || operation.IsRead;
             var repeats = isUndone && fault.IsTransient && !(fault.IsBusy && operation.IsWorkload);
-            if (!repeats || IsClosed || Time.After(pause) >= deadline)
+            if (!repeats || _login.IsSingleUse || IsClosed || Time.After(pause) >= deadline)
             {
                 var reason = IsClosed ? "client closed" : fault.Reason;
                 End(operation, new(isUndone ? Outcome.Failed : Outcome.Unknown, reason)

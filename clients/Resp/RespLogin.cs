@@ -16,6 +16,7 @@ internal sealed class RespLogin
     {
         Security = new ClientSecurity(options);
         RoundTrip = options.RoundTrip;
+        IsSingleUse = options.IsSingleUse;
         var text = options.Settings.GetValueOrDefault(RoutingClient.DatabaseSetting, "0");
         if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var database))
         {
@@ -44,6 +45,9 @@ internal sealed class RespLogin
 
     /// <inheritdoc cref="ExternalClientOptions.RoundTrip"/>
     public TimeSpan RoundTrip { get; }
+
+    /// <inheritdoc cref="ExternalClientOptions.IsSingleUse"/>
+    public bool IsSingleUse { get; }
 
     /// <summary>Returns the encoded AUTH command, or null if the settings contain no login.</summary>
     public static string? TextOf(IReadOnlyDictionary<string, string> settings) =>

@@ -95,7 +95,7 @@ internal sealed class RespNode : IDisposable
     /// <summary>Reconnects if the address now leads to another primary.</summary>
     public void Redial()
     {
-        if (Role is { Slots: null })
+        if (Role is { Slots: null } && !_login.IsSingleUse)
         {
             _line.Renew(fresh => Task.FromResult(fresh.FirstRole is { IsReplica: false } found && Role is { } known
                 && (known.IsReplica || known.Identity != found.Identity)));
@@ -165,6 +165,7 @@ internal sealed class RespNode : IDisposable
             }
 
             _tried.TrySetResult();
+            givesUp |= _login.IsSingleUse;
             if (_line.Current is null)
             {
                 await Task.Delay(Pause, Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -180,7 +181,8 @@ internal sealed class RespNode : IDisposable
         _doubted = NewSignal();
         for (var role = session.FirstRole; role is { Refusal: null };)
         {
-            _role = heard(role) ? role with { Writer = writer } : null;
+            // A client for a single use must not learn of other nodes, to which it would connect.
+            _role = _login.IsSingleUse || heard(role) ? role with { Writer = writer } : null;
             _tried.TrySetResult();
             Volatile.Write(ref _silentFrom, long.MaxValue);
             await ((Task)Task.WhenAny(_doubted.Task, connection.Ended).WaitAsync(RolePeriod, Time))

@@ -54,6 +54,12 @@ internal sealed class RespWriter
     private async Task KeepAsync(DnsEndPoint address, RespLogin login, CancellationToken stop)
     {
         var first = _reader.Connection;
+        if (login.IsSingleUse)
+        {
+            Use(first);
+            return;
+        }
+
         using var line = new NodeLine<RespSession>(
             cancel => RespSession.OpenAsync(address, login, cancel, stop), login.RoundTrip, first.Time,
             isLoginProven: true);

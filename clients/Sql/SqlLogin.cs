@@ -18,6 +18,7 @@ internal sealed class SqlLogin : IDisposable
     {
         _dialect = dialect;
         _options = options;
+        _hasSucceeded = options.IsSingleUse;
         if (options.Settings.TryGetValue(PrepareSetting, out var text))
         {
             _prepares = bool.TryParse(text, out var isOn) ? isOn : throw new ExternalClientException(

@@ -68,6 +68,9 @@ public sealed record KvClientOptions
     /// <summary>The size of an external store's connection pool, or null for the client's default.</summary>
     public int? MaxConnections { get; init; }
 
+    /// <summary>True if an external store's client sends only one write, over a connection of its own.</summary>
+    public bool IsSingleUse { get; init; }
+
     /// <summary>The maximum number of outstanding operations.</summary>
     public int MaxInFlight { get; init; } = 4096;
 

@@ -14,6 +14,7 @@ internal static class AnswerNews
         if (lost > 0)
         {
             string place = FailoverNews.PlaceOfLosses(findings) ?? Place(findings, lost);
+            place += summary.FreshWrites?.Lost == lost ? ", but only over new connections" : "";
             string text = (check.IsLossExact ? "" : "At least ") + Writes(lost, "acknowledged write") + " lost" + place;
             yield return new News(NewsRank.WrongAnswer, text) { IsInReason = IsLossInReason(summary) && place == "" };
         }

@@ -29,6 +29,11 @@ internal static class RequestText
             line += $", including {Units.Count(resends, "resend")}";
         }
 
+        if (run.FreshWrites is { } fresh)
+        {
+            line += $", and {Units.Count(fresh.Requests)} more over new connections";
+        }
+
         if (unsent > 0)
         {
             line += $"; {Units.Count(unsent)} never left the client";
@@ -36,6 +41,7 @@ internal static class RequestText
 
         if (run.ClientCounters.TryGetValue(ClientCounterNames.NewConnections, out long connections))
         {
+            connections += run.FreshWrites?.Connections ?? 0;
             line += $"; {Units.Count(connections, "new connection")}";
         }
 

@@ -123,6 +123,10 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PoolWaitMetrics? PoolWait { get; init; }
 
+    /// <summary>Null if the run did not write over new connections.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FreshWriteMetrics? FreshWrites { get; init; }
+
     /// <summary>
     /// The reason why the CPU and memory figures may omit part of the store or its client. Null if they are complete.
     /// </summary>

@@ -7,6 +7,7 @@ namespace Testbed.Harness.Load;
 internal sealed class WrittenKeys
 {
     private ulong[] _bits = new ulong[1024];
+    private (long First, long Count) _distant;
 
     public long Count { get; private set; }
 
@@ -40,6 +41,13 @@ internal sealed class WrittenKeys
         }
     }
 
+    /// <summary>Adds the only range of keys that is too far above the others for the bitmap.</summary>
+    public void SetDistant(long first, long count)
+    {
+        Count += count - _distant.Count;
+        _distant = (first, count);
+    }
+
     public IEnumerable<long> All()
     {
         for (long word = 0; word < _bits.Length; word++)
@@ -48,6 +56,11 @@ internal sealed class WrittenKeys
             {
                 yield return (word << 6) + BitOperations.TrailingZeroCount(bits);
             }
+        }
+
+        for (long i = 0; i < _distant.Count; i++)
+        {
+            yield return _distant.First + i;
         }
     }
 }

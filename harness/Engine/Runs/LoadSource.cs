@@ -31,6 +31,9 @@ internal class LoadSource : IAsyncDisposable
 
     public LoadGenerator Own { get; }
 
+    /// <summary>The writer over new connections, or null if the run has none.</summary>
+    public FreshWriter? Fresh { get; private init; }
+
     /// <summary>The directory of the client certificate, or null without TLS.</summary>
     public string? Certificates { get; private init; }
 
@@ -54,17 +57,19 @@ internal class LoadSource : IAsyncDisposable
         };
         load = WithConnections(load, workload, plan);
         var (clock, recorder) = (recording.Clock, recording.Recorder);
-        var client = new Connections(settings.Connections, clientOptions, clock.Time,
-            one => store.System.Client.Connect(one, store.Settings, cluster.FurtherAddresses), settings.PinsClients)
+        var client = new Connections(settings.Connections, clientOptions, clock.Time, Connect, settings.PinsClients)
         {
             KeyPrefix = workload.Spec.KeyPrefix,
         };
+        var fresh = plan.Fresh == 0 ? null : new FreshWriter(
+            workload.Spec, clientOptions with { Nodes = store.FreshAddresses }, plan.Fresh, Connect,
+            each => recording.History.Add(each), clock);
         var sink = new RecorderSink(recorder.CreateWorker(), recording.History);
         if (settings.Generators == 0)
         {
             return new LoadSource(client, new LoadGenerator(client, workload, load, sink, clock), clock)
             {
-                Certificates = certificates,
+                Certificates = certificates, Fresh = fresh,
             };
         }
 
@@ -76,7 +81,10 @@ internal class LoadSource : IAsyncDisposable
         var own = new LoadGenerator(client, workload, load, group.Over(sink), clock);
         group.Written = own.MarkWritten;
         var job = JobOf(store, workload.Spec, cluster, clientOptions, load);
-        return new Shared(client, own, clock, group, job) { Certificates = certificates };
+        return new Shared(client, own, clock, group, job) { Certificates = certificates, Fresh = fresh };
+
+        IKvClient Connect(KvClientOptions options) =>
+            store.System.Client.Connect(options, store.Settings, cluster.FurtherAddresses);
     }
 
     /// <summary>Opens the connections for loading the records.</summary>
@@ -123,6 +131,7 @@ internal class LoadSource : IAsyncDisposable
         found.With(CauseKind.ClientFailed, Client.Fault) with
         {
             ClientCounters = Client.Counters(), Notes = [.. found.Notes, .. Client.Warnings],
+            FreshWrites = Fresh?.Metrics,
         };
 
     public virtual ValueTask DisposeAsync() => Client.DisposeAsync();

@@ -46,7 +46,9 @@ internal static class RunExecutor
         }
 
         var dataSet = run.DataSet is { } set
-            ? await DataSetRun.BeginAsync(run.ConnectToDataSetAsync, set, workload, run.Load, run.Time, cancel)
+            ? await DataSetRun.BeginAsync(
+                run.ConnectToDataSetAsync, set, workload, run.Load, run.Store.FreshAddresses.Count > 0, run.Time,
+                cancel)
             : null;
         var started = run.Time.GetUtcNow();
         var directory = RunDirectory.Create(

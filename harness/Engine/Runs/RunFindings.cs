@@ -83,6 +83,8 @@ internal sealed record RunFindings
     /// <summary>The resource usage of each node during the measurement.</summary>
     public IReadOnlyList<NodeSampler.Usage> Usage { get; init; } = [];
 
+    public FreshWriteMetrics? FreshWrites { get; init; }
+
     public IReadOnlyDictionary<string, long> ClientCounters { get; init; } = new Dictionary<string, long>();
 
     /// <summary>The bytes that the clients sent during the measurement, or null if it did not finish.</summary>

@@ -52,6 +52,7 @@ public sealed class NetworkTests : IDisposable
         await using var cluster = await StartAsync(store, nodes, keys);
 
         await AcrossAsync(IsReadyAtADistanceAsync);
+        await AcrossAsync(LogsInOnceForASingleWriteAsync);
         await AcrossAsync(OutlivesASlowLoginAsync);
         await AcrossAsync(PassesALoginThatHangsAsync);
         await AcrossAsync(LeavesConnectionsWhosePacketsVanishAsync);
@@ -149,6 +150,26 @@ public sealed class NetworkTests : IDisposable
 
         Assert.All(reads, read => Assert.Equal(Outcome.Ok, read.Outcome));
         Assert.True(!HasPool || client.Counters()[ConnectionUse.Counter] > 1);
+    }
+
+    private async Task LogsInOnceForASingleWriteAsync(Relay relay)
+    {
+        var options = new KvClientOptions
+        {
+            Strategy = _system.Name, Nodes = [relay.Address], Seed = 1, IsSingleUse = true,
+
+            // A busy machine must not look like a silent server.
+            RoundTrip = TimeSpan.FromSeconds(2),
+        };
+        await using (var client = _system.Client.Connect(options, SystemSettings.None))
+        {
+            Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, Key, Timeout)).Outcome);
+            Assert.Equal(relay.Accepted, client.Counters()[ClientCounterNames.Connections]);
+        }
+
+        // MongoDB's driver has another connection for its monitor.
+        Assert.Equal(_system.Client.Kind!.Name == "mongodb" ? 2 : 1, relay.Accepted);
+        await UntilAsync(() => relay.Open.Count == 0, () => "a connection stays open");
     }
 
     private async Task OutlivesASlowLoginAsync(Relay relay)

@@ -48,6 +48,25 @@ public sealed class FailoverTests : IDisposable
         Assert.NotNull(Assert.Single(summary.Faults).HealedNs);
     }
 
+    [Fact]
+    public async Task Writes_that_only_new_connections_lose_at_a_second_primary_are_reported()
+    {
+        var description = Path.Combine(_files.Root, "split.json");
+        await File.WriteAllTextAsync(description, $$"""
+            { "like": "redis", "faults": { "split": {
+              "inject": ["redis-cli", "-p", "{{_ports[2]}}", "replicaof", "no", "one"],
+              "undo": ["redis-cli", "-p", "{{_ports[2]}}", "replicaof", "127.0.0.1", "{{_ports[1]}}"],
+              "evidence": { "command": ["redis-cli", "-p", "{{_ports[2]}}", "role"], "matches": "^master" },
+              "away": false } } }
+            """, TestContext.Current.CancellationToken);
+
+        var summary = await RunAsync(
+            "--system", description, "--workload", "set", "--duration", "7s", "--fault", "split:n0@1s for 4s");
+
+        Assert.InRange(summary.LostWrites, 1, summary.FreshWrites!.Acknowledged - 1);
+        Assert.Equal(summary.LostWrites, summary.FreshWrites.Lost);
+    }
+
     private async Task<Summary> RunAsync(params string[] options)
     {
         await StartServersAsync();
@@ -69,6 +88,7 @@ public sealed class FailoverTests : IDisposable
         await File.WriteAllTextAsync(configuration, $"""
             listen redis
               mode tcp
+              balance roundrobin
               timeout connect 5s
               timeout client 60s
               timeout server 60s

@@ -17,7 +17,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
     /// <summary>The connections that the harness takes of a pooler: a quarter of PgBouncer's default pool.</summary>
     private const int PoolerConnections = 5;
 
-    private const int SmallestPool = 2;
+    public const int SmallestPool = 2;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 

@@ -38,6 +38,9 @@ internal sealed record StoreFacts : StoreSetup
     /// <inheritdoc cref="NodeSurvey.Usual"/>
     public UsualSetting? Usual { get; init; }
 
+    /// <summary>The addresses at which the run also writes over new connections. The planner chooses them.</summary>
+    public IReadOnlyList<string> FreshAddresses { get; init; } = [];
+
     /// <summary>The lines that say which nodes and defaults were found. They are shown before the run, too.</summary>
     public IReadOnlyList<string> NodeNotes { get; init; } = [];
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Testbed.Client;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Load;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Workloads;
@@ -41,6 +42,8 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
                 var inserts = new DataSetRemover(store, set.KeysOf(writer), view);
                 var last = await inserts.FindEndAsync(first, long.MaxValue, cancel);
                 await inserts.DeleteAsync(first, last, cancel);
+                last = await inserts.FindEndAsync(FreshWriter.FirstKey, long.MaxValue, cancel);
+                await inserts.DeleteAsync(FreshWriter.FirstKey, last, cancel);
             }
         }
 

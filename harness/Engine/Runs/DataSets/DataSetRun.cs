@@ -1,5 +1,6 @@
 using Testbed.Checker;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Load;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
@@ -24,7 +25,7 @@ internal sealed class DataSetRun(
 
     public static async Task<DataSetRun> BeginAsync(
         Func<CancellationToken, Task<DataSetStore>> connect, DataSet set, WorkloadSpec workload, LoadSettings load,
-        TimeProvider time, CancellationToken cancel)
+        bool writesFresh, TimeProvider time, CancellationToken cancel)
     {
         // Leave time for preconditioning, which is limited by the duration, and for the final read.
         var seconds = (2 * (load.WarmupNanos / 1e9)) + (3 * (load.DurationNanos / 1e9)) + 120;
@@ -32,7 +33,7 @@ internal sealed class DataSetRun(
         {
             ActiveUntil = time.GetUtcNow().UtcDateTime.AddSeconds(seconds),
             After = WriterOrder.Latest(set.Writers),
-            InsertsFrom = workload.Weights[(int)OperationType.Insert] > 0 ? workload.RecordCount : null,
+            InsertsFrom = writesFresh || workload.Weights[(int)OperationType.Insert] > 0 ? workload.RecordCount : null,
         };
         await using var store = await connect(cancel);
         set = await store.UpdateAsync(set, stored => stored.With(writer), cancel);
@@ -83,7 +84,9 @@ internal sealed class DataSetRun(
 
     private async Task SignOffAsync(RunFindings found, IRunView view)
     {
-        var writes = OwnWrites.Of(found.History?.Operations ?? [], records);
+        var fresh = found.FreshWrites?.Attempted ?? 0;
+        var history = found.History?.Operations.Where(each => fresh == 0 || each.Key < FreshWriter.FirstKey);
+        var writes = OwnWrites.Of(history ?? [], records);
         var isWhole = found.History is { Truncated: false }
             && found.Causes.All(cause => cause.Kind != CauseKind.GeneratorFailed);
         var ended = writer with { ActiveUntil = null };
@@ -99,6 +102,7 @@ internal sealed class DataSetRun(
         if (isWhole && store.CanDelete)
         {
             await remover.DeleteAsync(records, writes.InsertsEnd, CancellationToken.None);
+            await remover.DeleteAsync(FreshWriter.FirstKey, FreshWriter.FirstKey + fresh, CancellationToken.None);
             ended = ended with { InsertsFrom = null };
         }
 

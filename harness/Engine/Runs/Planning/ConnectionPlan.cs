@@ -28,6 +28,9 @@ internal sealed record ConnectionNeeds(LoadShape Shape, int Clients)
     /// <summary>The number of further store clients, which only load and read back the records.</summary>
     public int IdlePools { get; init; }
 
+    /// <summary>True if the run should also write over new connections.</summary>
+    public bool WritesFresh { get; init; }
+
     public double ReadShare { get; init; }
 
     /// <summary>The mean number of round trips of an operation.</summary>
@@ -55,6 +58,12 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
     /// <summary>The time assumed for the server's own work on a request.</summary>
     private const double ServiceSeconds = 0.001;
 
+    /// <summary>The most writes over new connections at once. More than one is needed only while some hang.</summary>
+    private const int MostFresh = 4;
+
+    /// <summary>The number of connections, beside all pools, that a <see cref="FreshWriter"/> may have open.</summary>
+    public int Fresh { get; private init; }
+
     /// <summary>The most requests that loading and the final read may have in flight without queueing.</summary>
     public int MaxAtOnce { get; private init; } = int.MaxValue;
 
@@ -76,6 +85,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
         var rate = RateOf(inFlight, SecondsOf(needs));
         return new ConnectionPlan(PoolSize.DefaultTotal, 1, 1, rate)
         {
+            Fresh = FreshOf(needs),
             Shortage = needs.Peak > rate ? "a generator has a limit of operations in flight; add --generators" : null,
         };
     }
@@ -93,6 +103,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
             var isShort = needs.IsClosed ? wanted * busierKind > each : needs.Peak > rate;
             return new ConnectionPlan(each, needs.IsClosed ? wanted : wanted + 1, 1, rate)
             {
+                Fresh = FreshOf(needs),
                 MaxAtOnce = each,
                 Shortage = isShort ? $"pool_size is {each}; {Advice(needs, wanted)}" : null,
             };
@@ -109,6 +120,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
         var maxRate = needs.Pools * RateOf(limit, seconds);
         return new ConnectionPlan(limit, open, forReads, maxRate)
         {
+            Fresh = FreshOf(needs),
             MaxAtOnce = limit - 1,
             Shortage = wanted > limit || needs.Peak > maxRate ? ShortageOf(needs, limit, wanted) : null,
         };
@@ -152,6 +164,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
             PoolSize = int.TryParse(poolSize, CultureInfo.InvariantCulture, out var size) && size > 0 ? size : null,
             Pools = load.PoolsPerNode * (load.PinsClients ? Math.Max(1, store.Nodes) : 1),
             IdlePools = load.IdlePools,
+            WritesFresh = store.FreshAddresses.Count > 0,
             ReadShare = (Share(OperationType.Read) + Share(OperationType.Scan) + twoTrips) / (1 + twoTrips),
             Trips = workload.HasTransactions ? workload.MaxTransactionSteps + 2 : 1 + twoTrips,
             Distance = store.Distance,
@@ -179,11 +192,22 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
             return int.MaxValue;
         }
 
-        // Nobody knows whether typed clients fit into a pooler.
         var pools = needs.Pools + needs.IdlePools;
+        var ceded = (FreshOf(needs) + pools - 1) / pools;
+
+        // Nobody knows whether typed clients fit into a pooler.
         var isAsked = needs is { IsClosed: true, AreClientsChosen: true }
-            && distance is { IsPooled: false, FreeConnections: { } free } && wanted < Distance.PoolWithin(free, pools);
-        return Math.Max(distance.PoolLimit(pools), isAsked ? wanted + 1 : 0);
+            && distance is { IsPooled: false, FreeConnections: { } free }
+            && wanted + ceded < Distance.PoolWithin(free, pools);
+        return Math.Max(distance.PoolLimit(pools) - ceded, isAsked ? wanted + 1 : 0);
+    }
+
+    /// <summary>Takes about a quarter of the connections that a pool could do without.</summary>
+    private static int FreshOf(ConnectionNeeds needs)
+    {
+        var limit = needs.Distance?.PoolLimit(needs.Pools + needs.IdlePools) ?? int.MaxValue;
+        var spare = limit - Distance.SmallestPool;
+        return needs.WritesFresh && spare > 0 ? Math.Clamp(spare / 4, 1, MostFresh) : 0;
     }
 
     private static double SecondsOf(ConnectionNeeds needs) =>

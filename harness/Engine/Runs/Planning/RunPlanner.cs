@@ -74,6 +74,7 @@ internal static class RunPlanner
 
         var dataSet = DataSetRules.WhyNot(run.Data.Workload) is null ? stored : null;
         run = FitToSpace(run, WorkloadOf(run.Data, dataSet), space);
+        run = WithFreshWrites(run, WorkloadOf(run.Data, dataSet));
         run = FitToDistance(run);
         if (stored is not null && dataSet is null && run.System.Client.CanDelete)
         {
@@ -130,6 +131,18 @@ internal static class RunPlanner
 
         run = run.With(SpaceFit.SmallRate(run.Load, workload, space));
         return run.Data.DataSet is null ? run.With(SpaceFit.FewRecords(run.Data, space)) : run;
+    }
+
+    private static SurveyedRun WithFreshWrites(SurveyedRun run, WorkloadSpec workload)
+    {
+        var store = run.Store with { FreshAddresses = FreshPlan.AddressesOf(run.Faults, run.Store, workload) };
+        if (store.FreshAddresses.Count == 0)
+        {
+            return run;
+        }
+
+        var connections = ConnectionPlan.Of(run.Load, store, workload).Fresh;
+        return run.Noting(FreshPlan.Describe(connections)) with { Store = store };
     }
 
     private static SurveyedRun FitToDistance(SurveyedRun run)

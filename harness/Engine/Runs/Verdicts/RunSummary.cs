@@ -92,6 +92,8 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             Staleness = check.Staleness,
             Isolation = check.Isolation,
             ReadBack = found.ReadBack,
+            FreshWrites = found.FreshWrites is not { } fresh ? null
+                : fresh with { Lost = FreshLosses.Count(found.History, check, found.ReadBack, disk) },
             Replicas = found.Replicas,
             Bytes = bytes,
             Instrument = cpus?.Of(load, store, metrics),

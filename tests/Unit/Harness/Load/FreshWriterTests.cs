@@ -1,0 +1,100 @@
+using Testbed.Client;
+using Testbed.Clients;
+using Testbed.Harness;
+using Testbed.Harness.Load;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Workloads;
+using Testbed.Operations;
+using Testbed.Results;
+using Testbed.Tests.Unit.Support;
+using Testbed.Workloads;
+
+namespace Testbed.Tests.Unit.Load;
+
+public sealed class FreshWriterTests
+{
+    private const int MaxConnections = 3;
+
+    private readonly VirtualClock _time = new();
+    private readonly RecordingSink _sink = new();
+    private readonly MemoryClient _primary = new();
+
+    [Theory]
+    [InlineData(Outcome.Ok)]
+    [InlineData(Outcome.Failed)]
+    [InlineData(Outcome.Unknown)]
+    public void The_check_misses_exactly_the_writes_that_a_second_server_acknowledged(Outcome answer)
+    {
+        var second = new MemoryClient { Script = _ => answer };
+        var turn = 0;
+
+        var metrics = Run(() => turn++ % 2 == 0 ? _primary : second);
+
+        var check = HistoryCheck.Run(_sink.Entries);
+        Assert.InRange(second.Submitted.Count, 20, 30);
+        Assert.Equal(answer == Outcome.Ok ? second.Submitted.Count : 0, check.Result.Counts.LostWrites);
+        Assert.Equal(answer == Outcome.Ok, check.HasViolations);
+        Assert.Equal(_primary.Records.Count + check.Result.Counts.LostWrites, metrics.Acknowledged);
+        Assert.All(_sink.Operations, timed => Assert.Equal(OperationType.Read, timed.Type));
+    }
+
+    [Fact]
+    public void Writes_that_the_server_holds_beyond_their_timeout_do_not_fill_it() =>
+        Assert.Equal(MaxConnections, Run(() => new Holding()).Attempted);
+
+    [Theory]
+    [InlineData("10.0.0.1:1", 1, null, "10.0.0.1:1")]
+    [InlineData("10.0.0.1:1 localhost:2 [::1]:3", 3, null, "")]
+    [InlineData("10.0.0.1:1 writer.example:1", null, null, "writer.example:1")]
+    [InlineData("10.0.0.1:1 10.0.0.2:1", 3, null, "10.0.0.1:1 10.0.0.2:1")]
+    [InlineData("proxy:1 a:1", 2, "a:1 b:1", "proxy:1")]
+    [InlineData("pooler:1", 1, "a:1", "")]
+    public void New_connections_go_only_to_addresses_that_may_lead_to_several_servers(
+        string addresses, int? members, string? containers, string expected) =>
+        Assert.Equal(expected, string.Join(' ', FreshPlan.Indirect(addresses.Split(), members, containers?.Split())));
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void New_connections_come_out_of_the_runs_half_of_the_free_ones(int pools)
+    {
+        var fewest = Distance.FewestConnections(pools) + 1;
+        for (var half = fewest; half < 100; half++)
+        {
+            var plan = ConnectionPlan.Of(new ConnectionNeeds(LoadShape.Of(1000), Clients: 64)
+            {
+                Distance = new Distance(TimeSpan.Zero, TimeSpan.Zero, 2 * half), Pools = pools, WritesFresh = true,
+            });
+
+            Assert.InRange((pools * (plan.Limit + 1)) + 1 + plan.Fresh, fewest, half);
+            Assert.Equal(half >= fewest + pools, plan.Fresh > 0);
+        }
+    }
+
+    /// <summary>Writes for ten seconds, and then makes the final read at the primary.</summary>
+    private FreshWriteMetrics Run(Func<IKvClient> connect) => _time.Run(async () =>
+    {
+        var clock = new RunClock(_time);
+        var spec = WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, []).Spec!;
+        var load = new LoadGenerator(_primary, new YcsbWorkload(spec), new LoadOptions { Seed = 1 }, _sink, clock);
+        var options = new KvClientOptions { Strategy = "store", Nodes = ["proxy:1"], Seed = 1 };
+        var writer = new FreshWriter(spec, options, MaxConnections, _ => connect(), e => _sink.Take([e], []), clock);
+        await writer.RunAsync(clock.DelayUntilAsync(10_000_000_000, CancellationToken.None), 0, load.Engine.Written);
+        await load.ReadAllAsync(null, CancellationToken.None);
+        return writer.Metrics;
+    });
+
+    private sealed class Holding() : ExternalClient(new ExternalClientOptions { Nodes = [], Seed = 1 })
+    {
+        public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>();
+
+        internal override Task SettleAsync() => new TaskCompletionSource().Task;
+
+        protected override void Begin(KvOperation operation) => End(operation, new ClientAnswer(Outcome.Unknown));
+
+        protected override ValueTask CloseAsync() => ValueTask.CompletedTask;
+
+        protected override ValueTask ReleaseAsync() => ValueTask.CompletedTask;
+    }
+}
