@@ -1,28 +1,29 @@
-"""Compares a run of the harness with what the probe and the Docker engine saw.
+"""Compares a run of the harness with what the application and the Docker engine saw.
 
 An answer is right if all of this holds:
 - The harness killed only nodes, and they run again.
 - Each failover took place, and the answer names the old and the new primary. Where no node can take over, its first line says so.
-- Each outage of writes is within 10 % or 0.2 s of the probe's.
-- It reports lost writes if the probe lost some, and none for a store that cannot lose any.
-- Its first line names an application that exited.
+- Each outage of writes is within 10 % or 0.3 s of the application's.
+- It reports lost writes if the application lost some, and none for a store that cannot lose any.
+- Its first line names a service that exited.
 - The password is neither in the output nor in a file.
 """
 import gzip
 import json
 import math
 
+from application import KINDS
 from project import PASSWORD
 
 RELATIVE_TOLERANCE = 0.1
-TOLERANCE_SECONDS = 0.2
+TOLERANCE_SECONDS = 0.3
 
 
 class Trial:
-    def __init__(self, shape, project, probe, events, directory, results):
+    def __init__(self, shape, project, application, events, directory, results):
         self.shape = shape
         self.project = project
-        self.probe = probe
+        self.application = application
         self.events = events
         self.directory = directory
         self.results = results
@@ -60,7 +61,9 @@ class Trial:
         self.expect(len(starts) == count or not self.shape.fails_over, f"{len(starts)} of {count} failovers were begun")
         ends = [time for time, _ in starts[1:]] + [math.inf]
         for attempt, (start, victim), end in zip(attempts, starts, ends):
-            self.check_failover(attempt, victim, self.probe.outage(start, end), is_timed)
+            self.check_failover(attempt, victim, self.application.outage(start, end), is_timed)
+            outages = {kind: self.application.outage(start, end, [kind]) for kind in KINDS}
+            self.rows.append("  " + ", ".join(f"{kind} connections {each.seconds:.2f} s" for kind, each in outages.items() if each))
         self.check_losses(sum(attempt.get("lost_writes") or 0 for attempt in attempts))
 
     def check_secrecy(self):
@@ -82,23 +85,27 @@ class Trial:
 
     def check_failover(self, attempt, victim, outage, is_timed):
         if outage is None:
-            self.errors.append("the probe's writes never succeeded again")
+            self.errors.append("the application's writes never succeeded again")
             return
         primary, successor = (self.service_of(attempt.get(role)) for role in ("primary", "successor"))
         seconds = (attempt.get("writes_down_ns") or 0) / 1e9
         self.rows.append(f"harness: {primary} to {successor or 'nobody'}, {seconds:.2f} s; "
-                         f"probe: {outage.before} to {outage.after}, {outage.seconds:.2f} s")
+                         f"application: {outage.before} to {outage.after}, {outage.seconds:.2f} s")
         self.expect(victim in (None, primary), f"it killed {victim}, not {primary}")
         if outage.before in self.shape.nodes:
             truth = (outage.before, outage.after if outage.after != outage.before else None)
-            self.expect((primary, successor) == truth, f"failover {attempt['fault_id']} names other nodes than the probe")
+            self.expect((primary, successor) == truth, f"failover {attempt['fault_id']} names other nodes than the application")
             self.expect(victim is None or victim in self.text, f"the summary does not name {victim}")
         is_close = abs(seconds - outage.seconds) <= max(TOLERANCE_SECONDS, RELATIVE_TOLERANCE * outage.seconds)
-        self.expect(is_close or not is_timed, f"the outage of failover {attempt['fault_id']} differs from the probe's")
+        self.expect(is_close or not is_timed, f"the outage of failover {attempt['fault_id']} differs from the application's")
 
     def check_losses(self, reported):
-        lost = self.probe.lost()
-        self.rows.append(f"lost writes: harness {reported}, probe {'cannot tell' if lost is None else lost}")
+        lost = self.application.lost()
+        counts = ", ".join(f"{sum(ack.kind == kind for ack in lost or [])} over {kind} connections" for kind in KINDS)
+        self.rows.append(f"lost writes: harness {reported}; application {'cannot tell' if lost is None else counts}")
+        if lost:
+            servers = ", ".join(sorted({ack.primary for ack in lost}))
+            self.rows.append(f"  acknowledged by {servers}, after at least {min(ack.seconds for ack in lost):.2f} s")
         self.expect(reported > 0 or not lost, "it missed lost writes")
         self.expect(reported == 0 or self.shape.may_lose, "it reports lost writes in a store that keeps them")
 

@@ -9,6 +9,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 PASSWORD = (HERE / "projects/password.txt").read_text().strip()
+RESOLVE = socket.getaddrinfo
 
 
 def output_of(*command, **options):
@@ -43,6 +44,10 @@ class Project:
             variables["IMAGE_" + image] = output_of(HERE / "../EndToEnd/Docker/StandIns/build.sh", image).strip()
         output_of("docker-compose", "-p", self.name, "-f", file, "up", "-d", env=os.environ | variables)
         self.read_addresses()
+
+    def resolve_services(self):
+        """Lets this process find the services by name, as it would in the project's network."""
+        socket.getaddrinfo = lambda host, *rest, **options: RESOLVE(self.addresses.get(host, host), *rest, **options)
 
     def read_addresses(self):
         for service, container in self.containers().items():

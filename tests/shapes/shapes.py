@@ -22,6 +22,7 @@ class Shape:
     def start(self, name, project):
         """Starts the project, and returns its store when all nodes have joined."""
         project.up(name)
+        project.resolve_services()
         store = self.store(project, self.nodes, **self.options)
         deadline = time.monotonic() + 120
         while True:
@@ -52,6 +53,7 @@ SHAPES = {
     "redis-cluster": Shape(stores.RedisCluster, [f"redis-node-{number}" for number in range(6)], may_lose=True),
     "sentinel": Shape(stores.Sentinel, three("redis"), may_lose=True, switchover=(
         "--compose {project}", "redis-cli -e -p {port[0]} SENTINEL FAILOVER shop")),
+    "sentinel-haproxy": Shape(stores.SentinelBehindProxy, three("redis"), may_lose=True),
     "mariadb": Shape(stores.MariaDb, ["master", "replica"], fails_over=False),
     "galera": Shape(stores.Galera, three("node")),
     "etcd": Shape(stores.Etcd, three("etcd")),

@@ -1,162 +1,186 @@
-"""The probe's clients, which share no code with the harness. They use Debian's drivers, or HTTP.
+"""The application's clients, which share no code with the harness. They use each store's usual driver with its default
+settings, and so with no short timeouts. etcd and NATS are reached by HTTP instead.
 
-Each class describes one shape's store. `connect` opens one of its `entrances`. `write` stores a key in a shard and returns
+Each class describes one shape's store. `connect` opens it as an application would. `write` stores a key in a shard and returns
 the service that is primary; it returns None or raises if the write was not acknowledged. `keys` reads them all back.
 """
 import base64
 import http.client
 import json
-import socket
+import logging
+import random
+import time
 
 from project import PASSWORD
 
-TIMEOUT = 3
-SSL_REQUEST = bytes.fromhex("0000000804d2162f")
+# The driver of Redis Cluster prints a stack trace for each redirect.
+logging.disable()
 
 
 class Store:
     shards = [0]
+    # True if the driver has its own pool, so that all threads share what `connect` returns.
+    has_pool = False
 
     def __init__(self, project, nodes):
         self.project = project
         self.nodes = nodes
-        self.entrances = nodes
-        self.address = project.addresses
 
     def service_at(self, address):
-        return next(service for service in self.nodes if self.address[service] == address)
+        return next(service for service in self.nodes if address in (service, self.project.addresses[service]))
 
     def prepare(self):
-        """Returns True once all nodes have joined and the probe may write. It is called until then."""
+        """Returns True once all nodes have joined and the application may write. It is called until then."""
         raise NotImplementedError
 
+    def close(self, connection):
+        connection.close()
 
-class Postgres(Store):
+
+class SqlStore(Store):
+    def close(self, cursor):
+        cursor.connection.close()
+
+    def keys(self, cursor):
+        cursor.execute("SELECT k FROM orders")
+        return {key for key, in cursor}
+
+
+class Postgres(SqlStore):
     def __init__(self, project, nodes, user="postgres", database="postgres", via=None, port=5432, may_move=False):
         """may_move is for a server whose address a restarted application may take while the server is down."""
         super().__init__(project, nodes)
         self.may_move = may_move
-        self.entrances = [via or nodes[0]]
+        self.next_lookup = 0
+        self.host = via or nodes[0]
         self.login = dict(user=user, password=PASSWORD, dbname=database, port=port)
 
-    def connect(self, entrance):
+    def connect(self):
         import psycopg2
-        if self.may_move:
+        if self.may_move and time.monotonic() > self.next_lookup:
+            self.next_lookup = time.monotonic() + 0.25
             self.project.read_addresses()
-        # libpq waits at least 2 s for a server that is down, also behind a proxy. This greeting gives up sooner.
-        with socket.create_connection((self.address[entrance], self.login["port"]), 0.15) as greeting:
-            greeting.sendall(SSL_REQUEST)
-            greeting.recv(1)
-        connection = psycopg2.connect(
-            host=self.address[entrance], connect_timeout=TIMEOUT, tcp_user_timeout=1000, **self.login)
+        connection = psycopg2.connect(host=self.project.addresses[self.host], **self.login)
         connection.autocommit = True
         return connection.cursor()
 
     def prepare(self):
-        cursor = self.connect(self.entrances[0])
-        cursor.execute("CREATE TABLE IF NOT EXISTS probe (k text); SELECT FROM pg_stat_replication WHERE state = 'streaming'")
+        cursor = self.connect()
+        cursor.execute("CREATE TABLE IF NOT EXISTS orders (k text); SELECT FROM pg_stat_replication WHERE state = 'streaming'")
         return cursor.rowcount == len(self.nodes) - 1
 
-    def write(self, cursor, entrance, shard, key):
-        cursor.execute("INSERT INTO probe VALUES (%s) RETURNING host(inet_server_addr())", [key])
+    def write(self, cursor, shard, key):
+        cursor.execute("INSERT INTO orders VALUES (%s) RETURNING host(inet_server_addr())", [key])
         return self.service_at(cursor.fetchone()[0])
 
-    def keys(self, cursor):
-        cursor.execute("SELECT k FROM probe")
-        return {key for key, in cursor}
 
-
-class MariaDb(Store):
-    def __init__(self, project, nodes):
-        super().__init__(project, nodes)
-        self.entrances = nodes[:1]
-
-    def connect(self, entrance):
+class MariaDb(SqlStore):
+    def connect(self, node=None):
         import pymysql
-        return pymysql.connect(host=self.address[entrance], user="root", password=PASSWORD, database="shop",
-                               autocommit=True, connect_timeout=0.1, read_timeout=20).cursor()
+        return pymysql.connect(host=node or self.nodes[0], user="root", password=PASSWORD, database="shop",
+                               autocommit=True).cursor()
 
     def prepare(self):
-        self.connect(self.nodes[0]).execute("CREATE TABLE IF NOT EXISTS probe (k varchar(40) PRIMARY KEY)")
+        self.connect(self.nodes[0]).execute("CREATE TABLE IF NOT EXISTS orders (k varchar(40) PRIMARY KEY)")
         for node in self.nodes:
             self.keys(self.connect(node))
         return True
 
-    def write(self, cursor, entrance, shard, key):
-        cursor.execute("INSERT INTO probe VALUES (%s)", [key])
-        return entrance
-
-    def keys(self, cursor):
-        cursor.execute("SELECT k FROM probe")
-        return {key for key, in cursor}
+    def write(self, cursor, shard, key):
+        cursor.execute("INSERT INTO orders VALUES (%s)", [key])
+        return self.nodes[0]
 
 
 class Galera(MariaDb):
-    def __init__(self, project, nodes):
-        super().__init__(project, nodes)
-        self.entrances = nodes
+    def connect(self, node=None):
+        return super().connect(node or random.choice(self.nodes))
 
-    def write(self, cursor, entrance, shard, key):
-        super().write(cursor, entrance, shard, key)
+    def write(self, cursor, shard, key):
+        super().write(cursor, shard, key)
         return "any node"
+
+    def keys(self, cursor):
+        cursor.execute("SET wsrep_sync_wait = 1")
+        return super().keys(cursor)
 
 
 class Redis(Store):
-    def connect(self, entrance, port=6379, password=PASSWORD):
-        import redis
-        return redis.Redis(self.address[entrance], port, password=password, decode_responses=True,
-                           socket_connect_timeout=0.1, socket_timeout=TIMEOUT)
-
-    def keys(self, server):
-        return {key.split("}")[1] for key in server.keys("probe{*")}
+    has_pool = True
+    login = dict(password=PASSWORD, decode_responses=True)
 
 
 class Sentinel(Redis):
-    def prepare(self):
-        self.sentinels = [self.connect(f"sentinel{number}", 26379, None) for number in (1, 2, 3)]
-        views = [sentinel.sentinel_master("shop") for sentinel in self.sentinels]
-        return all(view["num-slaves"] == 2 and view["num-other-sentinels"] == 2 for view in views)
+    def sentinels(self):
+        import redis
+        return redis.Sentinel([(f"sentinel{number}", 26379) for number in (1, 2, 3)])
 
-    def write(self, server, entrance, shard, key):
-        # A former primary accepts writes after its restart, until the Sentinels demote it.
-        if self.sentinels[0].sentinel_get_master_addr_by_name("shop")[0] != entrance:
-            return None
-        server.set("probe{0}" + key, 1)
-        return entrance
+    def connect(self):
+        return self.sentinels().master_for("shop", **self.login)
+
+    def close(self, client):
+        client.connection_pool.disconnect()
+
+    def prepare(self):
+        views = [sentinel.sentinel_master("shop") for sentinel in self.sentinels().sentinels]
+        return all(view["num-slaves"] == 2 and view["num-other-sentinels"] == 2 for view in views) and self.connect().ping()
+
+    def write(self, client, shard, key):
+        _, settings = client.pipeline(transaction=False).set("order:" + key, 1).config_get("replica-announce-ip").execute()
+        return settings["replica-announce-ip"]
+
+    def keys(self, client):
+        return {key.removeprefix("order:") for key in client.keys("order:*")}
+
+
+class SentinelBehindProxy(Sentinel):
+    def connect(self):
+        import redis
+        return redis.Redis("haproxy", **self.login)
 
 
 class RedisCluster(Redis):
     # These hash tags belong to the first, second and last third of the slots.
     shards = ["b", "c", "a"]
 
-    def prepare(self):
-        views = [self.connect(node).info("replication") for node in self.nodes]
-        states = [self.connect(node).execute_command("CLUSTER INFO")["cluster_state"] for node in self.nodes]
-        return sum(view.get("master_link_status") == "up" for view in views) == 3 and set(states) == {"ok"}
+    def connect(self):
+        from redis import cluster
+        seeds = [cluster.ClusterNode(node, 6379) for node in random.sample(self.nodes, len(self.nodes))]
+        return cluster.RedisCluster(startup_nodes=seeds, **self.login)
 
-    def write(self, server, entrance, shard, key):
+    def close(self, client):
+        client.disconnect_connection_pools()
+
+    def prepare(self):
         import redis
-        try:
-            server.set(f"probe{{{shard}}}{key}", 1)
-        except redis.ResponseError:
-            return None
-        return entrance
+        servers = [redis.Redis(node, **self.login) for node in self.nodes]
+        links = [server.info("replication").get("master_link_status") for server in servers]
+        states = {server.execute_command("CLUSTER INFO")["cluster_state"] for server in servers}
+        return links.count("up") == 3 and states == {"ok"}
+
+    def write(self, client, shard, key):
+        client.set(f"order{{{shard}}}{key}", 1)
+        return self.service_at(client.get_node_from_key(shard).host)
+
+    def keys(self, client):
+        return {key.split("}")[1] for key in client.keys("order{*", target_nodes=client.PRIMARIES)}
 
 
 class MongoDb(Store):
+    has_pool = True
+
     def __init__(self, project, nodes, has_login=False):
         super().__init__(project, nodes)
         self.ports = dict(zip(nodes, [27017] * 3 if has_login else project.ports))
         self.login = dict(username="__system", password="membersonly", authSource="local") if has_login else {}
 
-    def connect(self, entrance):
+    def connect(self):
         import pymongo
-        return pymongo.MongoClient(
-            self.address[entrance], self.ports[entrance], directConnection=True, retryWrites=False, w="majority",
-            connectTimeoutMS=500, serverSelectionTimeoutMS=1000, socketTimeoutMS=20000, **self.login)
+        return pymongo.MongoClient([f"{node}:{port}" for node, port in self.ports.items()], replicaSet="shop", **self.login)
 
     def prepare(self):
-        with self.connect(self.nodes[0]) as client:
+        import pymongo
+        first = self.nodes[0]
+        with pymongo.MongoClient(first, self.ports[first], directConnection=True, **self.login) as client:
             if "setName" not in client.admin.command("isMaster"):
                 members = [{"_id": n, "host": f"{node}:{self.ports[node]}"} for n, node in enumerate(self.nodes)]
                 settings = {"electionTimeoutMillis": 3000, "heartbeatIntervalMillis": 500}
@@ -173,19 +197,17 @@ class MongoDb(Store):
                 client.admin.command("createUser", "root", pwd=PASSWORD, roles=["root"])
             return True
 
-    def write(self, client, entrance, shard, key):
-        if not client.admin.command("isMaster")["ismaster"]:
-            return None
-        client.probe.keys.insert_one({"_id": key})
-        return entrance
+    def write(self, client, shard, key):
+        client.shop.orders.insert_one({"_id": key})
+        return client.primary[0]
 
     def keys(self, client):
-        return {document["_id"] for document in client.probe.keys.find()}
+        return {document["_id"] for document in client.shop.orders.find()}
 
 
 class HttpStore(Store):
-    def connect(self, entrance):
-        return http.client.HTTPConnection(self.address[entrance], self.port, timeout=self.timeout)
+    def connect(self, node=None):
+        return http.client.HTTPConnection(node or random.choice(self.nodes), self.port)
 
     def ask(self, connection, path, body=None):
         connection.request("POST" if body is not None else "GET", path, body and json.dumps(body))
@@ -194,38 +216,37 @@ class HttpStore(Store):
 
 class Etcd(HttpStore):
     port = 2379
-    # A write that was forwarded to a dead leader gets no answer for 7 s.
-    timeout = 0.15
 
     def prepare(self):
-        members = self.ask(self.connect(self.nodes[0]), "/v3/cluster/member/list", {})["members"]
+        members = self.ask(self.connect(), "/v3/cluster/member/list", {})["members"]
         self.names = {member["ID"]: member["name"] for member in members}
         return all("clientURLs" in member for member in members)
 
-    def write(self, connection, entrance, shard, key):
-        status = self.ask(connection, "/v3/maintenance/status", {})
-        if self.names.get(status.get("leader")) != entrance:
+    def write(self, connection, shard, key):
+        answer = self.ask(connection, "/v3/kv/put", {"key": base64.b64encode(b"order/" + key.encode()).decode()})
+        if "header" not in answer:
             return None
-        answer = self.ask(connection, "/v3/kv/put", {"key": base64.b64encode(b"probe/" + key.encode()).decode()})
-        return entrance if "header" in answer else None
+        return self.names[self.ask(connection, "/v3/maintenance/status", {})["leader"]]
 
     def keys(self, connection):
-        connection.timeout = TIMEOUT
-        bounds = {"key": base64.b64encode(b"probe/").decode(), "range_end": base64.b64encode(b"probe0").decode()}
+        bounds = {"key": base64.b64encode(b"order/").decode(), "range_end": base64.b64encode(b"order0").decode()}
         pairs = self.ask(connection, "/v3/kv/range", bounds)["kvs"]
-        return {base64.b64decode(pair["key"]).decode().removeprefix("probe/") for pair in pairs}
+        return {base64.b64decode(pair["key"]).decode().removeprefix("order/") for pair in pairs}
 
 
 class Nats(HttpStore):
-    """Each stream has its own leader. So this probe writes nothing, and only watches who leads the harness's bucket."""
+    """Each stream has its own leader. So this client writes nothing, and only watches who leads the harness's bucket."""
     port = 8222
-    timeout = 0.5
     keys = None
 
     def prepare(self):
         return all(self.ask(self.connect(node), "/healthz")["status"] == "ok" for node in self.nodes)
 
-    def write(self, connection, entrance, shard, key):
+    def leader_at(self, connection):
         accounts = self.ask(connection, "/jsz?streams=true")["account_details"]
-        leaders = [stream["cluster"].get("leader") for account in accounts for stream in account["stream_detail"]]
-        return entrance if entrance in leaders else None
+        return accounts[0]["stream_detail"][0]["cluster"]["leader"]
+
+    def write(self, connection, shard, key):
+        # A follower still names its leader when that is dead.
+        leader = self.leader_at(connection)
+        return leader if self.leader_at(self.connect(leader)) == leader else None

@@ -3,7 +3,7 @@ using Testbed.Tests.EndToEnd.Harness;
 
 namespace Testbed.Tests.EndToEnd.Compose;
 
-/// <summary>Runs the cheapest shapes of <c>tests/shapes</c>, whose script compares the answer with a probe's.</summary>
+/// <summary>Runs the cheapest shapes of <c>tests/shapes</c>, where an ordinary application checks the answer.</summary>
 [DockerLane]
 public sealed class ShapeTests
 {
