@@ -2,7 +2,6 @@ using System.Net;
 using Testbed.Clients.Resp;
 using Testbed.Harness.Load;
 using Testbed.Operations;
-using Testbed.Results;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Planning;
