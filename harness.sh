@@ -22,7 +22,7 @@ is_old() (
   shift
   [ ! -f "$since" ] || [ -n "$(
     find "$@" \( -name bin -o -name obj -o -path results/runs \) -prune -o -type f \
-      \( -name '*.cs' -o -name '*.csproj' -o -name '*.targets' -o -name '*.proto' -o -path '*/External/*.json' -o -name 'workload?' \) \
+      \( -name '*.cs' -o -name '*.csproj' -o -name '*.targets' -o -name '*.proto' -o -path '*/Stores/*.json' -o -name 'workload?' \) \
       -newer "$since" -print | head -n 1
     find . -maxdepth 1 \( -name 'Directory.*' -o -name global.json \) -newer "$since" -print
   )" ]

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Cli.Views;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Gate;
 using Testbed.Harness.Series.Searching;
@@ -26,7 +28,7 @@ internal sealed record CliContext
     public Func<string?>? ReadAnswer { get; init; }
 
     /// <summary>The platform of <c>--compose</c> and <c>--containers</c>, or null if there is none.</summary>
-    public Clusters.IUserContainers? UserContainers { get; init; }
+    public Testbed.Harness.Attached.Containers.IUserContainers? UserContainers { get; init; }
 
     public HostOs Os { get; init; } = HostOs.Current;
 

@@ -5,9 +5,10 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Kubernetes;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Kubernetes;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Stores.Redaction;
 using Testbed.Injectors;
 using Testbed.Results;
 
@@ -57,7 +58,7 @@ internal static class CliHost
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal);
-        await using var containers = new Clusters.Docker.Attached.UserContainers();
+        await using var containers = new Docker.Attached.UserContainers();
         var exitCode = await RunAsync(CliContext.OfProcess(args) with { UserContainers = containers }, stop.Token);
         if (output.Failure is not { } failure)
         {

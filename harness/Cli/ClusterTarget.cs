@@ -1,10 +1,10 @@
 using Testbed.Client;
+using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Persistent;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Options;
+using Testbed.Harness.Runs.Persistent;
+using Testbed.Harness.Stores;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli;

@@ -4,6 +4,7 @@ using System.CommandLine.Invocation;
 using Testbed.Harness.Cli.Commands;
 using Testbed.Harness.Cli.Commands.Generators;
 using Testbed.Harness.Cli.Commands.Searches;
+using Testbed.Harness.Machine.Usage;
 
 namespace Testbed.Harness.Cli;
 

@@ -1,4 +1,4 @@
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Cli;

@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Machine.Usage;
 
 namespace Testbed.Harness.Cli;
 

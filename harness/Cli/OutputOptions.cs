@@ -1,4 +1,4 @@
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 
 namespace Testbed.Harness.Cli;
 

@@ -1,7 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Docker;
-using Testbed.Harness.Clusters.Kubernetes;
+using Testbed.Harness.Docker;
+using Testbed.Harness.Kubernetes;
 
 namespace Testbed.Harness.Cli;
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Testbed.Harness.Machine;
 
 namespace Testbed.Harness.Cli;
 

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
 
 namespace Testbed.Harness.Cli;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 
 namespace Testbed.Harness.Cli;
 

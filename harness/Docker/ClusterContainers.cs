@@ -4,9 +4,12 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using Docker.DotNet.Models;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Machine.Timing;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Creates the containers of one cluster. The containers drop all Linux capabilities, and are labelled so that cleanup

@@ -1,10 +1,11 @@
 using System.Globalization;
 using Docker.DotNet.Models;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Stores;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>Connects this process to containers, either at their own addresses or through published ports.</summary>
 /// <param name="publishedHost">The host for connecting to published ports. Null for direct access.</param>

@@ -1,10 +1,11 @@
 using System.Diagnostics;
 using Docker.DotNet.Models;
 using Testbed.Faults;
+using Testbed.Harness.Clusters;
 using Testbed.Injectors;
 using static System.FormattableString;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Injects faults through a container's resource limits: CPU throttling, out of memory, and disk full.

@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
-using Testbed.Harness.Clusters.Docker.Images;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Packets;
+using Testbed.Harness.Docker.Images;
 using Testbed.Injectors;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Applies netem to a container's outgoing packets. Node containers have neither <c>tc</c> nor NET_ADMIN, so each

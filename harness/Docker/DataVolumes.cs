@@ -3,7 +3,7 @@ using Docker.DotNet.Models;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Links;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Manages one size-limited volume per node. The volumes are tmpfs, the only type that every engine can limit without

@@ -1,16 +1,19 @@
 using System.Globalization;
 using Docker.DotNet.Models;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Clusters.Docker.Images;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Docker.Images;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Machine.Processes;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 using Testbed.Injectors;
 using Testbed.Reports;
 using static Testbed.Harness.Clusters.Containers.ContainerLayout;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Runs nodes in containers on a dedicated network with fixed addresses. A node's container and data are reused across

@@ -3,9 +3,10 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Numerics;
 using Docker.DotNet.Models;
-using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine.Processes;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// A dedicated network for one cluster. A restarted container must keep its address, and Docker allows fixed addresses

@@ -1,6 +1,7 @@
-using Testbed.Harness.Clusters.Docker.Images;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Docker.Images;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>Runs nodes in containers of a Docker engine.</summary>
 internal sealed class DockerPlatform : IPlatform

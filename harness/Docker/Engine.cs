@@ -4,7 +4,7 @@ using Docker.DotNet;
 using Docker.DotNet.Handler.Abstractions;
 using Docker.DotNet.Models;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// A connection to the Docker engine selected by <c>DOCKER_HOST</c>, the current Docker context, or the local default.

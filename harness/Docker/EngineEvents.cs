@@ -2,7 +2,7 @@ using System.Globalization;
 using Docker.DotNet.Models;
 using Testbed.Harness.Clusters.Containers;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Logs Docker's events for a cluster's containers (start, die, kill, oom, pause, ...) to a file. The log provides

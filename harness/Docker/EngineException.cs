@@ -1,7 +1,7 @@
 using System.Net;
 using Testbed.Injectors;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>Thrown when the Docker engine is unreachable, rejects a call, or times out.</summary>
 public sealed class EngineException(string message, HttpStatusCode? status = null) : NodeControlException(message)

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Docker.DotNet.Handler.Abstractions;
 using Docker.DotNet.X509;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Configures TLS like the docker CLI. TLS is enabled if <c>DOCKER_TLS_VERIFY</c> is not empty. <c>ca.pem</c>,

@@ -1,7 +1,8 @@
 using System.Net;
 using Docker.DotNet.Models;
+using Testbed.Harness.Clusters;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Finds out when and how a container exits. A wait request is silent until then, so a proxy may cut it at any time.

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Docker.DotNet;
-using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>Finds the container that the harness itself runs in, as in a CI job or a dev container.</summary>
 internal static partial class HarnessContainer

@@ -1,4 +1,4 @@
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Handles progress reports synchronously and in order. <c>Progress&lt;T&gt;</c> would post them to other threads.

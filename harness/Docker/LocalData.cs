@@ -1,12 +1,14 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Docker.DotNet.Models;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Disks;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Stores the containers' data in host directories, where faults can modify it, and intercepts the containers' sync

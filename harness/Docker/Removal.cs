@@ -4,7 +4,7 @@ using Docker.DotNet;
 using Docker.DotNet.Models;
 using Testbed.Harness.Clusters.Containers;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Removes the Docker objects of the current cluster, or objects left behind by harness processes that have exited.

@@ -1,11 +1,12 @@
 using System.Net;
 using Docker.DotNet;
 using Docker.DotNet.Models;
-using Testbed.Harness.Clusters.Docker.Resources;
-using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Docker.Resources;
+using Testbed.Harness.Machine.Processes;
 using Testbed.Injectors;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// One run of a container, from start to exit. When its init process exits, all its processes are killed.

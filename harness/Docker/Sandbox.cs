@@ -1,7 +1,8 @@
 using Docker.DotNet.Models;
-using Testbed.Harness.Clusters.Links;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine.Processes;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Holds an external node's network namespace and data directory in an idle container, so that they outlive the node.

@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
 using Testbed.Harness.Clusters.Disks;
+using Testbed.Harness.Machine;
 
-namespace Testbed.Harness.Clusters.Docker;
+namespace Testbed.Harness.Docker;
 
 /// <summary>
 /// Generates the entry point for a container whose syncs are intercepted. The launcher installs the

@@ -1,3 +1,4 @@
+using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Runs;
 using Testbed.Results;
 

@@ -1,10 +1,10 @@
 using System.Globalization;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.Redaction;
 using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Workloads;

@@ -1,9 +1,10 @@
 using System.Globalization;
 using k8s.Models;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Clusters.Kubernetes.Pods;
+using Testbed.Harness.Kubernetes.Pods;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// Runs each load generator in its own Pod, preferably on a machine that hosts no store node. Generators always use the

@@ -6,8 +6,9 @@ using k8s;
 using k8s.Autorest;
 using k8s.Exceptions;
 using k8s.Models;
+using Testbed.Harness.Clusters;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// A connection to the Kubernetes API server, configured from the kubeconfig (found as kubectl does) or from the

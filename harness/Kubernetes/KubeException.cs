@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// Thrown when the API server is unreachable, rejects a request, or times out. The message is one user-facing line.

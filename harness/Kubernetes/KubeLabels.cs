@@ -1,6 +1,6 @@
 using Testbed.Harness.Clusters.Containers;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// The labels on all of a cluster's Kubernetes objects. They match the container labels, except that the owner is too

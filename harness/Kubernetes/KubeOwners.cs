@@ -1,7 +1,8 @@
 using k8s.Models;
 using Testbed.Harness.Clusters.Containers;
+using Testbed.Harness.Machine;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// Tracks which clusters this user created on this machine, with an empty marker file per cluster. Host name and pid

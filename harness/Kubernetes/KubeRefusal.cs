@@ -5,7 +5,7 @@ using k8s;
 using k8s.Autorest;
 using k8s.Exceptions;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>Turns API server errors into one-line messages with a suggested fix.</summary>
 internal static class KubeRefusal

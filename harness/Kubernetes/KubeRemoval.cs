@@ -2,7 +2,7 @@ using System.Diagnostics;
 using k8s;
 using k8s.Models;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// Deletes the Kubernetes objects of the current cluster, or objects left behind by harness processes that have exited.

@@ -1,7 +1,8 @@
 using k8s;
 using k8s.Models;
+using Testbed.Harness.Clusters;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// The permissions that a user needs in the namespace. docs/guides/kubernetes.md lists them as a Role.

@@ -1,7 +1,7 @@
 using k8s.KubeConfigModels;
 using YamlDotNet.Serialization;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>A user in a kubeconfig, including the keys that the client library does not support.</summary>
 internal sealed class KubeUser : UserCredentials

@@ -3,11 +3,12 @@ using System.Text.RegularExpressions;
 using k8s;
 using k8s.Authentication;
 using k8s.KubeConfigModels;
+using Testbed.Harness.Clusters;
 using YamlDotNet.Core;
 using YamlDotNet.Serialization;
 using YamlDotNet.Serialization.NamingConventions;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// Reads kubeconfig files as kubectl does. The client library fails on empty or missing entries in <c>KUBECONFIG</c>,

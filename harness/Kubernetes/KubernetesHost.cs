@@ -1,13 +1,14 @@
 using System.Security.Cryptography;
 using k8s;
 using k8s.Models;
-using Testbed.Harness.Clusters.Kubernetes.Pods;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
+using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Injectors;
 using Testbed.Reports;
 using static Testbed.Harness.Clusters.Containers.ContainerLayout;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// Runs nodes on Kubernetes. Each start of a node creates a new Pod, behind a Service with a stable address. All

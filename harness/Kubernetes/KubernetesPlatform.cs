@@ -1,4 +1,6 @@
-namespace Testbed.Harness.Clusters.Kubernetes;
+using Testbed.Harness.Clusters;
+
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>Runs nodes in Kubernetes Pods.</summary>
 internal sealed class KubernetesPlatform : IPlatform

@@ -1,8 +1,9 @@
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Clusters.Kubernetes.Pods;
 using Testbed.Harness.Clusters.Links;
+using Testbed.Harness.Kubernetes.Pods;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>Builds the <c>PodPlan</c> for each node from the cluster options.</summary>
 internal static class NodePods

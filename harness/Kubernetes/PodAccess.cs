@@ -1,10 +1,11 @@
 using k8s;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Clusters.Kubernetes.Pods;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Kubernetes.Pods;
+using Testbed.Harness.Stores;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>Connects this process to Pods, either through their Service addresses or through the API server.</summary>
 /// <param name="chosen">The value of <c>--node-access</c>: <c>auto</c>, <c>direct</c> or <c>published</c>.</param>

@@ -3,7 +3,7 @@ using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Injectors;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// Controls the nodes' sidecar link proxies as if they were a single proxy. Each one forwards client connections to its

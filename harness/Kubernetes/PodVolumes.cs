@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Net;
 using k8s;
-using Testbed.Harness.Clusters.Kubernetes.Pods;
+using Testbed.Harness.Kubernetes.Pods;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// Manages the persistent volumes that preserve node data across Pods. Uses the default storage class.

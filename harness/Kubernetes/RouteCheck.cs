@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Testbed.Harness.Clusters.Links;
+using Testbed.Harness.Machine.Processes;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// Verifies that a Service address routes to its Pod before any data is sent, because outside the cluster the address

@@ -1,8 +1,9 @@
 using System.Diagnostics;
-using Testbed.Harness.Clusters.Kubernetes.Pods;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Injectors;
 
-namespace Testbed.Harness.Clusters.Kubernetes;
+namespace Testbed.Harness.Kubernetes;
 
 /// <summary>
 /// A node that is running in a Pod. Signals are sent through the sidecar's shell to all processes in the node's

@@ -11,7 +11,7 @@ using Testbed.Benchmarks.Study;
 using Testbed.Benchmarks.Support;
 using Testbed.Erasure;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Planning;
 using Testbed.Injectors;
 
 namespace Testbed.Benchmarks;

@@ -1,7 +1,8 @@
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Persistent;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Runs.Persistent;
 using Testbed.Injectors;
 using Testbed.Reports;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Testbed.Harness.Cli.Plans;
 using Testbed.Harness.Cli.Sources;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Results;
 

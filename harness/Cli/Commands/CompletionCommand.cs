@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Testbed.Harness.Machine.Usage;
 
 namespace Testbed.Harness.Cli.Commands;
 

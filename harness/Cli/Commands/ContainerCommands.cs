@@ -1,10 +1,12 @@
 using System.CommandLine;
 using System.Globalization;
+using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Cli.Kube;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Docker;
-using Testbed.Harness.Clusters.Docker.Attached;
-using Testbed.Harness.Clusters.Docker.Images;
+using Testbed.Harness.Docker;
+using Testbed.Harness.Docker.Attached;
+using Testbed.Harness.Docker.Images;
+using Testbed.Harness.Machine.Usage;
 using Testbed.Injectors;
 using Testbed.Reports;
 

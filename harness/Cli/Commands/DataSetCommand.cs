@@ -1,8 +1,8 @@
 using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Planning.DataSets;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.DataSets;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli.Commands;
 

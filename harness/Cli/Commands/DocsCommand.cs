@@ -1,8 +1,10 @@
 using System.CommandLine;
 using Testbed.Faults;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Stores;
 using Testbed.Operations;
 using Testbed.Reports;
 

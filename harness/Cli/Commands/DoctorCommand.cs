@@ -2,14 +2,16 @@ using System.Globalization;
 using Testbed.Faults;
 using Testbed.Harness.Cli.Kube;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Docker;
-using Testbed.Harness.Clusters.Docker.Images;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Doctor;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Docker;
+using Testbed.Harness.Docker.Images;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Options.Parts;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Series.Doctor;
+using Testbed.Harness.Stores;
 
 namespace Testbed.Harness.Cli.Commands;
 

@@ -1,5 +1,6 @@
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Clusters.Docker.Images;
+using Testbed.Harness.Docker.Images;
+using Testbed.Harness.Machine.Usage;
 
 namespace Testbed.Harness.Cli.Commands;
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using Testbed.Client;
+using Testbed.Harness.Machine.Usage;
 using Testbed.Operations;
 
 namespace Testbed.Harness.Cli.Commands;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Harness.Machine.Usage;
 using Testbed.Operations;
 using Testbed.Results;
 

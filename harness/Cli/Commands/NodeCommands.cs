@@ -1,8 +1,9 @@
 using System.CommandLine;
 using Testbed.Faults;
 using Testbed.Harness.Cli.Views;
-using Testbed.Harness.Persistent;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Options;
+using Testbed.Harness.Runs.Persistent;
 
 namespace Testbed.Harness.Cli.Commands;
 

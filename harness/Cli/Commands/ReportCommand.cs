@@ -1,7 +1,8 @@
 using System.CommandLine;
 using Testbed.Harness.Cli.Sources;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Options.Parts;
 using Testbed.Reports;
 using Testbed.Results;
 

@@ -1,8 +1,7 @@
 using System.CommandLine;
 using Testbed.Harness.Cli.Sources;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Commands;

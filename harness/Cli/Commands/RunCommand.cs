@@ -1,9 +1,8 @@
 using Testbed.Harness.Cli.Plans;
 using Testbed.Harness.Cli.Sources;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Stores.Redaction;
 
 namespace Testbed.Harness.Cli.Commands;
 

@@ -1,4 +1,4 @@
-using Testbed.Harness.Simulate;
+using Testbed.Harness.Series.Simulate;
 
 namespace Testbed.Harness.Cli.Commands;
 

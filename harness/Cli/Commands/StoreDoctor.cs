@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
-using Testbed.Harness.Doctor;
-using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Series.Doctor;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Commands;

@@ -1,7 +1,8 @@
 using System.CommandLine;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 using Testbed.Operations;
 using Testbed.Reports;
 

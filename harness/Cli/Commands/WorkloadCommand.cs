@@ -1,6 +1,7 @@
 using Testbed.Harness.Cli.Sources;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Workloads;
+using Testbed.Harness.Load.Workloads;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Cli.Commands;

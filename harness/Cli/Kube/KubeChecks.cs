@@ -1,5 +1,6 @@
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Kubernetes;
+using Testbed.Harness.Kubernetes;
+using Testbed.Harness.Machine.Usage;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Kube;

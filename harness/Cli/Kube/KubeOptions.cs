@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 
 namespace Testbed.Harness.Cli.Kube;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Series;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Gate;

@@ -1,7 +1,8 @@
 using Testbed.Faults;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Attached.Survey;
+using Testbed.Harness.Options;
+using Testbed.Harness.Options.Parts;
+using Testbed.Harness.Planning;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Stores.Syntax;
 
 namespace Testbed.Harness.Cli.Sources;
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Reports;
 using Testbed.Results;
 

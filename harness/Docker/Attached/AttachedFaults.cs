@@ -1,10 +1,13 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Testbed.Faults;
+using Testbed.Harness.Attached.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Injectors;
 using static System.FormattableString;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>Injects faults into a user's containers. Disposing it undoes those that are still active.</summary>
 internal sealed class AttachedFaults(

@@ -1,4 +1,4 @@
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>Follows a user's container through its restarts, whether a fault or a restart policy causes them.</summary>
 internal sealed class AttachedNode(Engine engine, UserContainer first)

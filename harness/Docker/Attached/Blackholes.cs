@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>
 /// Discards a container's packets to chosen addresses. Unlike a firewall or netem, routes need no kernel module. They

@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Formats.Tar;
 using Docker.DotNet.Models;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Clusters;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>Opens ways into the user's containers, and keeps them until it is disposed.</summary>
 /// <param name="access">The value of <c>--node-access</c>.</param>

@@ -1,9 +1,11 @@
 using System.Globalization;
 using System.Net;
 using Docker.DotNet.Models;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Options;
 using Testbed.Reports;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>Looks up the containers that <c>--compose</c> and <c>--containers</c> name.</summary>
 internal static class ContainerListing

@@ -2,9 +2,11 @@ using System.Globalization;
 using System.Net;
 using Docker.DotNet.Models;
 using Testbed.Faults;
+using Testbed.Harness.Attached.Faults;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>The ways to undo a fault. Labels store their names.</summary>
 internal enum UndoStep

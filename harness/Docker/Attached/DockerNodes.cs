@@ -1,9 +1,12 @@
 using System.Diagnostics;
 using Testbed.Faults;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine.Processes;
 using Testbed.Injectors;
 using Testbed.Results;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>The nodes of an attached store that run in a user's Docker containers.</summary>
 internal sealed class DockerNodes : IUserNodes

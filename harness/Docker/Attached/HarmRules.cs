@@ -1,8 +1,10 @@
 using Testbed.Faults;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Stores;
 using Testbed.Reports;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>Refuses faults that could not be undone, or that would reach beyond the store's nodes.</summary>
 internal static class HarmRules
@@ -24,7 +26,7 @@ internal static class HarmRules
             var container = await UserContainer.InspectAsync(engine, node.Id);
             var guest = running.FirstOrDefault(each => each.HostConfig?.NetworkMode?.Split(':') is ["container", var host]
                 && (host == node.Name || node.Id.StartsWith(host, StringComparison.Ordinal))
-                && each.Labels?.ContainsKey(Containers.ContainerLabels.Cluster) != true);
+                && each.Labels?.ContainsKey(Testbed.Harness.Clusters.Containers.ContainerLabels.Cluster) != true);
             var inMemory = await MemoryMountsAsync(engine, container);
             foreach (var kind in options.Faults)
             {

@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Docker.DotNet.Models;
+using Testbed.Harness.Attached.Containers;
 using Testbed.Results;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>Collects Docker's events about the containers that are no nodes.</summary>
 internal sealed class NeighbourWatch : IAsyncDisposable

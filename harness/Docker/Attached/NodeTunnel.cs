@@ -1,9 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
-using Testbed.Harness.Clusters.Docker.Resources;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Docker.Resources;
+using Testbed.Harness.Stores;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>
 /// Gives probes a fixed address for a node. The container's own address may change at a restart, and on macOS and

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
 using Docker.DotNet;
 using Docker.DotNet.Models;
-using Testbed.Harness.Clusters.Docker.Images;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Docker.Images;
+using Testbed.Harness.Stores.External;
 using Testbed.Reports;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>
 /// Runs BusyBox in the network namespace of a user's container, whose own image may have no tools. The helper shares

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Net;
 using Docker.DotNet.Models;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Stores;
 
-namespace Testbed.Harness.Clusters.Docker.Attached;
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>A snapshot of a container that the harness did not create.</summary>
 internal sealed record UserContainer(ContainerInspectResponse Details)

@@ -1,4 +1,8 @@
-namespace Testbed.Harness.Clusters.Docker.Attached;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Options;
+
+namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>Implements <c>--compose</c> and <c>--containers</c> with a Docker engine.</summary>
 internal sealed class UserContainers : IUserContainers, IAsyncDisposable

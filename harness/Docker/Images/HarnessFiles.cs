@@ -1,7 +1,9 @@
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Machine.Processes;
 
-namespace Testbed.Harness.Clusters.Docker.Images;
+namespace Testbed.Harness.Docker.Images;
 
 /// <summary>
 /// Collects the files for an image of the harness: the harness itself, the programs it starts (in the same layout), the

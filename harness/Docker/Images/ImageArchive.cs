@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Testbed.Harness.Clusters.Containers;
 
-namespace Testbed.Harness.Clusters.Docker.Images;
+namespace Testbed.Harness.Docker.Images;
 
 /// <summary>
 /// Writes an image in the format of <c>docker load</c>: one layer, a configuration and a manifest. Needs no builder or

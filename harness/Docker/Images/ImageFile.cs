@@ -1,4 +1,4 @@
-namespace Testbed.Harness.Clusters.Docker.Images;
+namespace Testbed.Harness.Docker.Images;
 
 /// <summary>One file of an image.</summary>
 /// <param name="Path">The path in the image, without a leading slash.</param>

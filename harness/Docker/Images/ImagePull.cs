@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using Docker.DotNet.Models;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.External;
 
-namespace Testbed.Harness.Clusters.Docker.Images;
+namespace Testbed.Harness.Docker.Images;
 
 /// <summary>Pulls an image, and reports the progress of all its layers together.</summary>
 internal sealed class ImagePull(string image, Action<string> progress) : IProgress<JSONMessage>

@@ -1,7 +1,9 @@
 using System.Collections.ObjectModel;
 using System.Text.RegularExpressions;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine;
 
-namespace Testbed.Harness.Clusters.Docker.Images;
+namespace Testbed.Harness.Docker.Images;
 
 /// <summary>
 /// Asks the dynamic loader which shared libraries a set of native files depends on. The result includes the loader.

@@ -2,9 +2,10 @@ using System.Diagnostics;
 using System.Net;
 using System.Runtime.InteropServices;
 using Docker.DotNet.Models;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
 
-namespace Testbed.Harness.Clusters.Docker.Images;
+namespace Testbed.Harness.Docker.Images;
 
 /// <summary>An image that is loaded into Docker and ready to run.</summary>
 /// <param name="Build">How the program was compiled. Empty if the harness did not build the image.</param>

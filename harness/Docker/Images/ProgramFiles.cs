@@ -1,7 +1,8 @@
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Processes;
 
-namespace Testbed.Harness.Clusters.Docker.Images;
+namespace Testbed.Harness.Docker.Images;
 
 /// <summary>
 /// The files that a program needs to run in an otherwise empty image: the program, this machine's .NET runtime for a

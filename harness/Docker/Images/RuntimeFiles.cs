@@ -1,8 +1,9 @@
 using System.Runtime.InteropServices;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
 
-namespace Testbed.Harness.Clusters.Docker.Images;
+namespace Testbed.Harness.Docker.Images;
 
 /// <summary>Collects this machine's .NET runtime files for the image of a managed program.</summary>
 internal static class RuntimeFiles

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
 
-namespace Testbed.Harness.Clusters.Docker.Resources;
+namespace Testbed.Harness.Docker.Resources;
 
 /// <summary>
 /// Reads a container's cgroup (v1 or v2) and network counters from local files, because asking the engine takes almost

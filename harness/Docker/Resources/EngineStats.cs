@@ -1,6 +1,7 @@
 using Docker.DotNet.Models;
+using Testbed.Harness.Machine.Processes;
 
-namespace Testbed.Harness.Clusters.Docker.Resources;
+namespace Testbed.Harness.Docker.Resources;
 
 /// <summary>
 /// Reads a container's resource usage from the engine's stats stream, which sends about one message per second. A

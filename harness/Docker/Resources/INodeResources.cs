@@ -1,4 +1,6 @@
-namespace Testbed.Harness.Clusters.Docker.Resources;
+using Testbed.Harness.Machine.Processes;
+
+namespace Testbed.Harness.Docker.Resources;
 
 /// <summary>The resource usage of a container since its last start.</summary>
 internal interface INodeResources

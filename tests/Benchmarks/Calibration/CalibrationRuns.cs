@@ -1,5 +1,5 @@
-using Testbed.Harness;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine;
 using Testbed.Results;
 
 namespace Testbed.Benchmarks.Calibration;

@@ -2,9 +2,9 @@ using System.Diagnostics;
 using HdrHistogram;
 using Testbed.Benchmarks.Support;
 using Testbed.Client;
-using Testbed.Harness;
 using Testbed.Harness.Load;
-using Testbed.Harness.Workloads;
+using Testbed.Harness.Load.Workloads;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Results;
 using Testbed.Workloads;
 

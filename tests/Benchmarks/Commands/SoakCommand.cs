@@ -4,7 +4,7 @@ using Testbed.Benchmarks.Support;
 using Testbed.Checker;
 using Testbed.Harness;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 using Testbed.Operations;
 using Testbed.Workloads;
 

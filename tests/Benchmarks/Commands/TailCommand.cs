@@ -2,9 +2,9 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Testbed.Benchmarks.Support;
-using Testbed.Harness;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Load;
+using Testbed.Harness.Machine;
 using Testbed.Judging;
 using Testbed.Results;
 

@@ -1,6 +1,6 @@
 using Testbed.Benchmarks.Support;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Stores;
 using Testbed.Judging;
 
 namespace Testbed.Benchmarks.Commands;

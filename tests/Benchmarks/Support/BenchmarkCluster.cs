@@ -3,8 +3,8 @@ using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Stores;
 using Testbed.Operations;
 
 namespace Testbed.Benchmarks.Support;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 using Testbed.Reports;
 
 namespace Testbed.Benchmarks.Support;

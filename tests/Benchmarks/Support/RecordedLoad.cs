@@ -1,6 +1,6 @@
-using Testbed.Harness;
 using Testbed.Harness.Load;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Runs.Measurements;
 using Testbed.Results;
 
 namespace Testbed.Benchmarks.Support;

@@ -2,9 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using Testbed.Client;
 using Testbed.Clients;
-using Testbed.Harness;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Stores.External;
 
 namespace Testbed.Benchmarks.Support;
 

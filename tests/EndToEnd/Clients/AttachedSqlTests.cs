@@ -8,7 +8,7 @@ using Testbed.Clients;
 using Testbed.Clients.Postgres;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.External;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Tests.EndToEnd.Compose;

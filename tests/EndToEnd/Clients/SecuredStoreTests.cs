@@ -6,7 +6,7 @@ using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.External;
 using Testbed.Operations;
 using Testbed.Tests.EndToEnd.Nodes;
 

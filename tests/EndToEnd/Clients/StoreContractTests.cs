@@ -1,8 +1,8 @@
 using Testbed.Client;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 using Testbed.Results;
 using Testbed.Tests.EndToEnd.Harness;
 using Testbed.Tests.EndToEnd.Nodes;

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Testbed.Client;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 using Testbed.Results;
 using Testbed.Tests.EndToEnd.Harness;
 

@@ -1,5 +1,5 @@
 using Testbed.Client;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Tests.EndToEnd.Nodes;

@@ -117,7 +117,7 @@ public sealed class FailoverTests : IDisposable
         while (!info.Contains("state=online", StringComparison.Ordinal))
         {
             Assert.True(clock.Elapsed < TimeSpan.FromSeconds(60), "the replica did not join: " + info);
-            info = (await Testbed.Harness.ProgramRun.RunAsync(["redis-cli", "-p", port, "info"], ".", null, cancel)).Output;
+            info = (await Testbed.Harness.Machine.ProgramRun.RunAsync(["redis-cli", "-p", port, "info"], ".", null, cancel)).Output;
         }
     }
 }

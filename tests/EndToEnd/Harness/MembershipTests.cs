@@ -1,5 +1,6 @@
 using Testbed.Client;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
 using Testbed.Operations;
 using Testbed.Results;
 

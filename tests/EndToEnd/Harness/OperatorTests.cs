@@ -1,6 +1,7 @@
 using System.Text;
 using Testbed.Client;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
 using Testbed.Operations;
 using Testbed.Tests.EndToEnd.Compose;
 using Testbed.Tests.EndToEnd.Nodes;

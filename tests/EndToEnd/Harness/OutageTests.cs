@@ -22,7 +22,7 @@ public sealed class OutageTests
             "--no-report", "--results", results.Root);
         await harness.WaitForAsync("phase: steady");
 
-        await Testbed.Harness.ProgramRun.RunAsync(["redis-cli", "-p", port, "client", "pause", "3000"], ".", null, cancel);
+        await Testbed.Harness.Machine.ProgramRun.RunAsync(["redis-cli", "-p", port, "client", "pause", "3000"], ".", null, cancel);
         await harness.WaitForAsync("outage: ");
         await harness.SignalAsync("INT");
 

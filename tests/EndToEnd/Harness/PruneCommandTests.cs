@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
 
 namespace Testbed.Tests.EndToEnd.Harness;
 

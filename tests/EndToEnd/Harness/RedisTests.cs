@@ -1,4 +1,4 @@
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.External;
 using Testbed.Tests.EndToEnd.Clients;
 using Testbed.Tests.EndToEnd.Nodes;
 

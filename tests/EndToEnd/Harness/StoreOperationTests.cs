@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
 using Testbed.Results;
 using Testbed.Tests.EndToEnd.Clients;
 using Testbed.Tests.EndToEnd.Compose;

@@ -1,7 +1,7 @@
 using Testbed.Clients;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.External;
 using Testbed.Operations;
 using Testbed.Tests.EndToEnd.Clients;
 using Testbed.Tests.EndToEnd.Compose;

@@ -10,7 +10,7 @@ public sealed partial class SystemNameTests
 {
     private static readonly string[] Descriptions =
     [
-        "harness/Engine/Systems/Ecc/EccSystem.cs", "harness/Engine/Systems/Raft/RaftSystem.cs",
+        "harness/Stores/BuiltIn/EccSystem.cs", "harness/Stores/BuiltIn/RaftSystem.cs",
         "nodes/Client/KvClients.cs", "nodes/Node/Cores/EccDescription.cs", "nodes/Node/Cores/RaftDescription.cs",
         "results/Schema/SystemFacts.cs",
     ];

@@ -1,7 +1,7 @@
 using CsCheck;
 using Testbed.Checker;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Workloads;
+using Testbed.Harness.Load.Workloads;
+using Testbed.Harness.Runs.Measurements;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;

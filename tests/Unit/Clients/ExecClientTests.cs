@@ -7,7 +7,7 @@ using CsCheck;
 using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Clients.Exec;
-using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
 using Testbed.Operations;
 using Testbed.Tests.Unit.Support;
 

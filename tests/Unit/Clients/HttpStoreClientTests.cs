@@ -7,8 +7,8 @@ using CsCheck;
 using Testbed.Client;
 using Testbed.Clients.Http;
 using Testbed.Harness;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 using Testbed.Operations;
 using static Testbed.Tests.Unit.Clients.HttpStandIn;
 

@@ -1,7 +1,7 @@
 using CsCheck;
 using Testbed.Faults;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Stores;
 
 namespace Testbed.Tests.Unit.Faults;
 

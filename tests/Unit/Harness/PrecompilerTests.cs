@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Runtime;
 using System.Runtime.CompilerServices;
-using Testbed.Harness;
+using Testbed.Harness.Machine.Timing;
 
 namespace Testbed.Tests.Unit.Runs;
 

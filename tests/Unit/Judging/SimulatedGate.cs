@@ -1,4 +1,4 @@
-using Testbed.Harness.Runs;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;
 using Testbed.Reports;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Testbed.Harness;
+using Testbed.Harness.Machine;
 using Testbed.Node;
 
 namespace Testbed.Tests.Unit.Node;

@@ -73,7 +73,7 @@ public sealed partial class ReportSnapshotTests : IDisposable
         History history = new(
             LaggingReplica.History(measured[0].StartNs, measured[^1].EndNs, measured[1].StartNs), false, 0);
         HistoryCheck check = HistoryCheck.Run(
-            Testbed.Harness.Runs.RunHistory.InRun(history, new(true, 1), run.Summary.Phases, run.Faults),
+            Testbed.Harness.Runs.Measurements.RunHistory.InRun(history, new(true, 1), run.Summary.Phases, run.Faults),
             cancel: TestContext.Current.CancellationToken);
         PromiseCheck promises = new(check, Promises.Nothing.With(Promise.Staleness, 100_000_000), null, null);
         return Run(run with

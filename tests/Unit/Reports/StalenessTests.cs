@@ -1,6 +1,7 @@
 using Testbed.Checker;
 using Testbed.Harness;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options.Parts;
 using Testbed.Reports;
 using Testbed.Results;
 

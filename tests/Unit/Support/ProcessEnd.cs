@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
-using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
 
 namespace Testbed.Tests.Unit.Support;
 

@@ -1,4 +1,7 @@
+using Testbed.Harness.Attached.Survey;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Verdicts;
 using Testbed.Harness.Series.Hunting;
 using Testbed.Results;
 

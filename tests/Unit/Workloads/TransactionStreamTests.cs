@@ -1,4 +1,4 @@
-using Testbed.Harness.Workloads;
+using Testbed.Harness.Load.Workloads;
 using Testbed.Operations;
 using Testbed.Workloads;
 

@@ -1,10 +1,11 @@
 using System.Net;
 using Testbed.Client;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Generators;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Load.Generators;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 
 namespace Testbed.Harness.Cli.Commands.Generators;
 

@@ -1,6 +1,6 @@
 using Testbed.Harness.Cli.Plans;
 using Testbed.Harness.Cli.Sources;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 using Testbed.Harness.Series.Searching;
 
 namespace Testbed.Harness.Cli.Commands.Searches;

@@ -1,5 +1,5 @@
 using Testbed.Harness.Cli.Plans;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 using Testbed.Harness.Series.Shrinking;
 
 namespace Testbed.Harness.Cli.Commands.Searches;

@@ -1,8 +1,8 @@
 using Testbed.Clients;
 using Testbed.Harness;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Attached.Survey;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Tests.EndToEnd.Compose;
 
 namespace Testbed.Tests.EndToEnd.Clients.Logins;

@@ -71,7 +71,7 @@ public sealed class AdviceTests
 
         // The command "systems show" prints these files with their comments.
         var bundled =
-            from file in Files("docs/examples", "*.*").Concat(Files("harness/Engine/Systems", "*.json"))
+            from file in Files("docs/examples", "*.*").Concat(Files("harness/Stores", "*.json"))
             from line in File.ReadLines(file)
             select (file, line);
 

@@ -1,5 +1,5 @@
 using Testbed.Faults;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Planning;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Testbed.Harness;
+using Testbed.Harness.Machine.Usage;
 
 namespace Testbed.Tests.Unit.Cli;
 

@@ -1,5 +1,6 @@
-using Testbed.Harness;
 using Testbed.Harness.Cli;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Gate;

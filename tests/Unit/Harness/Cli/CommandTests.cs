@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Diagnostics;
-using Testbed.Harness;
 using Testbed.Harness.Cli;
 using Testbed.Harness.Cli.Commands;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine.Usage;
 
 namespace Testbed.Tests.Unit.Cli;
 

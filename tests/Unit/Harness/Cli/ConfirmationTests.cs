@@ -1,6 +1,6 @@
 using Testbed.Harness;
 using Testbed.Harness.Cli;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 
 namespace Testbed.Tests.Unit.Cli;
 

@@ -5,8 +5,10 @@ using CsCheck;
 using Testbed.Clients;
 using Testbed.Clients.Urls;
 using Testbed.Harness.Cli;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Options;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Stores.External;
+using Testbed.Harness.Stores.Redaction;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Cli;

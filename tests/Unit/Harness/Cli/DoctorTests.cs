@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
-using Testbed.Harness;
-using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
+using Testbed.Harness.Machine.Usage;
 using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Cli;

@@ -1,7 +1,7 @@
 using System.Collections;
 using System.CommandLine;
 using Testbed.Harness.Cli;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -109,7 +109,7 @@ public sealed class ExternalStoreTests : IDisposable
                 refusals.Add(Assert.Single(_cli.ErrorLines[errors..]));
                 Assert.True(
                     option.Hidden
-                        || ((string[])["Built-in", .. Testbed.Harness.Systems.KnownSystems.Names]).Any(word =>
+                        || ((string[])["Built-in", .. Testbed.Harness.Stores.KnownSystems.Names]).Any(word =>
                             option.Description!.Contains(word, StringComparison.OrdinalIgnoreCase)),
                     $"the help of {subcommand.Name} promises {option.Name}: {_cli.ErrorLines[^1]}");
             }

@@ -1,4 +1,4 @@
-using Testbed.Harness;
+using Testbed.Harness.Machine.Usage;
 
 namespace Testbed.Tests.Unit.Cli;
 

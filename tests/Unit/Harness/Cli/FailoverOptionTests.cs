@@ -1,6 +1,7 @@
-using Testbed.Harness;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Stores.External;
+using Testbed.Harness.Stores.Redaction;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

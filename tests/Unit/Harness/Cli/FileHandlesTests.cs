@@ -1,4 +1,4 @@
-using Testbed.Harness;
+using Testbed.Harness.Machine;
 
 namespace Testbed.Tests.Unit.Cli;
 

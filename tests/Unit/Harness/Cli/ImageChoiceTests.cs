@@ -1,8 +1,8 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Clusters.Docker;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Docker;
+using Testbed.Harness.Stores.External;
 
 namespace Testbed.Tests.Unit.Cli;
 

@@ -1,5 +1,5 @@
 using Testbed.Harness.Cli;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 
 namespace Testbed.Tests.Unit.Cli;
 

@@ -1,5 +1,5 @@
-using Testbed.Harness;
-using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Planning;
 
 namespace Testbed.Tests.Unit.Cli;
 

@@ -1,9 +1,9 @@
 using Testbed.Faults;
-using Testbed.Harness;
 using Testbed.Harness.Cli.Commands;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Planning;
 using Testbed.Reports;
 
 namespace Testbed.Tests.Unit.Cli;

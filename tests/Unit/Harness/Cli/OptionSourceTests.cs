@@ -1,6 +1,6 @@
 using System.Text;
 using Testbed.Faults;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Planning;
 
 namespace Testbed.Tests.Unit.Cli;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Architecture;
 

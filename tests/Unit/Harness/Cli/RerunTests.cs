@@ -1,5 +1,5 @@
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

@@ -1,10 +1,10 @@
 using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.Ecc;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.BuiltIn;
 using Testbed.Operations;
 using Testbed.Tests.Unit.Runs;
 

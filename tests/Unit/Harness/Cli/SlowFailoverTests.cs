@@ -1,4 +1,4 @@
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.External;
 
 namespace Testbed.Tests.Unit.Cli;
 

@@ -1,9 +1,9 @@
 using System.Text.Json;
-using Testbed.Harness;
-using Testbed.Harness.Generators;
 using Testbed.Harness.Load;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Load.Generators;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Judging;
 using Testbed.Workloads;
 

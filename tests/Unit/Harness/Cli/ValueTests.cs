@@ -1,4 +1,4 @@
-using Testbed.Harness.Runs;
+using Testbed.Harness.Planning;
 using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Cli;

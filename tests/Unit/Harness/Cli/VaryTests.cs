@@ -1,4 +1,5 @@
-using Testbed.Harness;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series;
 using Testbed.Harness.Series.Comparing;

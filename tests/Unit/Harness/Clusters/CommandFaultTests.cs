@@ -2,9 +2,10 @@ using System.Runtime.Versioning;
 using System.Text.Json;
 using Testbed.Faults;
 using Testbed.Harness;
+using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Stores.External;
 using Testbed.Injectors;
 
 namespace Testbed.Tests.Unit.Clusters;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Machine.Processes;
+using Testbed.Harness.Stores;
 using Testbed.Injectors;
 
 namespace Testbed.Tests.Unit.Clusters;

@@ -3,9 +3,9 @@ using System.Net.Sockets;
 using k8s;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Clusters.Kubernetes;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Kubernetes;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 
 namespace Testbed.Tests.Unit.Clusters;
 

@@ -1,5 +1,5 @@
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Doctor;
+using Testbed.Harness.Series.Doctor;
 
 namespace Testbed.Tests.Unit.Clusters;
 

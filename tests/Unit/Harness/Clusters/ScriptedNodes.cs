@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Stores;
 
 namespace Testbed.Tests.Unit.Clusters;
 

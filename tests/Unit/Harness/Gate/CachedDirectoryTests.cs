@@ -1,4 +1,4 @@
-using Testbed.Harness;
+using Testbed.Harness.Machine;
 using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Gates;

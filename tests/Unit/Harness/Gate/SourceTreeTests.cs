@@ -1,4 +1,5 @@
 using Testbed.Harness;
+using Testbed.Harness.Machine;
 using Testbed.Harness.Series.Gate;
 using Testbed.Tests.Unit.Results;
 

@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
 using Testbed.Harness;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Series.Gate;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.External;
 using Testbed.Tests.Unit.Cli;
 
 namespace Testbed.Tests.Unit.Gates;

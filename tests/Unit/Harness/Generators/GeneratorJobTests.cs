@@ -1,7 +1,7 @@
 using System.Text.Json;
 using CsCheck;
-using Testbed.Harness.Generators;
 using Testbed.Harness.Load;
+using Testbed.Harness.Load.Generators;
 using Testbed.Tests.Unit.Load;
 using Testbed.Workloads;
 

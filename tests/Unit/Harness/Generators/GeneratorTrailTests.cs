@@ -1,7 +1,7 @@
 using CsCheck;
 using Testbed.Checker;
-using Testbed.Harness.Generators;
 using Testbed.Harness.Load;
+using Testbed.Harness.Load.Generators;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Workloads;

@@ -1,7 +1,7 @@
 using Testbed.Client;
-using Testbed.Harness.Generators;
 using Testbed.Harness.Load;
-using Testbed.Harness.Workloads;
+using Testbed.Harness.Load.Generators;
+using Testbed.Harness.Load.Workloads;
 using Testbed.Operations;
 using Testbed.Workloads;
 

@@ -1,9 +1,9 @@
 using System.Text;
 using Testbed.Checker;
 using Testbed.Client;
-using Testbed.Harness;
 using Testbed.Harness.Load;
-using Testbed.Harness.Workloads;
+using Testbed.Harness.Load.Workloads;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Workloads;

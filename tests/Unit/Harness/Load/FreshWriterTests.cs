@@ -1,10 +1,10 @@
 using Testbed.Client;
 using Testbed.Clients;
-using Testbed.Harness;
+using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Load;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Workloads;
+using Testbed.Harness.Load.Workloads;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Planning;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Tests.Unit.Support;

@@ -1,8 +1,8 @@
 using Testbed.Benchmarks.Support;
 using Testbed.Client;
-using Testbed.Harness;
 using Testbed.Harness.Load;
-using Testbed.Harness.Workloads;
+using Testbed.Harness.Load.Workloads;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Results;
 using Testbed.Tests.Unit.Support;
 using Testbed.Workloads;

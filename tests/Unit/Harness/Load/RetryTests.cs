@@ -1,5 +1,5 @@
-using Testbed.Harness.Generators;
 using Testbed.Harness.Load;
+using Testbed.Harness.Load.Generators;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Workloads;

@@ -1,7 +1,7 @@
 using Testbed.Checker;
 using Testbed.Client;
 using Testbed.Harness.Load;
-using Testbed.Harness.Workloads;
+using Testbed.Harness.Load.Workloads;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Workloads;

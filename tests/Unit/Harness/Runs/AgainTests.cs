@@ -2,8 +2,8 @@ using System.Collections;
 using System.Diagnostics;
 using Testbed.Faults;
 using Testbed.Harness;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Reports;
 using Testbed.Tests.Unit.Results;
 

@@ -1,10 +1,11 @@
 using Testbed.Faults;
 using Testbed.Harness;
+using Testbed.Harness.Attached;
+using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.Ecc;
+using Testbed.Harness.Options;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.BuiltIn;
 using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Runs;

@@ -1,6 +1,6 @@
 using System.Text;
 using Testbed.Harness;
-using Testbed.Harness.Runs.Upgrades;
+using Testbed.Harness.Planning;
 using Testbed.Node;
 using Testbed.Node.Cores;
 using Testbed.Node.Disk;

@@ -1,7 +1,7 @@
-using Testbed.Harness;
-using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Attached;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Runs.Measurements;
+using Testbed.Harness.Stores;
 using Testbed.Tests.Unit.Support;
 
 namespace Testbed.Tests.Unit.Runs;

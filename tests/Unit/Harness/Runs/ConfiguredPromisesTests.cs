@@ -1,6 +1,6 @@
 using Testbed.Clients.MySql;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Options.Parts;
+using Testbed.Harness.Stores.External;
 using Testbed.Reports;
 
 namespace Testbed.Tests.Unit.Runs;

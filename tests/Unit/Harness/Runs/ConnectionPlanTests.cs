@@ -1,6 +1,6 @@
 using CsCheck;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Attached.Survey;
+using Testbed.Harness.Planning;
 using Testbed.Workloads;
 
 namespace Testbed.Tests.Unit.Runs;

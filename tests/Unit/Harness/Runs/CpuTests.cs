@@ -1,5 +1,5 @@
-using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Machine.Processes;
+using Testbed.Harness.Runs.Measurements;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Runs;

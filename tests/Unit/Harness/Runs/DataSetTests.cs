@@ -4,9 +4,9 @@ using System.Text.RegularExpressions;
 using Testbed.Checker;
 using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Planning.DataSets;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.DataSets;
-using Testbed.Harness.Runs.Planning;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
 

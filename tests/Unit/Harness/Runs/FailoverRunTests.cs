@@ -1,8 +1,9 @@
 using Testbed.Checker;
 using Testbed.Harness;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Clusters;

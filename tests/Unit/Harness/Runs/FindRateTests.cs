@@ -1,9 +1,10 @@
 using Testbed.Faults;
-using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series;
 using Testbed.Harness.Series.Searching;
 using Testbed.Reports;

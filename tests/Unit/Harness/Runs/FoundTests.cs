@@ -1,9 +1,11 @@
 using Testbed.Checker;
 using Testbed.Faults;
-using Testbed.Harness;
 using Testbed.Harness.Load;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Runs.Verdicts;
+using Testbed.Harness.Stores.External;
 using Testbed.Operations;
 using Testbed.Results;
 

@@ -1,10 +1,14 @@
 using Testbed.Faults;
-using Testbed.Harness;
+using Testbed.Harness.Attached;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Runs.Measurements;
+using Testbed.Harness.Stores;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

@@ -1,8 +1,8 @@
 using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Tests.Unit.Clusters;
 using Testbed.Tests.Unit.Results;
 using Testbed.Tests.Unit.Support;

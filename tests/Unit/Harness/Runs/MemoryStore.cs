@@ -2,7 +2,7 @@ using System.Text;
 using Testbed.Checker;
 using Testbed.Client;
 using Testbed.Clients;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Stores;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Tests.Unit.Clusters;

@@ -1,6 +1,6 @@
-using Testbed.Harness;
-using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Attached;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Runs.Measurements;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

@@ -1,5 +1,4 @@
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Planning;
 
 namespace Testbed.Tests.Unit.Runs;
 

@@ -1,6 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Cli.Views;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Measurements;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
-using Testbed.Harness;
-using Testbed.Harness.Replicas;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Load.Replicas;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Runs.Steps;
+using Testbed.Harness.Stores.External;
 using Testbed.Results;
 using Testbed.Tests.Unit.Support;
 using Testbed.Workloads;

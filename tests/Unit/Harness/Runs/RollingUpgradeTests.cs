@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Testbed.Faults;
-using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Runs.Upgrades;
 using Testbed.Injectors;
 using Testbed.Results;

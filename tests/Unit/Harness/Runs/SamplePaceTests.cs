@@ -1,5 +1,5 @@
 using Testbed.Faults;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Measurements;
 using Testbed.Reports;
 
 namespace Testbed.Tests.Unit.Runs;

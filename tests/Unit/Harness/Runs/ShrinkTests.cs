@@ -1,7 +1,7 @@
 using CsCheck;
 using Testbed.Checker;
 using Testbed.Faults;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Harness.Series.Shrinking;
 using Testbed.Results;

@@ -1,4 +1,4 @@
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 using Testbed.Tests.Unit.Architecture;
 using Testbed.Tests.Unit.Results;
 using Testbed.Tests.Unit.Support;

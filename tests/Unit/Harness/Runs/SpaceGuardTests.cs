@@ -2,7 +2,7 @@ using CsCheck;
 using Testbed.Clients;
 using Testbed.Clients.Resp;
 using Testbed.Harness;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Attached.Survey;
 using Testbed.Workloads;
 
 namespace Testbed.Tests.Unit.Runs;

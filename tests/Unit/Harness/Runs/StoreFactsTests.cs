@@ -1,8 +1,9 @@
 using Testbed.Clients;
 using Testbed.Harness;
-using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Attached.Survey;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Planning;
 using Testbed.Tests.Unit.Cli;
 
 namespace Testbed.Tests.Unit.Runs;

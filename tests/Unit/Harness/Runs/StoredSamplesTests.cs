@@ -1,5 +1,6 @@
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Verdicts;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

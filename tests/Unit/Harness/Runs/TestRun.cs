@@ -1,9 +1,10 @@
 using Testbed.Faults;
 using Testbed.Harness;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Options;
+using Testbed.Harness.Options.Parts;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Stores;
 using Testbed.Operations;
 using Testbed.Workloads;
 

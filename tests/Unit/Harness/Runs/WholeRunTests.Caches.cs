@@ -1,7 +1,7 @@
 using Testbed.Checker;
 using Testbed.Client;
 using Testbed.Faults;
-using Testbed.Harness;
+using Testbed.Harness.Machine.Usage;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;

@@ -1,7 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Series.Hunting;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Stores;
 using Testbed.Operations;
 using Testbed.Results;
 

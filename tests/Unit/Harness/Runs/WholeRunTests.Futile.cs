@@ -1,5 +1,5 @@
 using Testbed.Client;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Steps;
 using Testbed.Operations;
 using Testbed.Results;
 

@@ -1,5 +1,5 @@
 using Testbed.Harness.Cli.Views;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Options;
 using Testbed.Reports;
 using Testbed.Results;
 

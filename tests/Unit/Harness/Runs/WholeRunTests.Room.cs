@@ -1,8 +1,8 @@
 using Testbed.Client;
-using Testbed.Harness;
-using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Runs.EarlyStops;
 using Testbed.Operations;
 using Testbed.Results;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Testbed.Checker;
-using Testbed.Harness;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
 using Testbed.Harness.Series.Hunting;
 using Testbed.Operations;
 using Testbed.Reports;

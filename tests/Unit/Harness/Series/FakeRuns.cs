@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Testbed.Harness.Cli.Views;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series;
 using Testbed.Reports;

@@ -1,6 +1,6 @@
 using CsCheck;
-using Testbed.Harness;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Gate;
 using Testbed.Judging;
 using Testbed.Results;

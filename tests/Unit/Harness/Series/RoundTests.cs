@@ -1,5 +1,5 @@
-using Testbed.Harness;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;

@@ -1,4 +1,4 @@
-using Testbed.Harness.Runs;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Series;
 using Testbed.Results;
 using Testbed.Tests.Unit.Runs;

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Time.Testing;
 using Testbed.Checker;
 using Testbed.Faults;
-using Testbed.Harness;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Series;
 using Testbed.Harness.Series.Shrinking;
 using Testbed.Results;

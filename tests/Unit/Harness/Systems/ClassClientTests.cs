@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Harness;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Systems;

@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
 using Testbed.Faults;
 using Testbed.Harness;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.External;
+using Testbed.Harness.Stores.Syntax;
 using Testbed.Tests.Unit.Cli;
 
 namespace Testbed.Tests.Unit.Systems;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Testbed.Client;
 using Testbed.Harness;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Stores;
 using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Systems;

@@ -1,7 +1,7 @@
 using Testbed.Harness;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.External;
 
 namespace Testbed.Tests.Unit.Systems;
 

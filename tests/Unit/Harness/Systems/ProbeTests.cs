@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 using Testbed.Tests.Unit.Clients;
 using static Testbed.Tests.Unit.Clients.HttpStandIn;
 

@@ -2,7 +2,8 @@ using System.Text.Json;
 using System.Web;
 using CsCheck;
 using Testbed.Clients.Http;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.External;
+using Testbed.Harness.Stores.Redaction;
 using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Systems;

@@ -1,8 +1,8 @@
 using Testbed.Faults;
 using Testbed.Harness;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 using Testbed.Operations;
 using Testbed.Tests.Unit.Results;
 

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Json.Schema;
 using Testbed.Harness;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.External;
 using Testbed.Tests.Unit.Architecture;
 using Testbed.Tests.Unit.Cli;
 
@@ -28,7 +28,7 @@ public sealed partial class SchemaTests
     [Fact]
     public void All_descriptions_that_are_shipped_and_those_in_the_manual_are_valid()
     {
-        var files = ((string[])["harness/Engine/Systems/External", "docs", "examples"])
+        var files = ((string[])["harness/Stores/External", "docs", "examples"])
             .SelectMany(directory => Directory.EnumerateFiles(InRepository(directory), "*", SearchOption.AllDirectories))
             .Where(file => !SourceText.IsBuilt(file) && !file.EndsWith(".schema.json", StringComparison.Ordinal));
 

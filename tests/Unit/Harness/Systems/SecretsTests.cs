@@ -1,5 +1,5 @@
 using Testbed.Harness;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Stores.External;
 using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Systems;

@@ -4,13 +4,12 @@ using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.Ecc;
-using Testbed.Harness.Systems.Raft;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.BuiltIn;
 using Testbed.Results;
+using Testbed.Tests.Unit.Clusters;
 using Testbed.Tests.Unit.Results;
 using Sample = Testbed.Tests.Unit.Results.Sample;
-using Testbed.Tests.Unit.Clusters;
 
 namespace Testbed.Tests.Unit.Systems;
 

@@ -1,6 +1,6 @@
 using System.Xml.Linq;
 using SkiaSharp;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Measurements;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Testbed.Faults;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Planning;
 using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;

@@ -79,7 +79,7 @@ public sealed class ThresholdTests
     [InlineData("read.p99 = 20ms")]
     public void What_is_no_limit_is_refused_with_what_to_write(string text)
     {
-        Assert.False(ThresholdText.TryParse(text, Testbed.Harness.Suggestions.Hint, out _, out var said));
+        Assert.False(ThresholdText.TryParse(text, Testbed.Harness.Machine.Usage.Suggestions.Hint, out _, out var said));
         Wording.Hold(said);
     }
 

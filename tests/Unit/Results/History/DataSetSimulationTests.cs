@@ -1,5 +1,6 @@
 using CsCheck;
 using Testbed.Checker;
+using Testbed.Harness.Planning.DataSets;
 using Testbed.Harness.Runs.DataSets;
 using Testbed.Operations;
 using Testbed.Reports;

@@ -1,5 +1,5 @@
 using CsCheck;
-using Testbed.Harness.Clusters.Disks.Model;
+using Testbed.Harness.Clusters.DiskModel;
 
 namespace Testbed.Tests.Unit.Clusters;
 

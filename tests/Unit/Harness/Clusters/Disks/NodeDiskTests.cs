@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Testbed.Harness.Clusters.Disks;
+using Testbed.Harness.Machine;
 using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Clusters;

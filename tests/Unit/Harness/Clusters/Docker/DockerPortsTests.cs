@@ -1,5 +1,5 @@
 using System.Net;
-using Testbed.Harness.Clusters.Docker;
+using Testbed.Harness.Docker;
 
 namespace Testbed.Tests.Unit.Clusters;
 

@@ -1,6 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Docker;
+using Testbed.Harness.Docker;
 using SystemInfoResponse = Docker.DotNet.Models.SystemInfoResponse;
 
 namespace Testbed.Tests.Unit.Clusters;

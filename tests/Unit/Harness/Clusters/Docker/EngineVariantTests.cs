@@ -1,7 +1,8 @@
 using Docker.DotNet;
 using Docker.DotNet.Models;
-using Testbed.Harness.Clusters.Docker;
-using Testbed.Harness.Clusters.Docker.Resources;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Docker;
+using Testbed.Harness.Docker.Resources;
 using ClusterOptions = Testbed.Harness.Clusters.ClusterOptions;
 
 namespace Testbed.Tests.Unit.Clusters;

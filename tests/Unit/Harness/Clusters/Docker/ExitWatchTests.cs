@@ -1,6 +1,6 @@
 using System.Net;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Docker;
+using Testbed.Harness.Docker;
 using Testbed.Results;
 using State = Docker.DotNet.Models.State;
 

@@ -1,4 +1,4 @@
-using Testbed.Harness.Clusters.Docker.Images;
+using Testbed.Harness.Docker.Images;
 
 namespace Testbed.Tests.Unit.Clusters;
 

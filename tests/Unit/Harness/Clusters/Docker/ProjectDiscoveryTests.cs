@@ -1,9 +1,9 @@
 using Testbed.Clients;
 using Testbed.Clients.Resp;
 using Testbed.Harness;
-using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 
 namespace Testbed.Tests.Unit.Clusters;
 

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Testbed.Harness.Clusters.Disks;
-using Testbed.Harness.Clusters.Docker;
+using Testbed.Harness.Docker;
+using Testbed.Harness.Machine;
 using Testbed.Tests.Unit.Results;
 using Testbed.Tests.Unit.Support;
 

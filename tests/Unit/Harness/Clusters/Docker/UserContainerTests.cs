@@ -1,9 +1,9 @@
 using Docker.DotNet.Models;
 using Testbed.Faults;
 using Testbed.Harness;
-using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Docker.Attached;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Docker.Attached;
+using Testbed.Harness.Stores.External;
 
 namespace Testbed.Tests.Unit.Clusters;
 

@@ -1,6 +1,6 @@
 using k8s.Models;
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Clusters.Kubernetes;
+using Testbed.Harness.Kubernetes;
 
 namespace Testbed.Tests.Unit.Clusters;
 

@@ -4,7 +4,7 @@ using System.Security.Authentication;
 using k8s;
 using k8s.Exceptions;
 using k8s.Models;
-using Testbed.Harness.Clusters.Kubernetes;
+using Testbed.Harness.Kubernetes;
 using Testbed.Tests.Unit.Architecture;
 
 namespace Testbed.Tests.Unit.Clusters;

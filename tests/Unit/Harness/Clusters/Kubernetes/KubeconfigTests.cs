@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using k8s;
-using Testbed.Harness.Clusters.Kubernetes;
+using Testbed.Harness.Kubernetes;
 
 namespace Testbed.Tests.Unit.Clusters;
 

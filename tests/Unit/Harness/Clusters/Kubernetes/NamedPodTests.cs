@@ -1,8 +1,8 @@
 using System.Net;
 using k8s;
 using k8s.Models;
-using Testbed.Harness.Clusters.Kubernetes;
-using Testbed.Harness.Clusters.Kubernetes.Pods;
+using Testbed.Harness.Kubernetes;
+using Testbed.Harness.Kubernetes.Pods;
 
 namespace Testbed.Tests.Unit.Clusters;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Testbed.Harness.Clusters.Kubernetes;
+using Testbed.Harness.Kubernetes;
 using Testbed.Injectors;
 
 namespace Testbed.Tests.Unit.Clusters;

@@ -1,6 +1,6 @@
 using k8s;
 using k8s.Models;
-using Testbed.Harness.Clusters.Kubernetes.Pods;
+using Testbed.Harness.Kubernetes.Pods;
 
 namespace Testbed.Tests.Unit.Clusters;
 

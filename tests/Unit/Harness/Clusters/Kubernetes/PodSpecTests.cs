@@ -2,8 +2,8 @@ using k8s;
 using k8s.Models;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Clusters.Kubernetes;
-using Testbed.Harness.Clusters.Kubernetes.Pods;
+using Testbed.Harness.Kubernetes;
+using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Clusters;
@@ -205,7 +205,7 @@ public sealed class PodSpecTests
 
     private static ClusterOptions Options() => new()
     {
-        Strategy = Testbed.Harness.Systems.KnownSystems.Default.Name, Nodes = 3, DataElements = 1, Seed = 1,
+        Strategy = Testbed.Harness.Stores.KnownSystems.Default.Name, Nodes = 3, DataElements = 1, Seed = 1,
         LogDirectory = "logs", DataDirectory = "data",
     };
 }

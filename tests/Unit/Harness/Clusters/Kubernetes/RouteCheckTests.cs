@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Kubernetes;
+using Testbed.Harness.Kubernetes;
 
 namespace Testbed.Tests.Unit.Clusters;
 

@@ -2,8 +2,8 @@ using System.Net;
 using System.Net.Sockets;
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Links;
-using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Machine.Processes;
+using Testbed.Harness.Stores;
 
 namespace Testbed.Tests.Unit.Clusters;
 

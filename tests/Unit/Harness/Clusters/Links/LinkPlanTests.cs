@@ -1,6 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Links;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Stores;
 
 namespace Testbed.Tests.Unit.Clusters;
 

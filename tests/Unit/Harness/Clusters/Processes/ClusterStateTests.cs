@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
 using Testbed.Tests.Unit.Cli;
 using Testbed.Tests.Unit.Results;
 
@@ -61,7 +62,7 @@ public sealed class ClusterStateTests
         using var stranger = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
         stranger.Start();
         var (taken, free) = (((System.Net.IPEndPoint)stranger.LocalEndpoint).Port, Ports.Choose(3));
-        var member = MemberState.New(Testbed.Harness.Systems.KnownSystems.Of("etcd"), () => 0);
+        var member = MemberState.New(Testbed.Harness.Stores.KnownSystems.Of("etcd"), () => 0);
         var state = (Ended(Directory.CreateDirectory(Path.Combine(cli.DirectoryPath, "mine", "data")).FullName) with
         {
             Strategy = "etcd", NodeProgram = Environment.ProcessPath, Members = [member, member],

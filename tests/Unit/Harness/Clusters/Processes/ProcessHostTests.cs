@@ -4,9 +4,10 @@ using System.Net.Sockets;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.External;
+using Testbed.Harness.Machine.Processes;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 using Testbed.Injectors;
 
 namespace Testbed.Tests.Unit.Clusters;

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
 using Testbed.Links;
 using Testbed.Tests.Unit.Support;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Testbed.Harness;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Options;
 
 namespace Testbed.Tests.Unit.Clusters;
 

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine.Processes;
 
 namespace Testbed.Tests.Unit.Clusters;
 

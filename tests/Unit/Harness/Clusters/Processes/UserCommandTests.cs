@@ -1,7 +1,8 @@
 using System.Globalization;
-using Testbed.Harness;
-using Testbed.Harness.Clusters;
+using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Machine.Processes;
 using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Clusters;

@@ -1,7 +1,7 @@
 using CsCheck;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Persistent;
-using Testbed.Harness.Systems;
+using Testbed.Harness.Runs.Persistent;
+using Testbed.Harness.Stores;
 
 namespace Testbed.Tests.Unit.Clusters;
 

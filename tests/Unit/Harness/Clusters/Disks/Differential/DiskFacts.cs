@@ -1,4 +1,4 @@
-using Testbed.Harness.Clusters.Disks;
+using Testbed.Harness.Machine;
 
 namespace Testbed.Tests.Unit.Clusters;
 

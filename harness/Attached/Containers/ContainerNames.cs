@@ -1,0 +1,68 @@
+using System.Globalization;
+using Testbed.Harness.Stores;
+
+namespace Testbed.Harness.Attached.Containers;
+
+/// <summary>Translates the names that containers have in their own networks into addresses for this machine.</summary>
+internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
+{
+    /// <summary>True if the addresses must follow a container to another IP address.</summary>
+    public bool MayMove { get; init; }
+
+    /// <summary>
+    /// Returns true if a killed server could lose its IP address. An application that exits without its database is
+    /// restarted by Docker at once, and gets the lowest free address, which is then the server's.
+    /// </summary>
+    public static bool MayTakeAddresses(IEnumerable<NamedContainer> containers, IReadOnlyList<string> programs) =>
+        containers.Any(each => each.HasRestartPolicy && !each.Runs(programs) && !each.IsCoordinator && !each.IsProxy);
+
+    public Task<string> ReachAsync(FoundNode node) =>
+        all.First(each => each.Id == node.Id).Door.ReachAsync(node.ShortName, node.Port, MayMove);
+
+    /// <summary>
+    /// Returns the containers that an address names. A scaled service has several. An IP address counts as no name,
+    /// since the user who gives one has a route to it.
+    /// </summary>
+    public List<NamedContainer> At(string address) =>
+        Uri.CheckHostName(NodePlace.HostOf(address)) is UriHostNameType.IPv4 or UriHostNameType.IPv6
+            ? [] : Called(NodePlace.HostOf(address));
+
+    // A container may have any host name, but this one always means the user's machine.
+    public List<NamedContainer> Called(string host) =>
+        host == "localhost" ? [] : [.. all.Where(each => each.IsCalled(host))];
+
+    /// <summary>Returns the addresses for a client. An address that names no container stays as it is.</summary>
+    public async Task<string[]> ResolveAsync(string address)
+    {
+        var host = NodePlace.HostOf(address);
+        var port = int.Parse(NodePlace.PortOf(address), CultureInfo.InvariantCulture);
+        var named = At(address);
+        if (named.Count == 0)
+        {
+            return [address];
+        }
+
+        return await Task.WhenAll(
+            named.Select(each => each.Door.ReachAsync(named.Count == 1 ? host : each.Name, port, MayMove)));
+    }
+
+    /// <summary>Maps each address that the given servers could announce to the one that reaches it from here.</summary>
+    public async Task<Dictionary<string, string>> MapAsync(IEnumerable<(NamedContainer Container, int Port)> servers)
+    {
+        Dictionary<string, string> map = [];
+        foreach (var (container, port) in servers)
+        {
+            var reached = await container.Door.ReachAsync(container.ShortName, port, MayMove);
+            foreach (var host in container.Hosts.Append(container.Name).Where(host => Called(host).Count == 1))
+            {
+                var announced = host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}";
+                if (announced != reached)
+                {
+                    map[announced] = reached;
+                }
+            }
+        }
+
+        return map;
+    }
+}

@@ -1,0 +1,73 @@
+using Testbed.Clients;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
+
+namespace Testbed.Harness.Attached.Containers;
+
+/// <summary>
+/// Finds a store's nodes among the user's containers. Their processes show which containers may be nodes, and only
+/// those are contacted.
+/// </summary>
+/// <param name="addresses">The client's addresses.</param>
+internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string> addresses, TimeProvider time)
+{
+    private IReadOnlyList<string> Programs => system.Client.Kind?.Server?.Programs ?? [];
+
+    public async Task<FoundContainers> FindAsync(IReadOnlyList<NamedContainer> all, CancellationToken cancel)
+    {
+        var areChosen = all.Any(each => each.IsChosen);
+        var servers = ServersAmong(all);
+        UsageException.ThrowIf(servers.Count == 0,
+            $"none of the containers runs a known server of {system.Facts.Title}; name the nodes with --containers NAME:PORT,...");
+
+        Dictionary<string, ServerIdentity> entries = [];
+        foreach (var address in addresses)
+        {
+            entries[address] = await ServerIdentity.AskAsync(system, address, cancel);
+        }
+
+        var inquiry = new ServerInquiry(system, new ContainerNames(all), addresses[0], time);
+        var candidates = await inquiry.AskAsync(servers, triesClient: true, _ => true, cancel);
+        var members = Membership.Of(candidates, entries, areChosen);
+
+        // Separate servers that began as copies of one data directory may still share their group.
+        var leaders = members.FindAll(each => each.Leads);
+        var writers = members.Max(each => each.Identity.Writers);
+        var hasTooManyWriters = writers == WriterLayout.One && leaders.Count > 1;
+        UsageException.ThrowIf(!areChosen && hasTooManyWriters && leaders.Exists(each => each.Node.Address is null),
+            $"{Membership.Names(leaders)} each accept writes, and may be separate stores; name the nodes with --containers");
+
+        // Nodes keep the numbers that their addresses have without containers.
+        var nodes = members.Select(each => each.Node with { Role = Membership.RoleOf(each, members) })
+            .OrderBy(node => node.IsArbiter)
+            .ThenBy(node => addresses.TakeWhile(address => address != node.Address).Count()).ToList();
+        var others = all.Where(each => !nodes.Exists(node => node.Id == each.Id)).ToList();
+        return new FoundContainers(
+            nodes, leaders is [var only] ? nodes.FindIndex(node => node.Id == only.Node.Id) : null,
+            [.. others.Where(each => each.IsCoordinator).Select(each => each.Id)],
+            [.. others.Select(each => new Neighbour(each.Id, each.Name, each.ShortName))])
+        {
+            Writers = writers,
+        };
+    }
+
+    /// <summary>Returns the containers that may be nodes, with their ports.</summary>
+    public List<(NamedContainer Container, FoundNode Node)> ServersAmong(IReadOnlyList<NamedContainer> all)
+    {
+        var areChosen = all.Any(each => each.IsChosen);
+        var servers = all.Where(each => (each.IsChosen || !areChosen) && MayBeNode(each));
+        return [.. servers.Select(each => (each, NodeOf(each)))];
+    }
+
+    private bool MayBeNode(NamedContainer named) =>
+        named.Runs(Programs) || named.GivenPort is not null || (named.IsChosen && Programs.Count == 0);
+
+    private FoundNode NodeOf(NamedContainer named)
+    {
+        var port = named.GivenPort ?? named.ConfiguredPort(Programs) ?? addresses.Min(named.Door.PortBehind)
+            ?? system.Client.DefaultPort
+            ?? throw new UsageException($"the port of {named.Name} is unknown; use --containers {named.Name}:PORT");
+        var own = addresses.FirstOrDefault(address => named.Door.PortBehind(address) == port);
+        return new FoundNode(named.Id, named.Name, port, own) { ShortName = named.ShortName };
+    }
+}

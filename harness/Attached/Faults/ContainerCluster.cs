@@ -1,0 +1,109 @@
+using Testbed.Faults;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Clusters;
+using Testbed.Injectors;
+using Testbed.Results;
+using static System.FormattableString;
+
+namespace Testbed.Harness.Attached.Faults;
+
+/// <summary>
+/// An attached store whose nodes are a user's containers. Clients keep the user's addresses, which may be a single
+/// proxy, while probes go to each node.
+/// </summary>
+internal sealed class ContainerCluster(FoundContainers found, ClusterOptions options, IUserNodes nodes) : ICluster
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
+
+    private readonly LeaderClaims _claims = new();
+
+    // Each node has its own probe, because the nodes may have different logins.
+    private readonly AttachedCluster[] _probes =
+    [
+        .. found.Nodes.Zip(nodes.ProbeAddresses, (node, address) => new AttachedCluster(
+            [address], options.Time,
+            system: ServerInquiry.LoggedIn(options.System, node.Login)
+                .WithRoundTrip(options.System.RoundTrip + nodes.ProbeDelay))),
+    ];
+
+    /// <summary>Never raised: the user may stop a container too, so an exit is only noted.</summary>
+    public event Action<NodeFailure>? UnexpectedExit
+    {
+        add { }
+        remove { }
+    }
+
+    public IReadOnlyList<string> Addresses => options.AttachTo;
+
+    public IReadOnlyList<string> NodeAddresses => nodes.ProbeAddresses;
+
+    public int Count => _probes.Length;
+
+    public bool HasStorageMetrics => false;
+
+    public IReadOnlyDictionary<string, string> Facts => nodes.Facts;
+
+    public IReadOnlyList<string> Notes => nodes.Notes;
+
+    public IReadOnlyList<NeighbourEvent>? NeighbourEvents(long nowNanos) => nodes.NeighbourEvents(nowNanos);
+
+    public static async Task<ICluster> AttachAsync(
+        IUserContainers platform, FoundContainers found, ClusterOptions options, CancellationToken cancel) =>
+        new ContainerCluster(found, options, await platform.AttachAsync(found, options, cancel));
+
+    public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+        nodes.InjectAsync(fault, node, cancel);
+
+    public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
+    {
+        var time = options.Time;
+        var begun = time.GetTimestamp();
+        var undone = await nodes.HealAsync(fault, node);
+        if (!fault.Kind.EndsNode || undone.Refutation is not null)
+        {
+            return undone;
+        }
+
+        var timeout = options.System.Launcher.StartTimeout;
+        while (await StatusAsync(node, cancel) is not { IsCaughtUp: true })
+        {
+            if (time.GetElapsedTime(begun) > timeout)
+            {
+                var name = found.Nodes[node].Name;
+                throw new NodeControlException(
+                    Invariant($"{name} was started, but not ready within {timeout.TotalSeconds} s; see: {nodes.LogCommand(node)}"));
+            }
+
+            await Task.Delay(Poll, time, cancel);
+        }
+
+        return undone.Then(Invariant($"ready after {time.GetElapsedTime(begun).TotalMilliseconds:F0} ms"));
+    }
+
+    public async Task<int?> LeaderAsync(CancellationToken cancel) => _claims.Observe(
+        await Task.WhenAll(Enumerable.Range(0, Count).Select(node => StatusAsync(node, cancel))));
+
+    public Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel) =>
+        nodes.HaltedState(node) is null ? _probes[node].StatusAsync(0, cancel) : Task.FromResult<NodeStatus?>(null);
+
+    public async Task<NodeRow> SampleAsync(int node, CancellationToken cancel)
+    {
+        var use = await nodes.SampleAsync(node);
+        var name = Invariant($"n{node}");
+        if (nodes.HaltedState(node) is { } halted)
+        {
+            return NodeStatus.Row(name, halted, use, null);
+        }
+
+        // A running container is never reported as down, which would mean that its counters start again from zero.
+        await _probes[node].SampleAsync(0, cancel);
+        var status = _probes[node].LastStatuses[0];
+        return NodeStatus.Row(name, status is null ? "unknown" : "up", use, status);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_probes.Select(probe => probe.DisposeAsync().AsTask()));
+        await nodes.DisposeAsync();
+    }
+}

@@ -1,0 +1,136 @@
+using Testbed.Clients;
+using Testbed.Clients.Resp;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Options;
+using Testbed.Harness.Options.Parts;
+using Testbed.Harness.Stores;
+
+namespace Testbed.Harness.Attached.Survey;
+
+/// <summary>Surveys an attached store whose nodes are among the user's containers.</summary>
+internal static class ContainerSurvey
+{
+    public static async Task<StoreFacts> FindAsync(
+        StoreSetup setup, IReadOnlyList<NamedContainer> all, bool hasFaults, TimeProvider time,
+        CancellationToken cancel)
+    {
+        var programs = setup.System.Client.Kind?.Server?.Programs ?? [];
+        var names = new ContainerNames(all)
+        {
+            MayMove = hasFaults && ContainerNames.MayTakeAddresses(all, programs),
+        };
+        var store = await ResolveNamesAsync(new StoreFacts(setup), all, names, time);
+        store = await ExternalAttachment.ReachAsync(store, time, cancel);
+        var search = new NodeSearch(store.System.WithRoles(), store.AttachTo, time);
+        var found = await search.FindAsync(all, cancel);
+        if (FollowsMembers(store, found))
+        {
+            (store, found) = await WithMembersAsync(store, found, names);
+        }
+
+        store = await ExternalAttachment.FindAsync(store, hasContainers: true, time, cancel);
+        return store with
+        {
+            System = WithLayout(store, found),
+            Containers = found,
+            Nodes = found.Nodes.Count,
+            NodeNotes = [.. NotesOn(store, found, all), .. store.NodeNotes],
+        };
+    }
+
+    /// <summary>Returns the system with the shards and roles that its bundled description cannot know.</summary>
+    private static SystemDescription WithLayout(StoreFacts store, FoundContainers found)
+    {
+        var system = store.System.WithWriters(found.Writers, store.AttachTo);
+        return found.Primary is null ? system : system.WithRoles();
+    }
+
+    /// <summary>Replaces the containers' names in the addresses, and gives a Redis client a map of them.</summary>
+    private static async Task<StoreFacts> ResolveNamesAsync(
+        StoreFacts store, IReadOnlyList<NamedContainer> all, ContainerNames names, TimeProvider time)
+    {
+        var resolved = await Task.WhenAll(store.AttachTo.Select(names.ResolveAsync));
+        var changes = store.AttachTo.Zip(resolved, (name, addresses) => (Name: name, At: string.Join(" and ", addresses)))
+            .Where(each => each.Name != each.At).Select(each => $"{each.Name} at {each.At}").ToList();
+        store = store.WithAddresses(
+            [.. resolved.SelectMany(each => each).Distinct()],
+            changes.Count == 0 ? [] : [$"the client reaches {string.Join(", ", changes)}"]);
+        var hasMap = store.ClientSettings.ContainsKey(RespClient.AddressMapSetting);
+        if (store.System.Client.Kind?.Server is not { HasSentinels: true } || hasMap)
+        {
+            return store;
+        }
+
+        var servers = new NodeSearch(store.System, store.AttachTo, time).ServersAmong(all)
+            .Select(each => (each.Container, each.Node.Port));
+        var sentinels = all.Where(each => each.IsSentinel).Select(each => (each, each.SentinelPort));
+        var map = await names.MapAsync(servers.Concat(sentinels));
+        Dictionary<string, string> settings = new(store.ClientSettings)
+        {
+            [RespClient.AddressMapSetting] = string.Join(',', map.Select(each => $"{each.Key}={each.Value}")),
+        };
+        return store with { System = store.System.WithClient(settings), ClientSettings = settings };
+    }
+
+    /// <summary>Returns true if the store's own drivers would use all members, and no proxy is in between.</summary>
+    private static bool FollowsMembers(StoreFacts store, FoundContainers found)
+    {
+        var server = store.System.Client.Kind?.Server;
+        _ = bool.TryParse(store.ClientSettings.GetValueOrDefault(server?.DirectSetting ?? ""), out var isDirect);
+        var follows = server is { ClientsFollowMembers: true } || found.Writers == WriterLayout.Sharded;
+        return follows && !isDirect && HasNoProxy(store, found);
+    }
+
+    private static bool HasNoProxy(StoreFacts store, FoundContainers found) =>
+        store.AttachTo.All(address => found.Nodes.Any(node => node.Address == address));
+
+    private static async Task<(StoreFacts Store, FoundContainers Found)> WithMembersAsync(
+        StoreFacts store, FoundContainers found, ContainerNames names)
+    {
+        // A member that refused the client's login would stop the run.
+        var missing = found.Nodes.Where(node => node is { Address: null, Login: null, IsArbiter: false }).ToList();
+        if (missing.Count == 0)
+        {
+            return (store, found);
+        }
+
+        var nodes = await Task.WhenAll(found.Nodes.Select(async node => !missing.Contains(node) ? node : node with
+        {
+            Address = await names.ReachAsync(node),
+        }));
+        var note = "the client also uses the members " + string.Join(", ", missing.Select(node => node.ShortName));
+        var addresses = nodes.Select(node => node.Address).OfType<string>();
+        return (store.WithAddresses([.. addresses], [note]), found with { Nodes = nodes });
+    }
+
+    private static IEnumerable<string> NotesOn(
+        StoreFacts store, FoundContainers found, IReadOnlyList<NamedContainer> all)
+    {
+        yield return found.Describe();
+        if (found.Nodes.Select(node => node.Login).FirstOrDefault(login => login?.Password is not null) is { } own)
+        {
+            yield return $"a node refused the client's login, so probes use the password from {own.Source}";
+        }
+
+        if (store.Attached?.Members is { } members && members > found.Nodes.Count)
+        {
+            yield return $"WARNING: the store has {members} members, but faults reach only these containers; "
+                + "a partition does not separate them from the others";
+        }
+
+        if (found.OnlyEntrance(store.AttachTo) is { } only)
+        {
+            yield return $"WARNING: the load goes only to {found.Nodes[only].ShortName}, so a fault there is an outage "
+                + "of that address, whatever the other nodes do";
+        }
+
+        var followsSentinels = store.ClientSettings.ContainsKey(RespClient.SentinelsSetting);
+        var hasSentinels = store.System.Client.Kind?.Server is { HasSentinels: true };
+        if (hasSentinels && !followsSentinels && HasNoProxy(store, found)
+            && found.Nodes.Count > 1 && all.FirstOrDefault(each => each.IsSentinel) is { } sentinel)
+        {
+            yield return "WARNING: the client ignores the Sentinels, and may stay on a deposed primary; to follow them, use "
+                + $"{Flags.Nodes.Name} redis://{sentinel.ShortName}:{sentinel.SentinelPort}";
+        }
+    }
+}

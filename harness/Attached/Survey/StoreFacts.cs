@@ -1,0 +1,111 @@
+using Testbed.Clients;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Options.Parts;
+using Testbed.Results;
+
+namespace Testbed.Harness.Attached.Survey;
+
+/// <summary>
+/// The facts about a run's store. For a cluster that the harness starts, they follow from its setup. For an attached
+/// store, <see cref="StoreSurvey"/> replaces the setup's values with those that the store reports.
+/// </summary>
+internal sealed record StoreFacts : StoreSetup
+{
+    public StoreFacts(StoreSetup setup)
+        : base(setup)
+    {
+    }
+
+    /// <summary>
+    /// The number of initial members that an attached cluster reports. 0 means that all nodes are initial members.
+    /// </summary>
+    public int Founders { get; init; }
+
+    /// <summary>The build that the nodes report, or null if it is determined from the program file.</summary>
+    public string? NodeBuild { get; init; }
+
+    /// <summary>The configuration that an attached external store reports, or null.</summary>
+    public AttachedStore? Attached { get; init; }
+
+    /// <summary>The user's containers that run the nodes. There may then be fewer addresses than nodes.</summary>
+    public FoundContainers? Containers { get; init; }
+
+    /// <summary>The measured distance to an attached store, or that of the run's own network, or null.</summary>
+    public Distance? Distance { get; init; }
+
+    /// <summary>True if an attached server acknowledges the writes of all its users from memory.</summary>
+    public bool IsInMemory { get; init; }
+
+    /// <inheritdoc cref="NodeSurvey.Usual"/>
+    public UsualSetting? Usual { get; init; }
+
+    /// <summary>The addresses at which the run also writes over new connections. The planner chooses them.</summary>
+    public IReadOnlyList<string> FreshAddresses { get; init; } = [];
+
+    /// <summary>The lines that say which nodes and defaults were found. They are shown before the run, too.</summary>
+    public IReadOnlyList<string> NodeNotes { get; init; } = [];
+
+    /// <summary>Remarks on the store's configuration.</summary>
+    public IReadOnlyList<string> Remarks { get; init; } = [];
+
+    /// <summary>The lines about the store in the run's summary.</summary>
+    public IEnumerable<string> Notes =>
+        Caveats.Count > 0 && ConfiguredPromises.Note(System.Facts.Promises, Caveats) is { } weakened
+            ? [.. NodeNotes, .. Remarks, weakened] : [.. NodeNotes, .. Remarks];
+
+    public override int? Tolerance =>
+        System.Admin.ReportsLayout ? System.Tolerates(Layout) : base.Tolerance ?? Attached?.Tolerance;
+
+    /// <summary>
+    /// The number of nodes that faults may take down at once without <c>--allow-outage</c>. This is a policy, not a
+    /// fact: whether a user's containers fail over is for the run to find out, so it may always take down one.
+    /// </summary>
+    public int MaxDown
+    {
+        get
+        {
+            if (Containers is null)
+            {
+                // A single address with several members behind it is a proxy, or the primary of replicas.
+                var hasOthers = Nodes == 1 && Attached?.Members > 1;
+                return hasOthers ? 1 : System.Tolerates(Layout);
+            }
+
+            // Any two nodes of a sharded store may be the only ones of a shard.
+            var minority = System.Facts.IsSharded ? 1 : (Nodes - 1) / 2;
+            return Math.Max(1, Tolerance ?? minority);
+        }
+    }
+
+    /// <summary>True unless it is certain that no other node can take over from the leader.</summary>
+    public bool MayFailOver => System.Facts.HasLeader && (Tolerance is { } known ? known > 0 : Nodes > 1);
+
+    /// <summary>
+    /// Gives the client the setting that an application has. A user who chose that setting keeps it, and one who stated
+    /// promises, also in a description, keeps the client's choice for them.
+    /// </summary>
+    public StoreFacts WithUsualSetting(bool hasTransactions)
+    {
+        if (Usual is null || ChosenPromises is not null || System.Source.Path is not null)
+        {
+            return this;
+        }
+
+        if (ClientSettings.ContainsKey(Usual.Name) || (Usual.IsForTransactions && !hasTransactions))
+        {
+            return this;
+        }
+
+        Dictionary<string, string> settings = new(ClientSettings) { [Usual.Name] = Usual.Value };
+        return this with
+        {
+            System = System.WithClient(settings).WithRoundTrip(System.RoundTrip),
+            ClientSettings = settings,
+            Caveats = Usual.Caveat is null ? Caveats : [.. Caveats, Usual.Caveat],
+            NodeNotes = [.. NodeNotes, Usual.Note],
+        };
+    }
+
+    public StoreFacts WithAddresses(IReadOnlyList<string> addresses, IEnumerable<string> notes) =>
+        this with { AttachTo = addresses, Nodes = addresses.Count, NodeNotes = [.. NodeNotes, .. notes] };
+}

@@ -1,0 +1,43 @@
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Options.Parts;
+
+namespace Testbed.Harness.Attached.Survey;
+
+/// <summary>Finds out the facts about a run's store. It only reads.</summary>
+internal static class StoreSurvey
+{
+    /// <summary>
+    /// Throws <see cref="AttachException"/> if an attached store does not respond, and <see cref="UsageException"/> if
+    /// its nodes contradict each other or the user's options.
+    /// </summary>
+    public static async Task<StoreFacts> FindAsync(
+        StoreSetup setup, Placement place, IUserContainers? containers, bool hasFaults, TimeProvider time,
+        CancellationToken cancel)
+    {
+        if (!setup.IsAttached)
+        {
+            return new StoreFacts(setup) { Distance = Distance.Of(place.Network) };
+        }
+
+        if (place.Containers is { } named)
+        {
+            var platform = containers
+                ?? throw new UsageException("--compose and --containers need Docker, which the library lacks; use the command line");
+            var all = await platform.ListAsync(named, place.NodeAccess, cancel);
+            return await ContainerSurvey.FindAsync(setup, all, hasFaults, time, cancel);
+        }
+
+        var store = setup.System.Admin.ReportsLayout
+            ? await Attachment.FindAsync(setup, place.Certificates, time, cancel)
+            : await ExternalAttachment.FindAsync(new StoreFacts(setup), hasContainers: false, time, cancel);
+
+        // This gives MySQL and its replicas the roles that its description lacks. Galera has voters instead.
+        if (store is { Nodes: > 1, Attached.Tolerance: null })
+        {
+            store = store with { System = store.System.WithRoles() };
+        }
+
+        return store;
+    }
+}

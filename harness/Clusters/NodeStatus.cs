@@ -1,0 +1,124 @@
+using System.Collections.ObjectModel;
+using System.Globalization;
+using Testbed.Harness.Machine.Processes;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Stores;
+using Testbed.Results;
+
+namespace Testbed.Harness.Clusters;
+
+/// <summary>
+/// The status fields that a node reports. Fields that the harness acts on have properties, and the rest are looked up
+/// by name.
+/// </summary>
+internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
+    : ReadOnlyDictionary<string, string>(said.ToDictionary(StringComparer.Ordinal))
+{
+    public string Name => Text("node");
+
+    public string Strategy => Text("strategy");
+
+    public string Build => Text("build");
+
+    /// <summary>The commit that the node program was built from.</summary>
+    public string Source => Text("source");
+
+    public bool IsLeader => Text("role") == "leader";
+
+    public string KnownLeader => Text("leader");
+
+    public long Term => Number("term") ?? 0;
+
+    public long? AppliedIndex => Number("applied_index");
+
+    public long SnapshotsInstalled => Number("snapshots_installed") ?? 0;
+
+    /// <summary>True if the node has caught up on all writes that it missed.</summary>
+    public bool IsCaughtUp => Text("caught_up") == "1";
+
+    public bool IsRemoved => Text("part") == "removed";
+
+    /// <summary>True if no membership change is in progress.</summary>
+    public bool AreMembersSettled => Text("membership_changing") == "0" && Text("voters_outgoing").Length == 0;
+
+    /// <summary>The rebuild progress, or null if the node does not report it.</summary>
+    public RebuildStatus? Rebuild => Text("standing") is { Length: > 0 } standing
+        ? new RebuildStatus(
+            standing, Number("came_back_empty") == 1, Number("slots_ready") ?? 0, Number("slots") ?? 0,
+            Number("rebuilt_bytes") ?? 0, Number("rebuild_read_bytes") ?? 0, Number("rebuild_ms") ?? 0,
+            Number("rebuild_left_ms") ?? 0)
+        : null;
+
+    /// <summary>The node's self-reported resource usage, used for remote clusters.</summary>
+    public NodeUse Use => new()
+    {
+        CpuSeconds = Number("cpu_micros") / 1e6,
+        RssBytes = Number("rss_bytes"),
+        WorkingSetBytes = Number("working_set_bytes"),
+        DiskReadBytes = Number("disk_read_bytes"),
+        DiskWriteBytes = Number("disk_write_bytes"),
+    };
+
+    /// <summary>Wraps a probe response. Returns null if there was no response.</summary>
+    public static NodeStatus? Of(IReadOnlyDictionary<string, string>? said) =>
+        said is null ? null : new(said);
+
+    /// <summary>Queries a node's status. Returns null if the node does not respond in time.</summary>
+    public static async Task<NodeStatus?> AskAsync(
+        INodeProbe probe, string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel) =>
+        Of(await time.WithinAsync(timeout, token => probe.StatusAsync(address, token), cancel));
+
+    /// <summary>
+    /// Returns the leader, or null if no node claims leadership. A deposed leader may still claim it, so the highest
+    /// term wins. Ties go to the first node.
+    /// </summary>
+    public static int? Leader(IReadOnlyList<NodeStatus?> statuses) => Enumerable.Range(0, statuses.Count)
+        .Where(node => statuses[node] is { IsLeader: true }).OrderByDescending(node => statuses[node]!.Term)
+        .Cast<int?>().FirstOrDefault();
+
+    /// <summary>Builds a sample row for a node. The timestamp is left at 0.</summary>
+    public static NodeRow Row(string name, string state, NodeUse use, NodeStatus? status) => new(
+        0, name, state, use.CpuSeconds, use.RssBytes, use.WorkingSetBytes, use.CacheBytes,
+        status?.Number("network_rx_bytes"), status?.Number("network_tx_bytes"), use.InterfaceRxBytes,
+        use.InterfaceTxBytes, use.DiskReadBytes, use.DiskWriteBytes,
+        status?.Number("store_payload_bytes"), status?.Number("store_total_bytes"), status?.Number("store_keys"),
+        status?.Text("role") ?? "", status?.Number("gc_heap_bytes"), status?.Number("log_allocated_bytes"),
+        status?.Text("standing") ?? "", status?.Number("slots_ready"), status?.Number("rebuilt_bytes"),
+        status?.Number("rebuild_read_bytes"), status?.Rebuild?.FullRedundancySeconds, status?.Number("narrow_keys"));
+
+    /// <summary>
+    /// Returns a copy with <c>caught_up</c> set from the readiness probe, because external stores do not report that
+    /// field.
+    /// </summary>
+    public async Task<NodeStatus> WithReadinessAsync(
+        INodeProbe probe, string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel)
+    {
+        var isReady = await time.WithinAsync(timeout, token => probe.IsServingAsync(address, token), cancel);
+        return new NodeStatus(new Dictionary<string, string>(this) { ["caught_up"] = isReady ? "1" : "0" });
+    }
+
+    /// <summary>
+    /// Returns the highest incarnation number under which the node is a voter, or 0 if it is not a voter.
+    /// </summary>
+    public long Voter(int node) => IncarnationIn("voters", node);
+
+    public bool IsMember(int node) =>
+        Voter(node) > 0 || IncarnationIn("voters_outgoing", node) > 0 || IncarnationIn("learners", node) > 0;
+
+    /// <summary>
+    /// Returns the node's newest incarnation in a list such as <c>n0.1 n2.3</c>, or 0 if it is not listed.
+    /// </summary>
+    public long IncarnationIn(string list, int node) => Text(list).Split(' ')
+        .Select(word => word.Split('.') is [var name, var life] && name == FormattableString.Invariant($"n{node}")
+            && long.TryParse(life, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+                ? number : 0)
+        .Max();
+
+    /// <summary>Returns a field's value, or an empty string if the field is missing.</summary>
+    public string Text(string name) => TryGetValue(name, out var text) ? text : "";
+
+    /// <summary>Returns a field as an integer, or null if it is missing or not a number.</summary>
+    public long? Number(string name) =>
+        long.TryParse(Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+            ? number : null;
+}

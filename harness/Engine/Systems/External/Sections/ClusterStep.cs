@@ -1,7 +1,0 @@
-namespace Testbed.Harness.Systems.External;
-
-/// <summary>A request that modifies the cluster: a setup step, an action or a membership change.</summary>
-internal record ClusterStep : Probe
-{
-    protected override bool MayAskAnyNode => true;
-}

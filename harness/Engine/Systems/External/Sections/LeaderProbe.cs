@@ -1,8 +1,0 @@
-namespace Testbed.Harness.Systems.External;
-
-/// <summary>Checks whether a node is the leader.</summary>
-internal sealed record LeaderProbe : Probe
-{
-    [Key("The probe to try if the leader probe returns an error, such as an authentication failure. It is not used for a response that merely does not match.")]
-    public Probe? Fallback { get; init; }
-}

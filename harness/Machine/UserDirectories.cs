@@ -1,0 +1,34 @@
+namespace Testbed.Harness.Machine;
+
+/// <summary>The per-user directories of the harness.</summary>
+internal static class UserDirectories
+{
+    /// <summary>The directory for records that must outlive the harness. It may not exist yet.</summary>
+    public static string State
+    {
+        get
+        {
+            var root = Environment.GetEnvironmentVariable("XDG_STATE_HOME") is { Length: > 0 } named ? named
+                : OperatingSystem.IsWindows()
+                    ? Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData)
+                : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".local", "state");
+            return Path.Combine(root, "testbed");
+        }
+    }
+
+    /// <summary>The cache directory for files that can be recreated. It may not exist yet.</summary>
+    public static string Cache
+    {
+        get
+        {
+            var home = Environment.GetFolderPath(
+                Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
+            var root = Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } named ? named
+                : OperatingSystem.IsWindows()
+                    ? Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData)
+                : OperatingSystem.IsMacOS() ? Path.Combine(home, "Library", "Caches")
+                : Path.Combine(home, ".cache");
+            return Path.Combine(root, "testbed");
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Testbed.Faults;
+using Testbed.Workloads;
+
+namespace Testbed.Harness.Options;
+
+/// <summary>
+/// Parses and formats the value of <c>--rate</c>: a number, <c>max</c>, or stages such as
+/// <c>1000 for 20s then 1000..8000</c>.
+/// </summary>
+internal static partial class RateText
+{
+    private const int MaxStages = 20;
+    private const long ShortestStageNanos = 100_000_000;
+    private const long LongestStageNanos = 24 * 3_600_000_000_000;
+    private const string Example = "\"1000 for 20s then 8000 for 10s\" or 1000..8000";
+
+    public static LoadShape Read(string text)
+    {
+        if (text.Equals("max", StringComparison.OrdinalIgnoreCase))
+        {
+            return LoadShape.Max;
+        }
+
+        if (!SignOfStages().IsMatch(text))
+        {
+            return new LoadShape.Constant(Rate(text, ", or 'max'"));
+        }
+
+        LoadStage[] stages = [.. Then().Split(text.Trim()).Select(Stage)];
+        if (stages.Length > MaxStages)
+        {
+            throw new FormatException($"{stages.Length} stages are too many; use at most {MaxStages}");
+        }
+
+        if (stages[..^1].Any(stage => stage.DurationNs == 0))
+        {
+            throw Forms.Wrong(text, "has a stage without a length; add 'for TIME' to each stage but the last");
+        }
+
+        return new LoadShape.Staged(stages);
+    }
+
+    public static string Write(LoadShape shape) => shape switch
+    {
+        { FixedRate: { } rate } => Number(rate),
+        { Stages: { } stages } => string.Join(" then ", stages.Select(Text)),
+        _ => "max",
+    };
+
+    /// <summary>Wraps any number, so that parsing its text refuses one that is no rate.</summary>
+    public static LoadShape Unchecked(double rate) =>
+        double.IsPositiveInfinity(rate) ? LoadShape.Max : new LoadShape.Constant(rate);
+
+    private static LoadStage Stage(string text)
+    {
+        var parts = StageForm().Match(text);
+        if (!parts.Success)
+        {
+            throw Forms.Wrong(text, $"is not a stage; expected stages such as {Example}");
+        }
+
+        var from = Rate(parts.Groups["from"].Value);
+        var to = parts.Groups["to"].Success ? Rate(parts.Groups["to"].Value) : from;
+        return new LoadStage(from, to, parts.Groups["time"].Success ? Nanos(parts.Groups["time"].Value) : 0);
+    }
+
+    private static double Rate(string text, string alternative = "") =>
+        Quantity.TryRate(text, out var rate) && rate is >= 0.1 and <= 10_000_000 ? rate : throw Forms.Wrong(
+            text, $"is not a valid rate; expected 0.1 to 10000000 operations per second{alternative}{Quantity.Doubt(text)}");
+
+    private static long Nanos(string text) =>
+        DurationText.TryParseOrSeconds(text, out var nanos) && nanos is >= ShortestStageNanos and <= LongestStageNanos
+            ? nanos : throw Forms.Wrong(text, "is not the length of a stage; expected 100ms to 24h");
+
+    private static string Text(LoadStage stage)
+    {
+        var rate = Number(stage.FromPerSecond) + (stage.IsRamp ? ".." + Number(stage.ToPerSecond) : "");
+        return stage.DurationNs == 0 ? rate : $"{rate} for {DurationText.Format(stage.DurationNs)}";
+    }
+
+    private static string Number(double rate) => rate.ToString(CultureInfo.InvariantCulture);
+
+    [GeneratedRegex(@"\.\.|\b(for|then)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex SignOfStages();
+
+    [GeneratedRegex(@",?\s+then\s+", RegexOptions.IgnoreCase)]
+    private static partial Regex Then();
+
+    [GeneratedRegex(@"^(?<from>\S+?)(\s*\.\.\s*(?<to>\S+))?(\s+for\s+(?<time>\S+))?$", RegexOptions.IgnoreCase)]
+    private static partial Regex StageForm();
+}

@@ -1,0 +1,230 @@
+using System.Globalization;
+using Testbed.Faults;
+using Testbed.Harness.Attached.Survey;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Options;
+using Testbed.Harness.Options.Parts;
+using Testbed.Harness.Planning.DataSets;
+using Testbed.Harness.Stores.External;
+using Testbed.Reports;
+using Testbed.Workloads;
+
+namespace Testbed.Harness.Planning;
+
+/// <summary>Looks at the store, and then turns a request into a plan. It starts and writes nothing.</summary>
+internal static class RunPlanner
+{
+    /// <summary>Throws the same errors as the run would.</summary>
+    public static async Task<RunPlan> PlanAsync(RunRequest request, CancellationToken cancel)
+    {
+        if (!request.Store.IsAttached && request.Place.Image is null && request.System.Launcher.Missing is { } missing)
+        {
+            throw new ClusterStartException(OfficialImages.Offer(request.System, missing));
+        }
+
+        if (request.Faults.UpgradeTo is { } next)
+        {
+            await BuildFormats.RequireAsync(request.Store, request.Place.NodeProgram, next, request.Time, cancel);
+        }
+
+        var run = await SurveyAsync(request, cancel);
+
+        // Even a run with keys of its own needs the data set, which gives the store its size.
+        var stored = run.Data.DataSet is null ? null : await FindDataSetAsync(run, cancel);
+        using var guard = await run.OpenGuardAsync(cancel);
+        var plan = Plan(run, stored, guard.Survey);
+        if (plan.Store.Containers is not null)
+        {
+            await CheckContainersAsync(plan, cancel);
+        }
+
+        return plan;
+    }
+
+    /// <inheritdoc cref="StoreSurvey.FindAsync"/>
+    public static async Task<SurveyedRun> SurveyAsync(RunRequest request, CancellationToken cancel)
+    {
+        var store = await StoreSurvey.FindAsync(
+            request.Store, request.Place, request.Context.UserContainers, request.Faults.AreAsked, request.Time,
+            cancel);
+        return new SurveyedRun(request, store.WithUsualSetting(request.Data.Workload.HasTransactions));
+    }
+
+    /// <summary>Returns the facts that the request's faults need, or null if they need no survey.</summary>
+    public static async Task<StoreFacts?> SurveyForFaultsAsync(RunRequest request, CancellationToken cancel) =>
+        request.AwaitsSurvey ? (await SurveyAsync(request, cancel)).Store : null;
+
+    /// <summary>Throws if the cluster would fail to start. Does not start anything.</summary>
+    public static Task CheckStartAsync(RunPlan plan, CancellationToken cancel)
+    {
+        plan.RequireRoom();
+
+        // If no certificate is given, the run generates one.
+        return ClusterFactory.CheckAsync(plan.Place.Kind, plan.ForCluster(plan.Schedule) with
+        {
+            Certificates = plan.Place.Certificates ?? (plan.Place.Tls ? "" : null),
+        }, cancel);
+    }
+
+    private static RunPlan Plan(SurveyedRun run, DataSet? stored, SpaceSurvey space)
+    {
+        if (run.Request.AwaitsSurvey)
+        {
+            run = run with { Request = FaultRules.Resolve(run.Request, run.Store) };
+        }
+
+        var dataSet = DataSetRules.WhyNot(run.Data.Workload) is null ? stored : null;
+        run = FitToSpace(run, WorkloadOf(run.Data, dataSet), space);
+        run = WithFreshWrites(run, WorkloadOf(run.Data, dataSet));
+        run = FitToDistance(run);
+        if (stored is not null && dataSet is null && run.System.Client.CanDelete)
+        {
+            run = run.Deriving(Flags.CleanUp, true);
+        }
+
+        var counted = WithOperationCount(run.Request);
+        var workload = WorkloadOf(counted.Data, dataSet);
+        var schedule = run.Request.CompileFaults(run.Store);
+        foreach (var warning in NetworkRules.Warnings(run.Network, run.System, schedule))
+        {
+            run = run.Noting("WARNING: " + warning);
+        }
+
+        UsageException.ThrowIf(dataSet is not null && schedule.Faults.Any(fault => fault.Phase == FaultPhase.Load),
+            "--fault: a run on a data set has no load phase; choose another phase, or omit --data-set", Flags.Fault);
+        List<string> notes = [.. counted.Data.Warnings, .. NotesOf(run, workload)];
+        if (run.Store.IsAttached)
+        {
+            UsageException.ThrowIf(workload.FillsMisses && run.System.MayEvict && !run.Data.AllowsEvictions,
+                $"workload {workload.Name} is meant to make the store evict keys, which may be those of other applications; "
+                + "add --allow-evictions if the store holds nothing that you need", Flags.Workload);
+            var writes = RunSize.Planned(run.Load, workload, sharesRecords: dataSet is not null).Writes;
+            run = run.Admitting(writes, space);
+            notes.Add(SpaceFit.Announce(run.Store, writes, space));
+            if (run.Faults.Failovers > 0 && !run.Load.IsDurationChosen)
+            {
+                var longest = run.Load.WithDuration(FailoverPlan.LimitNanos(run.Faults, run.Load));
+                var most = RunSize.Planned(longest, workload, sharesRecords: dataSet is not null).Writes;
+                notes.Add("if the run reaches its limit, it " + SpaceFit.Announce(run.Store, most, space));
+            }
+        }
+
+        return new RunPlan(run, workload, schedule) { DataSet = dataSet, Notes = [.. notes, .. run.Adjustments] };
+    }
+
+    /// <summary>Reads the description of a run's data set, and throws if it is missing or incomplete.</summary>
+    private static async Task<DataSet> FindDataSetAsync(SurveyedRun run, CancellationToken cancel)
+    {
+        await using var store = await run.ConnectToDataSetAsync(cancel);
+        return DataSetRules.RequireLoaded(store.Name, await store.ReadAsync(cancel));
+    }
+
+    /// <summary>Makes the default load small if the free space is unknown.</summary>
+    private static SurveyedRun FitToSpace(SurveyedRun run, WorkloadSpec workload, SpaceSurvey space)
+    {
+        run = run.Noting(space.Warning);
+
+        // The runs of a series must have equal loads, whatever their stores report.
+        if (!run.Context.IsSingle)
+        {
+            return run;
+        }
+
+        run = run.With(SpaceFit.SmallRate(run.Load, workload, space));
+        return run.Data.DataSet is null ? run.With(SpaceFit.FewRecords(run.Data, space)) : run;
+    }
+
+    private static SurveyedRun WithFreshWrites(SurveyedRun run, WorkloadSpec workload)
+    {
+        var store = run.Store with { FreshAddresses = FreshPlan.AddressesOf(run.Faults, run.Store, workload) };
+        if (store.FreshAddresses.Count == 0)
+        {
+            return run;
+        }
+
+        var connections = ConnectionPlan.Of(run.Load, store, workload).Fresh;
+        return run.Noting(FreshPlan.Describe(connections)) with { Store = store };
+    }
+
+    private static SurveyedRun FitToDistance(SurveyedRun run)
+    {
+        if (run.Store.Distance is not { } distance)
+        {
+            return run;
+        }
+
+        run = run.With(DistanceFit.OfTimeout(distance, run.Store, run.Load, run.Data.Workload));
+        return run.With(DistanceFit.OfLoad(distance, run.Store, run.Load, run.Data.Workload, run.Context.IsSingle));
+    }
+
+    private static WorkloadSpec WorkloadOf(DataSettings data, DataSet? dataSet) =>
+        dataSet is null ? data.Workload : DataSetRules.Fit(data, dataSet);
+
+    private static List<string> NotesOf(SurveyedRun run, WorkloadSpec workload)
+    {
+        List<string> notes = [.. run.Store.NodeNotes, .. run.Request.Spec.Notes];
+        if (run.Faults.Failovers > 0)
+        {
+            notes.Add(FailoverPlan.Describe(run.Faults, run.Load, run.Store));
+        }
+        else if (run.Context.IsSingle && SlowFailover.WhyNoWait(run.Faults, run.Store) is { } why)
+        {
+            notes.Add(why);
+        }
+
+        if (run.Network is { } network)
+        {
+            notes.AddRange(NetworkRules.Survival(network.Sites, run.Store));
+        }
+        else if (run.Store.Distance is { } distance)
+        {
+            notes.Add($"the round trip to the store is {Units.Micros(distance.RoundTrip.TotalMicroseconds)}");
+        }
+
+        if (run is { Data.CleansUp: true, Store.MayHoldOthersKeys: true, System.Client.CanDelete: false })
+        {
+            notes.Add($"--clean-up has no effect because the {run.System.Name} client does not support deletes; "
+                + "add client.delete to the store description");
+        }
+
+        if (OsSupport.WhyIncomplete(run.Store, run.Place) is { } incomplete)
+        {
+            notes.Add(incomplete);
+        }
+
+        if (DataSetRules.OwnKeysNote(run.Data, workload) is { } ownKeys)
+        {
+            notes.Add(ownKeys);
+        }
+
+        return notes;
+    }
+
+    /// <summary>Refuses faults that could do lasting harm to the user's containers.</summary>
+    private static async Task CheckContainersAsync(RunPlan plan, CancellationToken cancel)
+    {
+        await plan.Context.UserContainers!.CheckAsync(plan.Store.Containers!, plan.ForCluster(plan.Schedule), cancel);
+        var endsNode = plan.Schedule.Faults.Any(fault => fault.Kind.EndsNode);
+        UsageException.ThrowIf(plan.Store.IsInMemory && endsNode && !plan.Faults.AllowOutage,
+            "this store keeps writes only in memory, so ending a node can erase your own data; use pause, or accept that with --allow-outage");
+    }
+
+    /// <summary>
+    /// Derives the operation count from rate and duration unless the user gave one. YCSB needs the expected number of
+    /// inserts to size the set of popular records.
+    /// </summary>
+    private static RunRequest WithOperationCount(RunRequest request)
+    {
+        if (request.Load is not { Shape: { IsPaced: true } open, OperationCount: null })
+        {
+            return request;
+        }
+
+        var count = (long)Math.Ceiling(open.OperationsIn(request.Load.ExpectedNanos));
+        var properties = new Dictionary<string, string>(request.Data.Properties)
+        {
+            ["operationcount"] = count.ToString(CultureInfo.InvariantCulture),
+        };
+        return request.With(request.Spec.With(Flags.Properties, properties));
+    }
+}

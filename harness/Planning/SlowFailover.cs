@@ -1,0 +1,45 @@
+using Testbed.Faults;
+using Testbed.Harness.Attached.Survey;
+using Testbed.Harness.Options;
+using Testbed.Harness.Options.Parts;
+
+namespace Testbed.Harness.Planning;
+
+/// <summary>Chooses <c>--failover-wait</c> for a store whose failover may outlast a kill of default length.</summary>
+internal static class SlowFailover
+{
+    public static Adjustment? Resolve(FaultSettings faults, StoreFacts store, FaultPlan plan)
+    {
+        if (faults.GivenWaitNanos is not null || !MayKillLeaderForDefaultTime(faults.Request, store)
+            || store.System.MaxFailoverNanos is not { } limit
+            || plan.Faults.All(kill => kill.HealAtNanos - kill.AtNanos >= limit))
+        {
+            return null;
+        }
+
+        var note = $"a killed leader stays down until it has a successor, for up to {DurationText.Format(limit)} "
+            + "longer than planned (--failover-wait)";
+        return Adjustment.Of(Flags.FailoverWait, limit, note);
+    }
+
+    /// <summary>Returns a note if the user's <c>--failover-wait</c> cannot wait for a successor, or null.</summary>
+    public static string? WhyNoWait(FaultSettings faults, StoreFacts store)
+    {
+        if (!faults.IsWaitMeant || faults.GivenWaitNanos == 0)
+        {
+            return null;
+        }
+
+        if (!faults.AreAsked)
+        {
+            return "--failover-wait has no effect, because the run has no faults; add --failovers N";
+        }
+
+        var lack = store.System.Facts.HasLeader ? "no node that could take over" : "no known primary";
+        return store.MayFailOver ? null : $"--failover-wait waits only for recoveries, because {store.Name} has {lack}";
+    }
+
+    private static bool MayKillLeaderForDefaultTime(FaultRequest faults, StoreFacts store) =>
+        faults is { Kill: > 0, RestartAtNanos: null, NoRestart: false, Pause: 0, Faults: [], KillRole: not "follower" }
+        && faults.Kill <= store.MaxDown && store.MayFailOver;
+}

@@ -1,0 +1,268 @@
+using Testbed.Clients.Connections;
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Runs.Budgets;
+using Testbed.Harness.Runs.Chaos;
+using Testbed.Harness.Runs.Failovers;
+using Testbed.Harness.Runs.Measurements;
+using Testbed.Harness.Runs.Steps;
+using Testbed.Harness.Runs.Upgrades;
+using Testbed.Injectors;
+using Testbed.Judging;
+using Testbed.Operations;
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>
+/// Coordinates the background work of a run: faults, phases, node sampling, catch-up tracking and the fault budget.
+/// Updates the view a few times per second.
+/// </summary>
+internal sealed class ClusterWatch : IDisposable
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    private readonly RunPlan _run;
+    private readonly ICluster _cluster;
+    private readonly bool _watchesPeaks;
+    private readonly RunRecording _recording;
+    private readonly IRunView _view;
+    private readonly BudgetWatch _budget;
+    private readonly OutageWatch _outages;
+    private readonly TimeLimit _catchUpEnd;
+    private readonly CancellationTokenSource _samplingEnd = new();
+    private Task _sampling = Task.CompletedTask;
+    private int _shards = 1;
+
+    public ClusterWatch(
+        RunPlan run, ICluster cluster, RunRecording recording, OutageWatch outages, IRunView view)
+    {
+        var plan = run.Schedule;
+        _run = run;
+        _recording = recording;
+        _view = view;
+        _cluster = cluster;
+        _outages = outages;
+        _watchesPeaks = run.Thresholds.All.Any(SamplePace.IsOnPeak);
+        var (clock, recorder) = (recording.Clock, recording.Recorder);
+        _catchUpEnd = new TimeLimit(Timeout.InfiniteTimeSpan, clock.Time);
+        CatchUp = new CatchUpWatch(cluster, clock)
+        {
+            TookAway = id => plan.Faults.FirstOrDefault(fault => fault.Id == id)?.Kind.TakesAway != false,
+            AppliedNanos = id =>
+                Tracker!.Records.FirstOrDefault(record => record.Fault.Id == id)?.AppliedNanos,
+        };
+        var tracked = run.Faults.UpgradeAtNanos is { } upgradeAt
+            ? RollingUpgrade.PlanOf(run.Store.Nodes, upgradeAt, run.Seed) : plan;
+        Tracker = new PhaseTracker(
+            tracked, view, recorder.SetPhase,
+            recording.DirectoryPath,
+            record => record.Away(run.Store.Nodes).ToList().ForEach(node => Healed(record.Fault.Id, node)),
+            recorder.CountSuccesses)
+        {
+            AllCaughtUpNanos = CatchUp.AllCaughtUpNanos,
+
+            // A gate needs the phase "recovered" to judge a build that stays slow after a node's return.
+            Goodput = run.Context.Round == RoundKind.Main
+                ? new SteadyGoodput(run.Load.Shape, run.Load.WarmupNanos) : null,
+        };
+        _budget = new BudgetWatch(run.Store, () => cluster.LastStatuses, () => Tracker.Records);
+        Network = cluster.Network is not { } links ? null : new NetworkMeter(
+            cluster, links, clock, recorder.CountSuccesses, run.SteadyNanos, run.System.Facts.IsSharded);
+        Sampler = new NodeSampler(cluster, clock, rows =>
+        {
+            Network?.AddSample();
+            CountShards(rows);
+            _budget.Add(rows);
+            outages.Add(rows);
+            recording.Add(rows);
+        });
+        Cpu = new CpuWatch(cluster.MeterCpu(), clock);
+        var guard = run.Faults.AllowOutage ? null : new ToleranceGuard(
+            run.Store.MaxDown, run.Store.Level == Durability.Memory,
+            id => CatchUp.CaughtUpNanos(id) is not null);
+        Faults = new PhaseFaults(plan, cluster, () => clock.NowNanos, Tracker, guard, Healed, clock.Time);
+        if (run.Faults.Failovers > 0)
+        {
+            var trigger = new TriggerCommand(run.Faults, run.System, run.Context, recording.DirectoryPath);
+            Failovers = new FailoverSeries(
+                run.Store, run.Faults, plan, run.Load.DurationNanos, trigger, cluster, Tracker, recording, view);
+        }
+        else if (run.WaitsForFailovers)
+        {
+            Hold = new ScheduleHold(
+                run.Faults.FailoverWaitNanos, () => clock.NowNanos, clock.Time, recorder.CountSuccesses, HasRecovered)
+            {
+                HasSuccessor = run.Store.MayFailOver ? HasSuccessor : null,
+            };
+        }
+
+        Slices = clock is SliceClock sliced ? new SlicedRun(run.Load, plan, run.Context.Round, sliced, this) : null;
+        Upgrade = run.Faults.UpgradeTo is not { } program ? null
+            : new RollingUpgrade(run.Store, program, tracked, (IStartedCluster)cluster, Tracker, CatchUp, clock);
+    }
+
+    public CatchUpWatch CatchUp { get; }
+
+    public PhaseTracker Tracker { get; }
+
+    public NodeSampler Sampler { get; }
+
+    public CpuWatch Cpu { get; }
+
+    public PhaseFaults Faults { get; }
+
+    /// <summary>Measures the network between sites. Null if the run has none of its own.</summary>
+    public NetworkMeter? Network { get; }
+
+    /// <summary>Implements <c>--failover-wait</c>. Null if the schedule's times are fixed.</summary>
+    public ScheduleHold? Hold { get; }
+
+    /// <summary>The failovers that run instead of a schedule, or null if there are none.</summary>
+    public FailoverSeries? Failovers { get; }
+
+    /// <summary>The most time that waits can add to the measurement.</summary>
+    public long MaxHeldNanos => Failovers is null ? Hold?.MaxNanos(_run.Schedule) ?? 0
+        : FailoverPlan.LimitNanos(_run.Faults, _run.Load) - _run.Load.DurationNanos;
+
+    private long HeldNanos => Hold?.HeldNanos ?? 0;
+
+    /// <summary>The time-slicing state, or null if the run does not alternate with other runs.</summary>
+    public SlicedRun? Slices { get; }
+
+    /// <summary>The rolling upgrade that runs instead of faults, or null if there is none.</summary>
+    public RollingUpgrade? Upgrade { get; }
+
+    /// <summary>The start time of the measurement, or null until it is known.</summary>
+    public long? MeasuredFromNanos { get; set; }
+
+    public void Start(LoadSource load) => _sampling = Task.WhenAll(
+        Sampler.RunAsync(SampleInterval, _samplingEnd.Token),
+        _recording.Clock.RepeatAsync(Interval, () => TickAsync(load), _samplingEnd.Token));
+
+    /// <summary>Waits until the recovering nodes have caught up. Catch-up tracking stops at the timeout.</summary>
+    public Task WaitForCatchUpAsync(TimeSpan timeout, CancellationToken cancel)
+    {
+        _catchUpEnd.Restart(timeout);
+        return CatchUp.WaitAsync().WaitAsync(cancel);
+    }
+
+    /// <summary>Stops monitoring and adds the observations to the findings.</summary>
+    public async Task<RunFindings> StopAsync(RunFindings found)
+    {
+        await _catchUpEnd.CancelAsync();
+        await CatchUp.WaitAsync();
+        await _samplingEnd.CancelAsync();
+        await _sampling;
+        await _outages.AddProxyPausesAsync(_cluster);
+        found = Network?.AddTo(found) ?? found;
+        return found.WithFaults(Tracker.Records, CatchUp) with
+        {
+            MeasuredFromNanos = MeasuredFromNanos,
+            FaultRows = MeasuredFromNanos is { } origin ? Tracker.Rows(origin) : null,
+            Usage = [.. Enumerable.Range(0, _run.Store.Nodes).Select(Sampler.Of)],
+            Budget = _budget.Finish(),
+            Upgrade = Upgrade?.Metrics,
+            Failovers = Failovers?.Attempts ?? [],
+        };
+    }
+
+    public void Dispose()
+    {
+        _catchUpEnd.Dispose();
+        _samplingEnd.Dispose();
+    }
+
+    private TimeSpan SampleInterval()
+    {
+        // Frequent samples catch the brief spikes that a threshold on a peak limits, and the nodes behind an outage.
+        var isUnscheduled = Upgrade is not null || Failovers is not null;
+        if (Hold is { IsHolding: true } || isUnscheduled || _watchesPeaks || _outages.IsSuspected)
+        {
+            return SamplePace.Frequent;
+        }
+
+        // A gate reads CPU time and memory from the second after a recovery, however late that comes.
+        if (_run.Context.Round == RoundKind.Kill && Hold is null && Tracker.Phase == PhaseNames.Recovered)
+        {
+            return SamplePace.Frequent;
+        }
+
+        var measuredNanos = _recording.Clock.NowNanos - MeasuredFromNanos;
+        var isStarting = Tracker.Records.Any(record =>
+            record is { TookEffect: true, HealedNanos: null } && record.Fault.HealAtNanos <= measuredNanos);
+        var caughtUpNanos = CatchUp.AllCaughtUpNanos();
+        var isCatchingUp = caughtUpNanos is null || caughtUpNanos > Sampler.LastBeganNanos;
+        var isElecting = _run.System.Facts.HasLeader && Tracker.Records.Any(record => record.TookEffect)
+            && !Sampler.Last.Any(row => row.Role == "leader");
+        var interval = SamplePace.At(
+            measuredNanos - HeldNanos, _run.Schedule, isStarting || isCatchingUp || isElecting);
+        return _run.Context.Round == RoundKind.Soak && interval > SamplePace.OfSoak ? SamplePace.OfSoak : interval;
+    }
+
+    /// <summary>
+    /// Returns true if the fault's nodes have caught up, and a later sample shows no rival leaders. A deposed Redis
+    /// primary, for example, is ready long before it becomes a replica.
+    /// </summary>
+    private bool HasRecovered(int fault) =>
+        CatchUp.CaughtUpNanos(fault) is { } caughtUp
+        && Sampler.Last.All(row => row.TNs > caughtUp + SamplePace.Frequent.TotalNanoseconds)
+        && (_run.System.Facts.IsSharded || Sampler.Last.Count(row => row.Role == "leader") <= _shards);
+
+    private bool HasSuccessor()
+    {
+        var away = Tracker.Records.Where(record => record is { State: FaultState.Applied, Fault.Kind.TakesAway: true })
+            .SelectMany(record => record.Away(_run.Store.Nodes));
+        return Sampler.Last.Where((row, node) => row.Role == "leader" && !away.Contains(node)).Count() >= _shards;
+    }
+
+    /// <summary>Counts the leaders before the first fault. Another shard's leader is no successor.</summary>
+    private void CountShards(IReadOnlyList<NodeRow> rows)
+    {
+        if (Tracker.Records.Count == 0 && rows.All(row => row.Role.Length > 0))
+        {
+            _shards = Math.Max(1, rows.Count(row => row.Role == "leader"));
+        }
+    }
+
+    private void Healed(int fault, int node) => CatchUp.Begin(fault, node, _catchUpEnd.Token);
+
+    private Task TickAsync(LoadSource load)
+    {
+        var now = _recording.Clock.NowNanos;
+        Tracker.Tick(now);
+        Cpu.Sample();
+        var live = _recording.Recorder.Live;
+        var origin = live.Phase == PhaseNames.Load ? null : MeasuredFromNanos;
+        _view.Status(new LiveStatus
+        {
+            Seconds = (now - origin) / 1e9,
+            TotalSeconds = _run.Load.UntilInterrupted ? double.PositiveInfinity
+                : (Failovers?.ExpectedNanos ?? _run.Load.DurationNanos + HeldNanos) / 1e9,
+            WarmupSeconds = _run.Load.WarmupNanos / 1e9,
+            Phase = live.Phase,
+            OkPerSecond = live.GoodputPerSecond,
+            Ok = live.Ok,
+            OfferedPerSecond = PhaseNames.IsShown(live.Phase)
+                ? _run.Load.Shape.RateAt((now - origin + _run.Load.WarmupNanos) ?? 0) : null,
+            ReadP99Micros = live.ReadP99Us,
+            WriteP99Micros = live.WriteP99Us,
+            Failures = live.Failures + live.Shed,
+            InFlight = load.InFlight,
+            Records = load.Own.Progress,
+            NodeStates = [.. Sampler.Last.Select(r => r.State)],
+            Budget = origin is null ? null : _budget.Last,
+            Faults = [.. Tracker.Records.Where(fault => fault.TookEffect).Select(Live)],
+        });
+        return _outages.TickAsync(live, load.InFlight, origin, _cluster);
+    }
+
+    private static LiveFault Live(FaultRecord fault)
+    {
+        var origin = fault.RequestedNanos - fault.Fault.AtNanos;
+        var applied = fault.AppliedNanos ?? fault.RequestedNanos;
+        return new LiveFault((applied - origin) / 1e9, (fault.HealedNanos - origin) / 1e9);
+    }
+}

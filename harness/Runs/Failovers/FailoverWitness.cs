@@ -1,0 +1,135 @@
+using Testbed.Harness.Attached.Survey;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Links;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Stores.External;
+
+namespace Testbed.Harness.Runs.Failovers;
+
+/// <summary>
+/// Compares a cluster with its state before a failover. It uses the roles of the nodes where it can ask each of them,
+/// and otherwise the identity of the server behind the client's addresses.
+/// </summary>
+internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, bool isTriggered)
+{
+    private const int CountTries = 3;
+
+    private readonly PrimaryProbe? _servers =
+        PrimaryProbe.Supports(store.System) ? new(store.System, cluster.Addresses) : null;
+
+    private bool _usesServers;
+    private int? _replicas;
+
+    /// <summary>The nodes that led before the failover, one for each shard. Empty if no roles are known.</summary>
+    public IReadOnlyList<int> Leaders { get; private set; } = [];
+
+    public bool KnowsPrimary => Leaders.Count > 0 || _usesServers;
+
+    /// <summary>False if a single address is all that can be seen of the cluster.</summary>
+    public bool SeesRejoining => !_usesServers || _replicas > 0;
+
+    /// <summary>Says why a successor may have been the old primary. Null if none may.</summary>
+    public string? Doubt => _servers is { SawNewProcess: true }
+        ? "a successor started only after the trigger, so it may be the old primary at a new address" : null;
+
+    public string PrimaryNames =>
+        _usesServers ? _servers!.FormerNames : string.Join(" or ", Leaders.Select(LinkPlan.NodeName));
+
+    /// <summary>Returns the name of a node's container, if it has one, and otherwise the given name.</summary>
+    public string Shown(string name) => store.Containers?.Nodes
+        .Where((_, node) => LinkPlan.NodeName(node) == name).FirstOrDefault()?.ShortName ?? name;
+
+    /// <summary>Notes the state before a failover. Returns why none can begin yet, or null.</summary>
+    public async Task<string?> RememberAsync(CancellationToken cancel)
+    {
+        var statuses = await AskNodesAsync(cancel);
+        if (WhoIsMissing(statuses) is { } missing)
+        {
+            return missing;
+        }
+
+        var hasRoles = FailoverPlan.HasRoles(store);
+        Leaders = hasRoles ? LeadersOf(statuses) : [];
+        if (hasRoles && Leaders.Count == 0)
+        {
+            return "no node says that it is the primary";
+        }
+
+        // If every address claims to lead, they may all be proxies for one server.
+        _usesServers = isTriggered && (!hasRoles || Leaders.Count == cluster.Count);
+        if (_usesServers && (_servers is null || !await _servers.RememberAsync(cancel)))
+        {
+            return $"the server at {string.Join(" or ", cluster.Addresses)} does not say which server takes the writes";
+        }
+
+        if (!_usesServers && Leaders.Count == cluster.Count)
+        {
+            return "every node says that it is a primary, so none can take over; make the replicas read-only";
+        }
+
+        // Without a count the round would not wait for the replicas, so one slow response must not decide that.
+        int? replicas = null;
+        for (var tries = 0; tries < CountTries && replicas is null; tries++)
+        {
+            replicas = await CountReplicasAsync(cancel);
+        }
+
+        _replicas = replicas ?? _replicas;
+        return null;
+    }
+
+    /// <summary>Returns the name of a new primary, or null if there is none yet.</summary>
+    public async Task<string?> SuccessorAsync(CancellationToken cancel)
+    {
+        if (_usesServers)
+        {
+            return await _servers!.SuccessorAsync(cancel);
+        }
+
+        // The old primary is not asked, because the request may hang.
+        var others = Enumerable.Range(0, cluster.Count).Except(Leaders).ToList();
+        var statuses = await Task.WhenAll(others.Select(node => cluster.StatusAsync(node, cancel)));
+        return NodeStatus.Leader(statuses) is { } place ? LinkPlan.NodeName(others[place]) : null;
+    }
+
+    /// <summary>Returns what the cluster still lacks of its state before the failover, or null.</summary>
+    public async Task<string?> WhyIncompleteAsync(CancellationToken cancel)
+    {
+        var statuses = await AskNodesAsync(cancel);
+        if (WhoIsMissing(statuses) is { } missing)
+        {
+            return missing;
+        }
+
+        // A deposed Redis primary, for example, is ready long before it becomes a replica.
+        if (Leaders.Count > 0 && LeadersOf(statuses) is var leaders && leaders.Count > Leaders.Count)
+        {
+            return $"{string.Join(" and ", leaders.Select(LinkPlan.NodeName).Select(Shown))} each say that they are the primary";
+        }
+
+        if (_replicas is not > 0)
+        {
+            return null;
+        }
+
+        // Where the nodes can be asked, the client's address may lead to a former primary, which has no count.
+        var replicas = await CountReplicasAsync(cancel) ?? (_usesServers ? 0 : _replicas);
+        return replicas >= _replicas ? null
+            : FormattableString.Invariant($"only {replicas} of {_replicas} replicas follow the new primary");
+    }
+
+    private string? WhoIsMissing(NodeStatus?[] statuses)
+    {
+        var node = Array.FindIndex(statuses, status => status is not { IsCaughtUp: true });
+        return node < 0 ? null : $"{Shown(LinkPlan.NodeName(node))} is not ready";
+    }
+
+    private static List<int> LeadersOf(NodeStatus?[] statuses) =>
+        [.. Enumerable.Range(0, statuses.Length).Where(node => statuses[node] is { IsLeader: true })];
+
+    private Task<int?> CountReplicasAsync(CancellationToken cancel) =>
+        _servers?.CountReplicasAsync(cancel) ?? Task.FromResult<int?>(null);
+
+    private Task<NodeStatus?[]> AskNodesAsync(CancellationToken cancel) =>
+        Task.WhenAll(Enumerable.Range(0, cluster.Count).Select(node => cluster.StatusAsync(node, cancel)));
+}

@@ -1,0 +1,85 @@
+using Testbed.Clients.Connections;
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Options.Parts;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.Redaction;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs.Failovers;
+
+/// <param name="Failure">A clause that says how the command failed, or null if it succeeded.</param>
+/// <param name="Output">A clause that quotes the end of its output.</param>
+internal sealed record TriggerResult(string? Failure, string Output);
+
+/// <summary>Runs the command of <c>--trigger</c>, and appends its output to a log without passwords.</summary>
+internal sealed class TriggerCommand(
+    FaultSettings faults, SystemDescription system, RunContext context, RunDirectory directory)
+{
+    private const int ShownLines = 3;
+    private const int ShownChars = 300;
+
+    /// <summary>A command that is stopped halfway may leave a node down, so it gets this long after Ctrl-C.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
+
+    private readonly string _command = ShellPasswords.Expand(faults.Trigger ?? "");
+
+    /// <summary>Runs the command. It is stopped if it takes longer than <c>--failover-wait</c>.</summary>
+    public async Task<TriggerResult> RunAsync(CancellationToken cancel)
+    {
+        var wait = faults.FailoverWaitNanos;
+        using var grace = new TimeLimit(Timeout.InfiniteTimeSpan, context.Time);
+        using var interruption = cancel.Register(() => grace.Restart(Grace));
+        using var limit =
+            new TimeLimit(TimeSpan.FromTicks(wait / TimeSpan.NanosecondsPerTick), context.Time, grace.Token);
+        try
+        {
+            var result = await context.Shell(_command, context.DirectoryPath, limit.Token);
+            var end = result.IsStopped ? "stopped" : FormattableString.Invariant($"exit code {result.ExitCode}");
+            var output = Redact(result.Output + result.Errors);
+            new DiskGuard().Try(() => Log($"$ {Redact(_command)}\n{output}\n{end}\n"));
+            var failure = result switch
+            {
+                { IsEndless: true } => $"was stopped, because {ProgramRun.Endless}",
+                { IsStopped: true } when grace.IsCancellationRequested => "was stopped with the run",
+                { IsStopped: true } => $"did not finish within {DurationText.Format(wait)} (--failover-wait)",
+                { ExitCode: 0 } => null,
+                _ => $"failed with {end}",
+            };
+            var advice = result.IsStopped ? "; check that all nodes run" : "";
+            return new TriggerResult(failure, Quote(output) + advice);
+        }
+        catch (UsageException e)
+        {
+            return new TriggerResult("could not be started", e.Message);
+        }
+    }
+
+    private static string Quote(string output)
+    {
+        var lines = output.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        if (lines.Length == 0)
+        {
+            return "it printed nothing";
+        }
+
+        var end = TableLayout.Printable(string.Join(" / ", lines.TakeLast(ShownLines)));
+        return lines.Length <= ShownLines && end.Length <= ShownChars ? $"it printed '{end}'"
+            : $"its output in logs/trigger.log ends with '{end[Math.Max(0, end.Length - ShownChars)..]}'";
+    }
+
+    private string Redact(string text)
+    {
+        text = ShellPasswords.HideIn(ColourCodes.Strip(text), _command);
+        return OutputFilter.Apply(system.Redact(text));
+    }
+
+    private void Log(string text)
+    {
+        Directory.CreateDirectory(directory.LogDirectory);
+        File.AppendAllText(Path.Combine(directory.LogDirectory, "trigger.log"), text);
+    }
+}

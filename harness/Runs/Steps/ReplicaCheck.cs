@@ -1,0 +1,143 @@
+using Testbed.Checker;
+using Testbed.Client;
+using Testbed.Harness.Attached.Survey;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Load;
+using Testbed.Harness.Load.Replicas;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Options.Parts;
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs.Steps;
+
+/// <summary>Selects the replicas to compare at the end of a run, and the method of reading them.</summary>
+internal static class ReplicaCheck
+{
+    private const long SettleNanos = 5_000_000_000;
+
+    /// <summary>
+    /// The time allowed for convergence after faults. Redis Sentinel, for example, takes up to 18 s to demote an old
+    /// primary to a replica.
+    /// </summary>
+    private const long SettleAfterFaultsNanos = 20_000_000_000;
+
+    /// <summary>
+    /// Returns true if comparing replicas could change the data and must therefore follow the final read. The
+    /// comparison starts extra instances of a client program, which may clear the store on startup. A program used with
+    /// pinned clients or staleness guarantees is assumed to support multiple instances.
+    /// </summary>
+    public static bool MayChangeData(StoreSetup store, bool pinsClients) =>
+        store.System.Client.Kind is { NeedsProgram: true } && !pinsClients
+        && store.Promises.All.All(promise =>
+            promise is Promise.Linearizable or Promise.LinearizableScans or Promise.Cache or >= Promise.ReadCommitted);
+
+    /// <summary>Returns true if a run compared no replicas because at most one node answered reads.</summary>
+    public static bool FoundOnlySilentFollowers(Summary run) =>
+        run.Replicas is { State: ReplicaState.NotCompared, AgreeWithoutLocalReads: false } replicas
+        && replicas.Gaps.Count(gap => gap.Kind == ReplicaGapKind.Silent) >= Math.Max(1, run.Nodes.Count - 1);
+
+    /// <param name="hasSilentReplicas">True if an earlier run showed that followers refuse reads.</param>
+    public static async Task<ReplicaComparison> RunAsync(
+        StoreFacts store, FaultSettings faults, bool hasSilentReplicas, ICluster cluster, LoadSource load,
+        RunClock clock, CancellationToken cancel)
+    {
+        var system = store.System;
+        var holders = store.Containers?.Nodes.Count(node => !node.IsArbiter) ?? cluster.Count;
+        if (holders < 2 || !system.Client.ReadsSingleNodes)
+        {
+            return ReplicaComparison.NotCompared(
+                holders == 1 ? "the run knows only one node" : "the client cannot query individual nodes");
+        }
+
+        var addresses = store.Containers is null ? cluster.NodeAddresses : [.. cluster.NodeAddresses.Take(holders)];
+
+        // Another login could see other tables than the load did.
+        var isBehindProxy = !addresses.SequenceEqual(cluster.Addresses);
+        if (isBehindProxy && store.Containers!.Nodes.Take(holders).Any(node => node.Login is not null))
+        {
+            return ReplicaComparison.NotCompared("the nodes themselves do not accept the client's login");
+        }
+
+        if (load.Own.Spec.DataSetWriter is not null && load.Own.WrittenKeyCount == 0)
+        {
+            return ReplicaComparison.NotCompared("the run wrote no record");
+        }
+
+        if (hasSilentReplicas)
+        {
+            return ReplicaComparison.NotCompared("only one node answered reads in the trial round");
+        }
+
+        var all = Enumerable.Range(0, holders).ToList();
+        var samples = await Task.WhenAll(all.Select(node => cluster.SampleAsync(node, cancel)));
+        var statuses = system.Admin.ChangesMembers
+            ? await Task.WhenAll(all.Select(node => cluster.StatusAsync(node, cancel))) : [];
+        var leader = NodeStatus.Leader(statuses) is { } leading ? statuses[leading] : null;
+
+        var gaps = all.ConvertAll(
+            node => GapOf(samples[node], statuses.ElementAtOrDefault(node), leader?.IsMember(node)));
+        var settle = !faults.AreAsked && faults.UpgradeTo is null ? SettleNanos : SettleAfterFaultsNanos;
+        settle = Math.Max(settle, store.Promises.MaxStalenessNanos ?? 0);
+        List<NodeProbe> probes =
+            system.Admin.CanPeek ? [.. cluster.Addresses.Select(node => new NodeProbe(node, load.Certificates))] : [];
+
+        // The clients of the comparison have their own pools, and all pools together must fit the server.
+        var takesTurns = store.Distance?.FreeConnections is not null;
+        if (takesTurns)
+        {
+            load.Client.CloseIdle();
+        }
+
+        await using var own = !isBehindProxy ? null : new Connections(
+            0, load.Client.Options with { Nodes = addresses }, clock.Time,
+            options => system.Client.Connect(options, store.Settings));
+        try
+        {
+            var read = system.Admin.CanPeek
+                ? ReplicaReaders.Peeking(probes) : ReplicaReaders.Through((own ?? load.Client).To);
+            if (store.Promises.AllowsMisses)
+            {
+                read = WithoutMisses(read);
+            }
+
+            return await new ReplicaComparer(read, load.Own.Spec, clock).CompareAsync(
+                gaps, load.Own.WrittenKeys, settle, cancel);
+        }
+        finally
+        {
+            probes.ForEach(probe => probe.Dispose());
+            if (takesTurns)
+            {
+                load.Client.CloseIdle();
+            }
+        }
+    }
+
+    /// <summary>
+    /// Wraps a reader so that a key missing from a node is not reported as a difference, because cache replicas evict
+    /// keys independently.
+    /// </summary>
+    private static ReplicaReader WithoutMisses(ReplicaReader read) => async (node, keys, isAgain, cancel) =>
+    {
+        var answers = await read(node, keys, isAgain, cancel);
+        var holdings = Array.ConvertAll(
+            answers.Holdings, held => held.Kind == HoldingKind.Absent ? new Holding(HoldingKind.Elsewhere) : held);
+        return answers with { Holdings = holdings };
+    };
+
+    private static ReplicaGapKind? GapOf(NodeRow sample, NodeStatus? status, bool? isMember)
+    {
+        if (isMember == false)
+        {
+            return ReplicaGapKind.NoMember;
+        }
+
+        if (sample.State == NodeRow.Down)
+        {
+            return ReplicaGapKind.Down;
+        }
+
+        // A snapshot is installed atomically, so a node that is still receiving one appears to make no progress.
+        return status is { IsCaughtUp: false } ? ReplicaGapKind.CatchingUp : null;
+    }
+}

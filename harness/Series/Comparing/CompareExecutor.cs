@@ -1,0 +1,265 @@
+using Testbed.Faults;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Series.Rounds;
+using Testbed.Judging;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Series.Comparing;
+
+/// <summary>Implements <c>harness compare</c>.</summary>
+internal static class CompareExecutor
+{
+    /// <summary>The number of void runs after which a configuration is skipped in a sweep cell.</summary>
+    private const int MaxVoid = 2;
+
+    /// <summary>Compares finished runs, or executes the runs first. Returns the exit code.</summary>
+    public static Task<int> ExecuteAsync(CompareOptions options, IRunView view, CancellationToken cancel) =>
+        ExecuteAsync(options, new SeriesHost(view, cancel));
+
+    internal static async Task<int> ExecuteAsync(CompareOptions options, SeriesHost host)
+    {
+        using var series = new RunSeries("compare", options.Run.Output.ResultsRoot, SeriesPurpose.Measuring, host);
+        var view = series.View;
+        var rules = new ComparisonRules { FailOn = options.FailOn };
+        if (options.Charted.Count > 0)
+        {
+            return Say(options, view, series.DirectoryPath, ExitCodes.Ok, CurveReport.Write(
+                options.Charted, series.DirectoryPath, summary => Held(summary, options.Run.Thresholds), view.Painter));
+        }
+
+        if (options.Plan is not { } plan)
+        {
+            view.Phase("report");
+            var directory = series.DirectoryPath;
+            return Say(options, view, directory, ExitCodes.Ok, ComparisonReport.Write(
+                options.Baseline, options.Candidate, directory, options.Force,
+                summary => Held(summary, options.Run.Thresholds), rules, view.Painter));
+        }
+
+        await series.Host.PullImagesAsync(options.Cells.SelectMany(cell => cell));
+        await using var records = new SeriesRecords([.. options.Cells.SelectMany(cell => cell)], series);
+        options = options.WithEachRun(records.Supply);
+        if (options.Rounds is { } rounds)
+        {
+            await records.LoadAsync();
+            return await CompareInRoundsAsync(options, rounds, rules, series, records);
+        }
+
+        if (options.Run.Spec.Get(CompareFlags.Vary).Any(variation => variation.Option.Flag == Flags.Clients)
+            && options.Cells.All(cell => cell.All(run => run.Load.Shape.IsPaced)))
+        {
+            view.Note("at a fixed rate, more clients do not add load; for latency over goodput, add --rate max");
+        }
+
+        using var progress = CompareProgress.Open(options, series);
+        await records.LoadAsync();
+        var runs = await MakeRunsAsync(options, plan, progress, series);
+        await records.CleanUpAsync();
+        var worst = runs.Select(run => run.Run.Summary.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
+        var goesOn = runs.RemoveAll(run => IsInterrupted(run.Run)) > 0 && progress.Count > 0
+            && options.CanGoOn;
+        if (goesOn)
+        {
+            view.Note("interrupted; run the same command to resume");
+        }
+
+        worst = Report(options, runs, rules, series, worst);
+        if (!goesOn)
+        {
+            progress.Finish();
+        }
+
+        return worst;
+    }
+
+    /// <summary>Runs rounds until the result is conclusive, the budget is spent, or a run is unusable.</summary>
+    private static async Task<int> CompareInRoundsAsync(
+        CompareOptions options, RoundPlan plan, ComparisonRules rules, RunSeries series, SeriesRecords records)
+    {
+        // An undecided --fail-on rule adds rounds, so the sample size then depends on the data.
+        rules = rules with { IsJudgedOnce = rules.FailOn.Count == 0 };
+        series.StartBudget(options.BudgetNanos);
+        Warn(BudgetAdvice.BeforeStart(plan, options.BudgetNanos));
+        var rounds = new RoundSeries(
+            plan, (side, round) => options.RunOf(0, side, plan.Sides[side].Seed + (ulong)round), series);
+        var last = await rounds.MakeTrialAsync();
+        var worst = last.Select(run => run.Summary.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
+        List<SweepRun> runs = [];
+        var soaks = new CompareSoaks(options.Plan!, rounds);
+        var hasCheckRule = rules.FailOn.Any(rule => GateChecks.Names.Contains(rule.Metric));
+        if (hasCheckRule || rounds.IsSliced)
+        {
+            rounds.RequestSoak(isRequired: hasCheckRule);
+        }
+
+        Decision? Next() => series.Cancel.IsCancellationRequested ? null
+            : rounds.Decide(rules, ComparisonSamples.From(options.Plan!, runs, rules));
+        for (var round = 0; last.All(run => Counts(run.Summary)) && Next() is { Next: { } kind } next; round++)
+        {
+            var begun = series.Elapsed.TotalSeconds;
+            last = await rounds.MakeAsync(kind, next.IsRequired);
+            worst = last.Select(run => run.Summary.ExitCode).Aggregate(worst, ExitCodes.Worse);
+            if (last.Count == 0 || !last.All(run => Counts(run.Summary)))
+            {
+                break;
+            }
+
+            runs.AddRange(last.Select((run, side) => new SweepRun(0, side, round, run.Run, Counts: true)));
+            if (kind == RoundKind.Soak)
+            {
+                soaks.Judge(runs);
+            }
+            else if (kind == RoundKind.Kill && rounds.CountOf(kind) == 1)
+            {
+                Warn(BudgetAdvice.Of(options.BudgetNanos, begun, series.Elapsed.TotalSeconds - begun));
+            }
+        }
+
+        await records.CleanUpAsync();
+        if (last.FirstOrDefault(run => run.Summary.ExitCode == ExitCodes.Invalid) is { } wrong)
+        {
+            // Report only the violation: performance is irrelevant if the store returns wrong results.
+            series.View.Done(wrong.Text, wrong.DirectoryPath, wrong.Line);
+            return worst;
+        }
+
+        var cutShort = last.Select(run => run.Summary).Where(run => !Counts(run)).Take(1)
+            .Select(run => $"caution: the rounds ended early, since {run.RunId} is {RunSeries.Describe(run)}");
+        worst = series.Cancel.IsCancellationRequested ? ExitCodes.Worse(worst, ExitCodes.Interrupted) : worst;
+        rules = rules with { Method = rounds.Method, Cautions = [.. cutShort, .. soaks.Cautions] };
+        return Report(options, runs, rules, series, worst);
+
+        void Warn(string? advice)
+        {
+            if (advice is not null)
+            {
+                series.View.Note(advice);
+            }
+        }
+    }
+
+    private static bool Counts(Summary run) => run.ExitCode is ExitCodes.Ok or ExitCodes.Missed && run.Verdict.Counts();
+
+    /// <summary>
+    /// Writes and prints the report. Returns the worse of the report's exit code and the runs' exit code.
+    /// </summary>
+    private static int Report(
+        CompareOptions options, List<SweepRun> runs, ComparisonRules rules, RunSeries series, int worst)
+    {
+        var view = series.View;
+        view.Phase("report");
+        if (SweepReport.Write(options.Plan!, runs, series.DirectoryPath, rules, view.Painter) is { } result)
+        {
+            return Say(options, view, series.DirectoryPath, worst, result);
+        }
+
+        view.Done("nothing to compare: the runs did not finish\n", null);
+        return worst;
+    }
+
+    private static int Say(CompareOptions options, IRunView view, string directory, int worst, ComparisonResult result)
+    {
+        var text = options.Run.Output.Verbose ? result.TextFor(view.Width) : result.ShortTextFor(view.Width);
+        view.Done(text, result.Refused ? null : directory, result.Line);
+        return result.Refused ? ExitCodes.Usage
+            : result.Runs.Select(r => r.ExitCode).Append(CodeOf(result.Fails)).Aggregate(worst, ExitCodes.Worse);
+    }
+
+    /// <summary>Returns the exit code for the rules. A failed rule takes precedence over an undecided one.</summary>
+    private static int CodeOf(IReadOnlyList<FailState> rules) =>
+        rules.Contains(FailState.Failed) ? ExitCodes.Missed
+            : rules.Contains(FailState.Open) ? ExitCodes.Undecided : ExitCodes.Ok;
+
+    /// <summary>Evaluates a finished run against the thresholds given to this command.</summary>
+    internal static Summary Held(Summary summary, Thresholds limits)
+    {
+        if (!summary.Complete)
+        {
+            // An interrupted run counts as void, since this comparison was not interrupted. An invalid run stays
+            // invalid.
+            return summary with
+            {
+                ExitCode = summary.Verdict == VerdictKind.Invalid ? ExitCodes.Invalid : ExitCodes.Void,
+            };
+        }
+
+        return ThresholdCheck.Judge(summary, limits.All);
+    }
+
+    private static ulong FirstSeed(CompareOptions options, int cell, int side, ulong drawn)
+    {
+        if (options.Cells[cell][side] is { SeedGiven: true } given)
+        {
+            return given.Seed;
+        }
+
+        // With one seed, a cell would read the very keys that the previous one brought into a running store's cache.
+        var isRunning = options.Cells[cell].Any(run => run.Place.Kind == ClusterKind.Attach);
+        return isRunning ? drawn + (ulong)(cell * options.Repeat) : drawn;
+    }
+
+    private static bool IsInterrupted(RunData run) => run.Summary.ExitCode == ExitCodes.Interrupted;
+
+    /// <summary>
+    /// Executes the missing runs. Each round visits every cell, and runs its sides in the order of <see cref="Turns"/>.
+    /// An invalid or interrupted run stops the comparison, as does a void run if there is only one cell.
+    /// </summary>
+    private static async Task<List<SweepRun>> MakeRunsAsync(
+        CompareOptions options, SweepPlan plan, CompareProgress progress, RunSeries series)
+    {
+        var cells = options.Cells.Count;
+        var sides = plan.Sides.Count;
+        var runs = new List<SweepRun>();
+        var voidRuns = new int[cells, sides];
+        var count = options.Repeat * cells * sides;
+        if (progress.Count > 0)
+        {
+            series.View.Note($"resuming {series.DirectoryPath}, which has {progress.Count} of {count} runs; "
+                + "remove it to start over");
+        }
+
+        for (var i = 0; i < count; i++)
+        {
+            var (round, place) = Math.DivRem(i / sides, cells);
+            var cell = round % 2 == 0 ? place : cells - 1 - place;
+            var side = Turns.SideOf((round * sides) + (i % sides), sides);
+            if (voidRuns[cell, side] >= MaxVoid)
+            {
+                continue;
+            }
+
+            var attempts = 1;
+            var data = progress.Find(cell, side, round) is { } kept ? RunData.Load(kept) : null;
+            if (data is null)
+            {
+                var seed = FirstSeed(options, cell, side, progress.Seed);
+                var run = options.RunOf(cell, side, Turns.SeedOfPair(seed, round));
+                var label = $"run {i + 1} of {count}: {plan.NameOf(cell, side)}: {run.Store.Name}, seed {run.Seed}";
+                var made = await series.MakeAsync(new SeriesStep(label, _ => series.Host.MakeInOrderAsync(run)));
+                attempts = made.Attempts;
+                data = made.Run.Run;
+                if (!IsInterrupted(data))
+                {
+                    progress.Add(cell, side, round, made.Run.DirectoryPath);
+                }
+            }
+
+            var counts = Counts(data.Summary);
+            runs.Add(new SweepRun(cell, side, round, data, counts));
+            if (!counts)
+            {
+                voidRuns[cell, side] += attempts;
+            }
+
+            if (data.Summary.ExitCode is ExitCodes.Invalid or ExitCodes.Interrupted || (!counts && cells == 1))
+            {
+                break;
+            }
+        }
+
+        return runs;
+    }
+}

@@ -1,0 +1,58 @@
+using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Reports;
+
+namespace Testbed.Harness.Series.Gate;
+
+/// <summary>
+/// The cost counters that a node program reported, or a one-line message that explains why they are unavailable.
+/// </summary>
+/// <param name="HasFailed">True if the program supports <c>--costs</c> but crashed, hung or printed invalid
+/// output.</param>
+internal sealed record CostAnswer(CostSheet? Sheet, string? Problem = null, bool HasFailed = false);
+
+/// <summary>Runs a node program with <c>--costs</c> to get its per-operation counters.</summary>
+internal static class CostProbe
+{
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// Disables tiered compilation so that allocations are the same in every run, as they are with Native AOT.
+    /// </summary>
+    private static readonly Dictionary<string, string> Steady = new()
+    {
+        ["DOTNET_TieredCompilation"] = "0", ["DOTNET_EnableDiagnostics"] = "0",
+    };
+
+    public static async Task<CostAnswer> CountAsync(
+        GateBuild build, IReadOnlyList<string> more, TimeProvider time, CancellationToken cancel)
+    {
+        var result = await time.WithinAsync(
+            WaitTimeout,
+            token => ProgramRun.RunAsync(
+                [.. NodeProgram.Command(build.Program), "--costs", .. more], Path.GetTempPath(), Steady, token),
+            cancel);
+        if (result is null)
+        {
+            return Failure("did not finish within a minute when run with --costs");
+        }
+
+        // Older node programs reject --costs with a usage error.
+        if (result.ExitCode == ExitCodes.Usage)
+        {
+            return new CostAnswer(null, $"{build.Name} is too old to report cost counters");
+        }
+
+        if (result.ExitCode != ExitCodes.Ok)
+        {
+            return Failure($"failed with exit code {result.ExitCode} when run with --costs: {result.LastLine}");
+        }
+
+        return CostSheet.Read(result.Output) is { } sheet ? new CostAnswer(sheet)
+            : Failure("printed no counters when run with --costs");
+
+        CostAnswer Failure(string what) => new(null, TableLayout.Printable($"{build.Name} {what}"), HasFailed: true);
+    }
+}

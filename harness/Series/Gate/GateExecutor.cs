@@ -1,0 +1,154 @@
+using Testbed.Harness.Machine;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Stores;
+using Testbed.Judging;
+using Testbed.Operations;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Series.Gate;
+
+/// <summary>
+/// Implements <c>harness gate</c>. Compares the cost counters first, then alternates runs of both builds until the
+/// result is conclusive or the budget is spent.
+/// </summary>
+internal static class GateExecutor
+{
+    /// <summary>Runs the gate and returns the exit code.</summary>
+    public static Task<int> ExecuteAsync(GateOptions options, IRunView view, CancellationToken cancel) =>
+        ExecuteAsync(options, new SeriesHost(view, cancel));
+
+    internal static async Task<int> ExecuteAsync(GateOptions options, SeriesHost host)
+    {
+        using var series = new RunSeries("gate", options.Run.Output.ResultsRoot, SeriesPurpose.Measuring, host);
+        var view = host.View;
+        var directory = series.DirectoryPath;
+        await using Builds builds = options.Run.System.File is { } store
+            ? new StoreBuilds(store, Environment.CurrentDirectory, directory, view.Note)
+            {
+                Force = options.Force, AreImages = options.ComparesImages,
+            }
+            : new NodeBuilds(Environment.CurrentDirectory, Path.Combine(UserDirectories.Cache, "nodes"), view.Note);
+        var findings = !options.AsksForRuns && await builds
+            .FindSameAsync(options.Baseline, options.Candidate, host.Cancel) is { } same
+                ? Same(options, same.Baseline, same.Candidate)
+                : await CompareAsync(options, builds, series);
+        var text = GateReport.Write(findings, directory, view.Width, view.Painter);
+        if (options.SummaryFile is { } summary)
+        {
+            GateReport.AppendTo(summary, findings);
+        }
+
+        view.Done(text, directory, GateReport.Headline(findings));
+        return findings.Verdict switch
+        {
+            GateVerdict.Passed => ExitCodes.Ok,
+            GateVerdict.Regression or GateVerdict.Missed => ExitCodes.Missed,
+            GateVerdict.Invalid => ExitCodes.Invalid,
+            GateVerdict.Undecided => ExitCodes.Undecided,
+            _ => ExitCodes.Void,
+        };
+    }
+
+    /// <summary>
+    /// Returns a passing result for identical node sources. Both sides use the same harness, so nothing else can
+    /// differ.
+    /// </summary>
+    private static GateFindings Same(GateOptions options, string baseline, string candidate) =>
+        Begin(options, new GateBuild(baseline, "", ""), new GateBuild(candidate, "", "")) with
+        {
+            Reason = "the nodes' source files are unchanged, and harness changes affect both sides equally",
+            NotCounted = "nothing was built",
+        };
+
+    private static GateFindings Begin(GateOptions options, GateBuild baseline, GateBuild candidate) => new()
+    {
+        Verdict = GateVerdict.Passed,
+        Store = options.Run.System.Facts.Title,
+        Setting = $"{options.Run.Store.Nodes} node{(options.Run.Store.Nodes == 1 ? "" : "s")}, durability {options.Run.Store.Level.Word()}",
+        Baseline = baseline,
+        Candidate = candidate,
+        Series = new GateSeries(options.Allowed)
+        {
+            Margins = options.AllowedCosts, Thresholds = options.Run.Thresholds.All,
+        },
+        Unmeasured = [.. SharedParts(options.Run.System)],
+        Allowed = options.Allowed,
+        BudgetSeconds = options.BudgetNanos / 1e9,
+        Seconds = 0,
+    };
+
+    /// <summary>
+    /// Lists the code and files shared by the baseline and the candidate. The gate cannot detect regressions in them.
+    /// </summary>
+    private static IEnumerable<string> SharedParts(SystemDescription system)
+    {
+        if (system.File is not { } store)
+        {
+            var encodes = system.Facts.Redundancy == Redundancy.ErasureCoding;
+            return [$"the speed of each build's own client{(encodes ? ", which encodes the values" : "")} (both use the harness's)"];
+        }
+
+        return StoreBuilds.SharedPaths(store).Select(path => $"changes to {path} (both sides share it)");
+    }
+
+    private static async Task<GateFindings> CompareAsync(GateOptions options, Builds builds, RunSeries series)
+    {
+        var (baseline, candidate) = await builds.FindAsync(options.Baseline, options.Candidate, series.Cancel);
+        if (options.Run.System.Admin.ReportsBuild && !options.Force)
+        {
+            NodeBuild.RequireSameKind(baseline.Program, candidate.Program);
+        }
+
+        await series.Host.PullImagesAsync([options.RunOf(baseline), options.RunOf(candidate)]);
+        series.StartBudget(options.BudgetNanos);
+        var findings = Begin(options, baseline, candidate);
+        findings = options.Run.System.Simulated is not null ? await CountAsync(findings, options, series)
+            : findings with { NotCounted = "only the built-in stores have them" };
+        if (findings.Verdict == GateVerdict.Passed)
+        {
+            findings = await new GateRuns(options, findings, series).MakeAsync();
+        }
+
+        return findings with { Seconds = series.Elapsed.TotalSeconds, VoidRuns = series.Uncounted.Count };
+    }
+
+    /// <summary>
+    /// Compares the counters of both builds. A verdict of Passed means that the gate continues with the runs.
+    /// </summary>
+    private static async Task<GateFindings> CountAsync(GateFindings findings, GateOptions options, RunSeries series)
+    {
+        series.View.Note("measuring per-operation costs");
+        var baseline = await CostProbe.CountAsync(findings.Baseline, [], series.Time, series.Cancel);
+        var candidate =
+            await CostProbe.CountAsync(findings.Candidate, options.TestCandidate, series.Time, series.Cancel);
+
+        // A baseline that fails does not stop the gate, since the candidate may be the fix for it.
+        if (candidate.HasFailed)
+        {
+            return findings with
+            {
+                Verdict = GateVerdict.Void,
+                Reason = $"the candidate {candidate.Problem}",
+                NotCounted = candidate.Problem,
+            };
+        }
+
+        if (baseline.Sheet is not { } before || candidate.Sheet is not { } now)
+        {
+            return findings with { NotCounted = baseline.Problem ?? candidate.Problem };
+        }
+
+        var costs = CostComparison.Compare(before, now, options.AllowedCosts);
+        return findings with
+        {
+            Verdict = costs.Any(change => change.IsWorse) ? GateVerdict.Regression : GateVerdict.Passed,
+            Baseline = findings.Baseline with { Version = before.Source },
+            Candidate = findings.Candidate with { Version = now.Source },
+            Counted = now,
+            Costs = costs,
+        };
+    }
+}

@@ -1,0 +1,153 @@
+using System.Text.RegularExpressions;
+using Testbed.Harness.Machine;
+using Testbed.Harness.Stores.External;
+using Testbed.Reports;
+
+namespace Testbed.Harness.Series.Gate;
+
+/// <summary>
+/// Builds an external store as its description specifies. Builds are never cached, because their other inputs are
+/// unknown: a baseline built with a different compiler would look like a change in the store.
+/// </summary>
+/// <param name="system">The store.</param>
+/// <param name="directory">The base directory for relative paths.</param>
+/// <param name="gate">The gate's directory, where the build logs are written.</param>
+/// <param name="note">Receives progress messages.</param>
+internal sealed partial class StoreBuilds(SystemFile system, string directory, string gate, Action<string> note)
+    : Builds
+{
+    private readonly List<(SourceTree Tree, string Path)> _checkouts = [];
+
+    /// <summary>Whether to proceed even if a file shared by both builds differs between the two commits.</summary>
+    public bool Force { get; init; }
+
+    /// <summary>True if both sides are the names of images.</summary>
+    public bool AreImages { get; init; }
+
+    /// <summary>
+    /// Returns the paths under <c>{here}</c> that are used to start the nodes, excluding the node program.
+    /// </summary>
+    public static IEnumerable<string> SharedPaths(SystemFile system)
+    {
+        var start = system.Start;
+        IEnumerable<string> texts =
+        [
+            .. start.Sections.SelectMany(section => section.Texts), start.Shell ?? "",
+            .. start.Sidecars.Values.SelectMany(words => words),
+            .. system.Levels.Values.SelectMany(words => words),
+        ];
+        return texts.SelectMany(text => HerePath().Matches(text)).Select(match => match.Value).Distinct();
+    }
+
+    /// <summary>
+    /// Resolves a baseline or candidate path, which names either the program or a directory that contains it.
+    /// </summary>
+    public static string ProgramAt(SystemFile system, string text, string directory)
+    {
+        var path = Path.GetFullPath(text, directory);
+        path = !Directory.Exists(path) ? path
+            : system.Build is { } build && File.Exists(Path.Combine(path, build.Program))
+                ? Path.Combine(path, build.Program) : Path.Combine(path, Path.GetFileName(system.Start.Program));
+        UsageException.ThrowIf(!File.Exists(path), $"there is no program {path}; give its path, or git:REF to build a commit");
+        return new ExternalSystem(system, path).Launcher.Missing is { } missing
+            ? throw new UsageException(missing) : path;
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        foreach (var (tree, path) in _checkouts)
+        {
+            await tree.RemoveAsync(path);
+        }
+
+        await base.DisposeAsync();
+    }
+
+    protected override Task<SourceTree> TreeAsync(CancellationToken cancel) =>
+        SourceTree.OfStoreAsync([system.Here, directory], cancel);
+
+    protected override GateBuild Existing(string text) =>
+        new(text, AreImages ? text : ProgramAt(system, text, directory), "");
+
+    protected override async Task<IReadOnlyList<GateBuild>> BuildAsync(
+        SourceTree tree, IReadOnlyList<Source> sources, GateBuild? given, CancellationToken cancel)
+    {
+        if (!Force && sources is [var baseline, var candidate])
+        {
+            await RequireSameSharedFilesAsync(tree, baseline, candidate, cancel);
+        }
+
+        List<GateBuild> built = [];
+        foreach (var (name, commit) in sources)
+        {
+            note($"building {name}");
+
+            // Avoid the user's cache directory: the nodes may run as another user who cannot access it.
+            var checkout = Path.Combine(Path.GetTempPath(), $"testbed-build-{Guid.NewGuid():N}");
+            _checkouts.Add((tree, checkout));
+            await tree.CheckOutAsync(commit, checkout, cancel);
+            await tree.FillSubmodulesAsync(checkout, note, cancel);
+            var log = Path.Combine(gate, $"build-{commit[..7]}.log");
+            if (await WhyNotBuiltAsync(checkout, log, cancel) is { } why)
+            {
+                throw new UsageException(TableLayout.Printable(system.Secrets.Redact($"{name} cannot be built: {why}")));
+            }
+
+            var program = ProgramAt(system, system.Build!.Program, checkout);
+            built.Add(new GateBuild(name, program, "") { IsTemporary = true });
+        }
+
+        return built;
+    }
+
+    [GeneratedRegex("""\{here\}[^\s"':;,]*""")]
+    private static partial Regex HerePath();
+
+    [GeneratedRegex(@"\{\w+\}")]
+    private static partial Regex Placeholder();
+
+    private async Task RequireSameSharedFilesAsync(SourceTree tree, Source one, Source other, CancellationToken cancel)
+    {
+        var program = Path.GetFullPath(system.Build!.Program, tree.Root);
+        foreach (var path in SharedPaths(system))
+        {
+            // Git treats the path as a pattern, so a wildcard covers the files of all nodes in {here}/{name}.conf.
+            var pattern = Path.GetFullPath(system.Here + Placeholder().Replace(path["{here}".Length..], "*"));
+
+            // The directory in which the store is built differs in every change that is worth a gate.
+            var prefix = Path.TrimEndingDirectorySeparator(pattern) + Path.DirectorySeparatorChar;
+            var differs = !program.StartsWith(prefix, StringComparison.Ordinal)
+                && await tree.DiffersAsync(pattern, one.Commit, other.Commit, cancel);
+            UsageException.ThrowIf(differs,
+                $"{path} differs between {one.Name} and {other.Name}, but both sides would use the work tree's copy; "
+                + "let build.program load it from its own checkout, or ignore the change with --force");
+        }
+    }
+
+    private async Task<string?> WhyNotBuiltAsync(string checkout, string log, CancellationToken cancel)
+    {
+        var (build, values) = (system.Build!, system.Values([]));
+        Directory.CreateDirectory(gate);
+        foreach (var words in build.Command.Select(values.Expand))
+        {
+            if (ProgramSearch.Find(words[0], checkout) is not { } program)
+            {
+                return $"cannot find an executable '{words[0]}'";
+            }
+
+            var result = await ProgramRun
+                .RunAsync([program, .. words.Skip(1)], checkout, null, cancel, mayLeaveHelpers: true);
+            var command = string.Join(' ', words.Select(system.Secrets.Redact).Select(ShellWord.Quote));
+            await File.AppendAllTextAsync(log, $"$ {command}\n{system.Secrets.Redact(result.Output + result.Errors)}", cancel);
+            if (result.ExitCode != 0)
+            {
+                var cause = (result.Errors + "\n" + result.Output).Split('\n')
+                    .FirstOrDefault(line => line.Contains("error", StringComparison.OrdinalIgnoreCase));
+                return $"{words[0]} failed with exit code {result.ExitCode}: {cause?.Trim() ?? result.LastLine}; see {log}";
+            }
+        }
+
+        return File.Exists(Path.Combine(checkout, build.Program)) ? null
+            : $"the build did not produce {build.Program}; build.program is relative to the repository root";
+    }
+}

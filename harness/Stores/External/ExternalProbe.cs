@@ -1,0 +1,188 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using Testbed.Clients;
+using Testbed.Clients.Connections;
+
+namespace Testbed.Harness.Stores.External;
+
+/// <summary>
+/// Runs the probes defined in a store description, and reports the results in the status format of the built-in nodes.
+/// </summary>
+/// <param name="ready">The probe that checks whether a node is serving and has caught up.</param>
+/// <param name="leader">The leader probe, or null if the store has no leader or it cannot be identified.</param>
+/// <param name="nodes">The placeholder values of each node, keyed by node address.</param>
+/// <param name="security">The client's TLS configuration, or null if the harness does not know it.</param>
+internal sealed class ExternalProbe(
+    Probe ready, LeaderProbe? leader, IReadOnlyDictionary<string, NodeValues> nodes,
+    ClientSecurity? security, TimeProvider time) : INodeProbe, IDisposable
+{
+    private static readonly Probe Connects = new();
+    private static readonly ProbeFailure LeaderLate = new("the leader probe timed out; raise probe_timeout_ms in the store description");
+
+    private readonly ProbeTransport _transport = new(security);
+    private readonly ConcurrentDictionary<string, ProbeFailure?> _failures = new();
+    private readonly ConcurrentDictionary<string, ProbeFailure?> _leaderFailures = new();
+
+    // Whether each node has been reached through its port forwarder since it started.
+    private readonly ConcurrentDictionary<string, bool> _reached = new();
+    private volatile bool _hasAnswered;
+
+    public TimeProvider Time => time;
+
+    /// <summary>
+    /// Overrides the reason why a node is not ready, for cases in which the probe's own error would mislead.
+    /// </summary>
+    public ProbeFailure? NotReady { get; init; }
+
+    /// <summary>The client's TLS configuration once a node has answered with it, and otherwise null.</summary>
+    public ClientSecurity? ProvenSecurity => _hasAnswered ? security : null;
+
+    // MySQL logs every connection that ends before its login, and eventually blocks the host.
+    private Probe Liveness => ready.Query is null ? Connects : ready;
+
+    public ProbeFailure? FailureAt(string address) => NotReady ?? _failures.GetValueOrDefault(address);
+
+    public ProbeFailure? LeaderFailureAt(string address) =>
+        _leaderFailures.GetValueOrDefault(address, LeaderLate);
+
+    public async Task<bool> IsServingAsync(string address, CancellationToken cancel)
+    {
+        if (ready.Query is not null)
+        {
+            // The driver negotiates TLS and reports a mismatch itself. That takes a while, so its last error is kept
+            // during the next attempt.
+            _failures[address] = FailureAt(address) ?? ProbeFailure.Late;
+            var response = await ready.AskAsync(_transport, nodes[address], cancel);
+            var isDenied = _transport.WasDenied(address);
+            _failures[address] = response.Failure is { } failure ? failure with { IsDenied = isDenied } : null;
+            _hasAnswered |= response.Text is not null;
+
+            // A setup step may have yet to create the client's user. If none does, the client reports the denial.
+            return response.IsYes || (isDenied && !_hasAnswered && nodes[address].Place is { IsAddressOnly: false });
+        }
+
+        // Treat a TLS mismatch as ready, since waiting cannot fix it. The client hits the same mismatch and reports it.
+        async Task<bool> MismatchesAsync(bool usesTls) => !_hasAnswered && security?.UsesTls == usesTls
+            && await security.TlsMismatchAsync(address, cancel) is not null;
+
+        // Check for a plaintext server before probing, because a TLS probe would hang on it. A plaintext probe of a TLS
+        // server fails immediately, so that case is checked afterwards.
+        if (await MismatchesAsync(usesTls: true))
+        {
+            return true;
+        }
+
+        _failures[address] = ProbeFailure.Late;
+        if (ready.OnlyConnects && nodes[address].Place?.Forwarding is { } forwarding)
+        {
+            var isOpen = await StaysOpenAsync(address, forwarding.DialTime, cancel);
+            _failures[address] = isOpen ? null : new("nothing listens behind its forwarded port");
+            return isOpen;
+        }
+
+        var result = await ready.AskAsync(_transport, nodes[address], cancel);
+        _failures[address] = result.Failure;
+        _hasAnswered |= !string.IsNullOrEmpty(result.Text);
+        return result.IsYes || (!result.IsPortClosed && await MismatchesAsync(usesTls: false));
+    }
+
+    public async Task<IReadOnlyDictionary<string, string>?> StatusAsync(
+        string address, CancellationToken cancel)
+    {
+        var result = await (leader ?? Liveness).AskAsync(_transport, nodes[address], cancel);
+        _leaderFailures[address] = result.Failure;
+        if (result.Text is null && leader?.Fallback is { } fallback)
+        {
+            result = await fallback.AskAsync(_transport, nodes[address], cancel);
+        }
+
+        if (!await HasAnsweredAsync(result, address, cancel))
+        {
+            return null;
+        }
+
+        var status = new Dictionary<string, string>(StringComparer.Ordinal);
+        if (leader is not null)
+        {
+            status["role"] = result.IsYes ? "leader" : "follower";
+            if (result.Match?.Groups["term"] is { Success: true } term)
+            {
+                status["term"] = term.Value;
+            }
+        }
+
+        return status;
+    }
+
+    /// <summary>Reads a node's role and configuration. Throws the driver's exceptions.</summary>
+    public Task<NodeSurvey?> SurveyAsync(string address, CancellationToken cancel) =>
+        _transport.DriverOf(nodes[address]).SurveyAsync(cancel).WaitAsync(cancel);
+
+    /// <summary>Returns the <see cref="StoreSpace.Alarm"/> of a node that fails its probe, or null.</summary>
+    public async Task<string?> AlarmAtAsync(string address, CancellationToken cancel)
+    {
+        try
+        {
+            // If the probe is a query, the driver has failed already.
+            return ready.Query is null ? (await DriverAt(address).SpaceAsync(cancel)).Alarm : null;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException && !cancel.IsCancellationRequested)
+        {
+            // The node is down, or its client has no queries.
+            return null;
+        }
+    }
+
+    /// <summary>Returns the driver that queries a node. The probe keeps owning it.</summary>
+    public INodeQueries DriverAt(string address) => _transport.DriverOf(nodes[address]);
+
+    public void Forget(string address) => _reached[address] = false;
+
+    public void Dispose() => _transport.Dispose();
+
+    /// <summary>
+    /// Returns true if a connection stays open or receives data. A port forwarder accepts every connection, and closes
+    /// it only after it has failed to reach the node. This wait is needed only once per start of a node.
+    /// </summary>
+    private async Task<bool> StaysOpenAsync(string address, TimeSpan dialTime, CancellationToken cancel)
+    {
+        var server = new Uri("tcp://" + address);
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        using var limit = new TimeLimit(Timeout.InfiniteTimeSpan, time, cancel);
+        try
+        {
+            await socket.ConnectAsync(server.IdnHost, server.Port, cancel);
+            if (_reached.GetValueOrDefault(address))
+            {
+                return true;
+            }
+
+            limit.Restart(dialTime);
+            return _reached[address] = await socket.ReceiveAsync(new byte[1], limit.Token) > 0;
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            // On a busy machine the timer can fire before the end of the connection is delivered.
+            return _reached[address] = !socket.Poll(0, SelectMode.SelectRead) || socket.Available > 0;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>
+    /// Returns true if the node itself responded. A probe command fails both for a follower and for a node that is
+    /// down, so a connection attempt distinguishes them.
+    /// </summary>
+    private async Task<bool> HasAnsweredAsync(ProbeResult result, string address, CancellationToken cancel)
+    {
+        if (result.Refusal is null)
+        {
+            return result.Text is not null;
+        }
+
+        var connection = await Connects.AskAsync(_transport, nodes[address], cancel);
+        return connection.IsYes;
+    }
+}

@@ -1,0 +1,144 @@
+using Testbed.Harness.Stores.External;
+
+namespace Testbed.Harness.Stores;
+
+/// <summary>Describes how a store's nodes start. The defaults describe one program that needs no setup.</summary>
+internal abstract class NodeLauncher
+{
+    /// <summary>The node program, resolved on the PATH. Null means <c>testbed-node</c>.</summary>
+    public abstract string? Program { get; }
+
+    /// <summary>A one-line description of a missing prerequisite, or null if nothing is missing.</summary>
+    public virtual string? Missing => null;
+
+    /// <summary>The user that nodes run as instead of root, or null if any user will do.</summary>
+    public virtual string? User => null;
+
+    /// <summary>
+    /// How long to wait for a node to start. The timeout is generous to allow for slow machines. A node that exits is
+    /// reported immediately.
+    /// </summary>
+    public virtual TimeSpan StartTimeout => TimeSpan.FromSeconds(30);
+
+    public virtual bool RunsInContainers => true;
+
+    /// <summary>The container image for nodes. If null, an image is built from the program.</summary>
+    public virtual string? Image => null;
+
+    /// <summary>True if Docker pulls the image when it does not have it.</summary>
+    public virtual bool PullsImage => false;
+
+    /// <summary>
+    /// True if the store runs from its official image. It then needs no program on this machine, has a generated
+    /// password, and is published only on loopback.
+    /// </summary>
+    public virtual bool IsOfficialImage => false;
+
+    /// <summary>True if a node is a single program that needs no extra files, so it can run in a Pod.</summary>
+    public virtual bool IsOneProgram => true;
+
+    /// <summary>True if a node needs prepare steps, sidecars or a shell.</summary>
+    public virtual bool HasHelperPrograms => false;
+
+    /// <summary>The paths of helper programs to include in an image built from <see cref="Program"/>.</summary>
+    public virtual IEnumerable<string> Tools => [];
+
+    /// <summary>The names of the ports that each node needs in addition to the client port.</summary>
+    public virtual IReadOnlyList<string> MorePorts => [];
+
+    /// <summary>
+    /// The names of the ports on which nodes connect to each other. The first is the one used by <c>{reach}</c>.
+    /// </summary>
+    public virtual IReadOnlyList<string> ReachedPorts => [];
+
+    /// <summary>
+    /// True if nodes connect to peers through the link proxy. Otherwise they connect directly unless redirected.
+    /// </summary>
+    public virtual bool PeersUseProxy => true;
+
+    /// <summary>
+    /// The store's tunable settings. Users set them with <c>--setting</c>, and <c>harness hunt</c> tries different
+    /// values.
+    /// </summary>
+    public virtual IReadOnlyDictionary<string, SettingSection> NamedSettings =>
+        new Dictionary<string, SettingSection>();
+
+    /// <summary>True if one node must be started specially after all nodes were down.</summary>
+    public virtual bool NeedsBootstrap => false;
+
+    /// <summary>True if there are setup steps, and all of them wait until the nodes are ready.</summary>
+    public virtual bool HasOnlyLateSetup => false;
+
+    /// <summary>The names of the programs that run beside each node.</summary>
+    public virtual IEnumerable<string> Sidecars => [];
+
+    /// <summary>True if a node may start further processes.</summary>
+    public virtual bool MayFork => false;
+
+    /// <summary>
+    /// True if each node is told its own list of peers, so the link proxy can give every link a port. Otherwise all
+    /// peers share a node's address, and their sockets show who is calling.
+    /// </summary>
+    public virtual bool TakesOwnLinks => false;
+
+    /// <summary>True if the nodes may store each other's addresses from their first start on.</summary>
+    public virtual bool KeepsAddresses => true;
+
+    /// <summary>True if a node serves metrics on a port of its own.</summary>
+    public virtual bool ServesMetrics => false;
+
+    /// <summary>True if the nodes accept the certificates of <c>--tls</c>.</summary>
+    public virtual bool TakesCertificates => false;
+
+    /// <summary>True if a node cannot cease to be ready while the rest of its cluster starts.</summary>
+    public virtual bool StaysReady => false;
+
+    /// <summary>True if only a signal makes a node stop in order.</summary>
+    public virtual bool NeedsStopSignal => true;
+
+    /// <summary>True if a node may leave files, such as one with its pid, in its working directory.</summary>
+    public virtual bool MayLeaveFiles => true;
+
+    /// <summary>True if a node may need more open files than Docker allows by default.</summary>
+    public virtual bool NeedsManyFiles => true;
+
+    /// <summary>True if the program can keep a container alive without starting a node.</summary>
+    public virtual bool CanIdle => false;
+
+    /// <summary>Returns true if a node's exit code says that its port was taken.</summary>
+    public virtual bool IsPortTaken(int? exitCode) => false;
+
+    /// <summary>The code with which a node must exit when its disk fails, or null if it may do anything.</summary>
+    public virtual int? DiskFailedCode => null;
+
+    /// <summary>The further arguments of a node in a container.</summary>
+    public virtual IReadOnlyList<string> ContainerArguments => [];
+
+    /// <summary>The name of an image that is built from the program, if not that of the store.</summary>
+    public virtual string? Repository => null;
+
+    /// <summary>Returns the version line that the node program prints, or null if it is not queried.</summary>
+    public virtual Task<string?> VersionAsync(CancellationToken cancel) => Task.FromResult<string?>(null);
+
+    public abstract IEnumerable<string> Arguments(NodeStart node);
+
+    public virtual NodeRecipe RecipeOf(NodeStart node) => new();
+
+    /// <summary>
+    /// Returns a node's startup stage. Its first start waits until the nodes of lower stages are ready.
+    /// </summary>
+    public virtual int StageOf(int node, int nodes) => 0;
+
+    /// <summary>
+    /// Runs setup steps, such as forming the cluster, after all nodes have started. Returns an error message, or null
+    /// on success.
+    /// </summary>
+    /// <param name="beforeReady">Selects the steps that run before the nodes are ready, or the other steps.</param>
+    public virtual Task<string?> SetUpAsync(
+        IReadOnlyList<NodePlace> places, bool beforeReady, CancellationToken cancel) => Task.FromResult<string?>(null);
+
+    /// <summary>Reads a stopped node's log position, to choose the node that bootstraps the cluster.</summary>
+    public virtual Task<(long Position, ProbeFailure? Failure)> PositionAsync(
+        IReadOnlyList<NodePlace> places, int node, CancellationToken cancel) =>
+        Task.FromResult<(long, ProbeFailure?)>((0, null));
+}

@@ -1,0 +1,59 @@
+using System.Text.RegularExpressions;
+
+namespace Testbed.Harness.Stores.Redaction;
+
+/// <summary>Does for a shell command what <see cref="Passwords"/> does for a single argument.</summary>
+internal static partial class ShellPasswords
+{
+    /// <summary>The option whose value is a shell command.</summary>
+    public const string Option = "--trigger";
+
+    private const string Placeholder = "{" + Passwords.Placeholder + "}";
+    private const string InSameCommand = @"\b[^;|&\n]*\s";
+
+    /// <summary>A word without its quotes. References to variables and files are no passwords.</summary>
+    private const string Value = """(?:'(?<value>[^']+)'|"(?![$`])(?<value>[^"]+)"|(?![$`'"])(?<value>[^\s;|&'"]+))""";
+
+    public static string Hide(string command)
+    {
+        foreach (var password in Find(command).Reverse())
+        {
+            command = command.Remove(password.Index, password.Length).Insert(password.Index, Placeholder);
+        }
+
+        return command;
+    }
+
+    /// <summary>Hides the passwords in a command line, of which one argument may be a shell command.</summary>
+    public static IEnumerable<string> HideAll(IReadOnlyList<string> arguments) =>
+        arguments.Select((argument, i) => IsCommand(arguments, i) ? Hide(argument) : Passwords.Hide(argument));
+
+    public static bool IsCommand(IReadOnlyList<string> arguments, int index) =>
+        Reports.AgainCommand.IsOption(arguments[index], Option) || (index > 0 && arguments[index - 1] == Option);
+
+    public static IEnumerable<string> In(string command) => Find(command).Select(password => password.Value).Distinct();
+
+    /// <summary>Replaces a command's passwords wherever its output repeats them.</summary>
+    public static string HideIn(string output, string command) =>
+        new Redactor(In(command).ToDictionary(password => password, _ => Placeholder)).Redact(output);
+
+    /// <summary>Restores a saved command. Throws <see cref="UsageException"/> if the variable is not set.</summary>
+    public static string Expand(string command) => command.Contains(Placeholder, StringComparison.Ordinal)
+        ? command.Replace(Placeholder, Passwords.Expand(Placeholder), StringComparison.Ordinal)
+        : command;
+
+    private static IEnumerable<Group> Find(string command) => Position().Matches(command)
+        .Select(match => match.Groups["value"]).Where(password => password.Value != Placeholder);
+
+    // In order: a URL's user:password@, a variable or option with a telling name, and the short options of the
+    // stores' tools, sshpass and curl.
+    [GeneratedRegex(
+        @"://[^:/\s@]*:(?!\$)(?<value>[^\s/]+)@"
+        + @"|(?<=(?i:" + Secrets.Name + @"|REDISCLI_AUTH)=|\s--(?i:[\w-]*" + Secrets.Name + @")\s+|\b(?:Bearer|Basic)\s+"
+        + @"|\b(?:redis|valkey|keydb)-cli" + InSameCommand + @"-a\s+"
+        + @"|\b(?:mysql|mariadb)" + @"[\w-]*" + InSameCommand + "-p"
+        + @"|\bmongo(?:sh)?" + InSameCommand + @"-p\s+"
+        + @"|\bsshpass\s+-p\s*|\s(?:-u[\s=]*|--user[\s=]+)[\w.-]+:)" + Value
+        + @"|\s(?:-u|--user)[\s=]+['""][\w.-]+:(?!\$)(?<value>[^'""]+)")]
+    private static partial Regex Position();
+}
