@@ -18,6 +18,9 @@ internal sealed class StageSteps
             LastKeptUp = last < 0 ? null : steps[last];
             FirstBehind = steps[last + 1];
         }
+
+        IsFaulted = FirstBehind is { LimitedBy: StageLimits.Store } behind && summary.Faults
+            .Any(fault => fault.AppliedNs < behind.EndNs && (fault.HealedNs ?? long.MaxValue) > behind.StartNs);
     }
 
     public IReadOnlyList<StageRow> All { get; }
@@ -30,6 +33,13 @@ internal sealed class StageSteps
 
     /// <summary>The step before <see cref="FirstBehind"/>, or null if there is none.</summary>
     public StageRow? LastKeptUp { get; }
+
+    /// <summary>True if the store fell behind during a fault, and so has not shown its capacity.</summary>
+    public bool IsFaulted { get; }
+
+    /// <summary>The highest rate per second that the store kept up with. Null if its limit was not found.</summary>
+    public double? Capacity =>
+        FirstBehind?.LimitedBy == StageLimits.Store && !IsFaulted ? LastKeptUp?.PlannedPerSecond : null;
 
     public bool HasRamp => All.Any(step => step.Step > 0);
 

@@ -49,6 +49,10 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<SpikeMetrics>? Spikes { get; init; }
 
+    /// <summary>Null in runs before 0.9.0. Read it through <see cref="RecoveryMetrics.AllOf"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RecoveryMetrics>? Recoveries { get; init; }
+
     /// <summary>
     /// The downtime in each phase and in the combined phase "measured". Null in runs from earlier releases.
     /// </summary>

@@ -1,0 +1,112 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Testbed.Results;
+
+/// <summary>The outcome of a spike or a fault, from the best to the worst. The names are stored in files.</summary>
+[JsonConverter(typeof(RecoveryStateConverter))]
+public enum RecoveryState
+{
+    /// <summary>Clients noticed nothing, so there was nothing to recover from.</summary>
+    Unnoticed,
+
+    Recovered,
+
+    /// <summary>Unknown: service was not normal, but the machine's disturbances can explain that.</summary>
+    Disturbed,
+
+    /// <summary>Unknown: the load ended too soon.</summary>
+    TooShort,
+
+    /// <summary>Unknown: the run did not see normal service first.</summary>
+    NoBaseline,
+
+    /// <summary>Goodput came back, but latency did not.</summary>
+    LatencyHigh,
+
+    GoodputDown,
+}
+
+/// <summary>The recovery from one spike or fault. Times are on the run's clock.</summary>
+/// <param name="FaultId">The fault, or null for a spike.</param>
+/// <param name="StartNs">The start of the spike or fault.</param>
+/// <param name="FromNs">The time from which the recovery counts: the end of the overload, or the fault's start.</param>
+/// <param name="ObservedNs">How long the load went on after the overload had ended, or the node was back.</param>
+/// <param name="TookNs">The time until normal service began. Null if it did not, or if that is unknown.</param>
+public sealed record RecoveryMetrics(
+    int? FaultId, long StartNs, long FromNs, long ObservedNs, RecoveryState State, long? TookNs)
+{
+    /// <summary>
+    /// The time that the recovery took at least, if the machine's disturbances are not held against the store. Null if
+    /// they make no difference.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? UndisturbedNs { get; init; }
+
+    /// <summary>
+    /// True if the overload may have ended before <see cref="FromNs"/>. While requests fail, a load that is still too
+    /// high looks the same as the backlog of an earlier one.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MayBeLonger { get; init; }
+
+    [JsonIgnore]
+    public bool HasFailed => State is RecoveryState.LatencyHigh or RecoveryState.GoodputDown;
+
+    [JsonIgnore]
+    public bool IsKnown => TookNs is not null || HasFailed;
+
+    /// <summary>Returns the recovery from each spike and each fault of the measurement, in order.</summary>
+    public static IReadOnlyList<RecoveryMetrics> AllOf(Summary run) =>
+        run.Recoveries ?? [.. OfEarlierRelease(run).OrderBy(each => each.StartNs)];
+
+    /// <summary>Returns the worst recovery, or null if the run had neither a spike nor a fault.</summary>
+    public static RecoveryMetrics? WorstOf(Summary run) => Worst(AllOf(run));
+
+    public static RecoveryMetrics? Worst(IEnumerable<RecoveryMetrics> recoveries) =>
+        recoveries.MaxBy(each => (each.State, each.TookNs));
+
+    /// <summary>Converts the recovery from a spike to the entry of <see cref="Summary.Spikes"/>.</summary>
+    public SpikeMetrics ToSpike() => new(
+        StartNs, FromNs, ObservedNs, TookNs, IsKnown,
+        IsGoodputBack: TookNs is not null || State == RecoveryState.LatencyHigh);
+
+    private static IEnumerable<RecoveryMetrics> OfEarlierRelease(Summary run)
+    {
+        foreach (var spike in run.Spikes ?? [])
+        {
+            var state = spike switch
+            {
+                { RecoveryNs: not null } => RecoveryState.Recovered,
+                { IsMeasured: false, ObservedNs: < ServiceRules.ObservedNanos } => RecoveryState.TooShort,
+                { IsMeasured: false } => RecoveryState.NoBaseline,
+                { IsGoodputBack: true } => RecoveryState.LatencyHigh,
+                _ => RecoveryState.GoodputDown,
+            };
+            yield return new RecoveryMetrics(
+                null, spike.StartNs, spike.EndNs, spike.ObservedNs, state, spike.RecoveryNs);
+        }
+
+        var start = run.Phases.FirstOrDefault(phase => PhaseNames.IsMeasured(phase.Name))?.StartNs ?? 0;
+        var end = start + run.MeasuredNs;
+        var faults = run.Faults.Where(fault => fault.AppliedNs >= start && fault.AppliedNs < end).ToList();
+        var hasBaseline = faults.Min(fault => fault.AppliedNs) - start > ServiceRules.BaselineNanos;
+        var observed = end - faults.Max(fault => fault.CaughtUpNs ?? fault.HealedNs ?? fault.AppliedNs) ?? 0;
+        foreach (var fault in faults)
+        {
+            // Those releases did not record which of goodput and latency stayed bad.
+            var state = fault switch
+            {
+                { FullRecoveryNs: not null } => RecoveryState.Recovered,
+                _ when !hasBaseline => RecoveryState.NoBaseline,
+                _ when observed < ServiceRules.ObservedNanos => RecoveryState.TooShort,
+                _ => RecoveryState.LatencyHigh,
+            };
+            var applied = fault.AppliedNs!.Value;
+            yield return new RecoveryMetrics(fault.Id, applied, applied, observed, state, fault.FullRecoveryNs);
+        }
+    }
+}
+
+internal sealed class RecoveryStateConverter()
+    : JsonStringEnumConverter<RecoveryState>(JsonNamingPolicy.SnakeCaseLower, allowIntegerValues: false);
