@@ -79,6 +79,9 @@ internal sealed record KnownServer
     /// <summary>The client setting that turns off <see cref="ClientsFollowMembers"/>, or null.</summary>
     public string? DirectSetting { get; init; }
 
+    /// <summary>True if a primary acknowledges writes without other nodes, unless it is configured to wait.</summary>
+    public bool CommitsAlone { get; init; }
+
     /// <summary>True if Sentinels may direct clients to the primary.</summary>
     public bool HasSentinels { get; init; }
 

@@ -26,7 +26,7 @@ internal static class MySqlKind
         Source = new("SHOW REPLICA STATUS", @"(\S+) \S+ \d+ \d+ "),
         ReadLoginsAsync = ReadLoginsAsync,
         PortPrefix = " --port[ =]|^MYSQL_TCP_PORT=|^(?:MARIADB|MYSQL)_PORT_NUMBER=",
-        DirectoryPrefix = " --datadir[ =]", CatalogDatabase = "information_schema",
+        DirectoryPrefix = " --datadir[ =]", CatalogDatabase = "information_schema", CommitsAlone = true,
         SourceVariables = ["MARIADB_MASTER_HOST", "MYSQL_MASTER_HOST"],
     });
 

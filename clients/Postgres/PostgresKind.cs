@@ -23,7 +23,7 @@ internal static partial class PostgresKind
         ],
         ReadLoginsAsync = ReadLoginsAsync,
         PortPrefix = " --port[ =]| -p | port=|^PGPORT=|^POSTGRESQL_PORT_NUMBER=",
-        DirectoryPrefix = " -D ?|^PGDATA=",
+        DirectoryPrefix = " -D ?|^PGDATA=", CommitsAlone = true,
     });
 
     private static async Task ReadLoginsAsync(ContainerLogins logins)

@@ -31,7 +31,7 @@ internal static partial class RespKind
                     + @"^uptime_in_seconds:(?<uptime>\d+)[\s\S]*^role:master"),
             ],
             ReadLoginsAsync = ReadLoginsAsync,
-            DirectoryPrefix = " --dir[ =]", HasSentinels = true,
+            DirectoryPrefix = " --dir[ =]", HasSentinels = true, CommitsAlone = true,
             IsCache = arguments => !arguments.Contains("appendonly yes", StringComparison.Ordinal),
 
             // Redis replaces its command line with "redis-server *:6379".

@@ -31,6 +31,11 @@ internal static class TimelineChart
         }
 
         panels.AddRange(StageCharts.Load(findings, frame));
+        if (findings.Series is null && RolesChart.Bands(findings, frame) is { } roles)
+        {
+            panels.Add(roles);
+        }
+
         panels.Add(Goodput(frame, findings, findings.Reads, "reads", Tone.Blue));
         panels.Add(Goodput(frame, findings, findings.Writes, "writes", Tone.Orange));
         if (findings.Run.Summary.KeyAvailability is { } keys)
@@ -85,7 +90,7 @@ internal static class TimelineChart
             : $"{rate}; {nodes} for part of the run; longest time without a response at a fault: {stalls}{lost}{disturbed}";
     }
 
-    private static Panel Goodput(
+    internal static Panel Goodput(
         TimeFrame frame, Findings findings, WindowSeries series, string kind, Tone tone)
     {
         string title = $"Goodput of {kind}";

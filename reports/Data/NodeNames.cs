@@ -60,12 +60,13 @@ internal static class NodeNames
             return first;
         }
 
-        NodeRow? last = run.Nodes
-            .LastOrDefault(row => row.Node == fault.Node && row.TNs <= fault.AppliedNs && row.Role.Length > 0);
+        RoleSpan? last = run.Roles().Of(fault.Node)
+            .LastOrDefault(span => span.Role is (NodeRole.Primary or NodeRole.Replica)
+                && span.FirstNs <= fault.AppliedNs);
         return last?.Role switch
         {
             null => first,
-            "leader" => "primary",
+            NodeRole.Primary => "primary",
             _ => "replica",
         };
     }

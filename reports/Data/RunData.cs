@@ -40,6 +40,9 @@ public sealed record RunData
 
     public IReadOnlyList<NodeRow> Nodes { get; init; } = [];
 
+    /// <summary>The rows of <c>roles.csv</c>. Empty for runs before 0.9.0, and if the harness was killed.</summary>
+    public IReadOnlyList<RoleRow> RoleRows { get; init; } = [];
+
     public IReadOnlyList<CpuRow> Cpu { get; init; } = [];
 
     public IReadOnlyList<PauseRow> Pauses { get; init; } = [];
@@ -69,12 +72,17 @@ public sealed record RunData
             Latencies = run.ReadLatency(),
             Faults = faults,
             Nodes = run.ReadNodes(),
+            RoleRows = CsvRows.Read<RoleRow>(run.RolesPath),
             Cpu = CsvRows.Read<CpuRow>(run.CpuPath),
             Pauses = CsvRows.Read<PauseRow>(run.PausesPath),
             Budget = run.ReadBudget(),
             Anomalies = CsvRows.Read<AnomalyRow>(run.AnomaliesPath),
         };
     }
+
+    /// <summary>Builds the timeline of roles, from the samples of the nodes if the run recorded none.</summary>
+    public RoleTimeline Roles() =>
+        RoleRows.Count > 0 ? new(RoleRows.Select(row => row.ToSpan())) : RoleTimeline.OfSamples(Nodes);
 
     /// <summary>Makes a path relative if it is under the current directory, as a user would type it.</summary>
     private static string ShortestPath(string path)

@@ -186,9 +186,9 @@ public static class FindingReport
             select (clock.Seconds(last.Write!.Value.InvokeNanos), "REPLICA",
                 $"write {ValueIdentity.Format(last.Write!.Value.Value)} is sent; it is the newest write on {last.Node} at the end of the run"));
         events.AddRange(
-            from sample in HuntRow.NewLeaders(finding.Run.Nodes)
-            where clock.Seconds(sample.TNs) < to
-            select (clock.Seconds(sample.TNs), "LEADER", $"{sample.Node} reports that it is the leader"));
+            from promotion in finding.Run.Roles().Promotions()
+            where clock.Seconds(promotion.FirstNs) < to
+            select (clock.Seconds(promotion.FirstNs), "LEADER", $"{promotion.Node} reports that it is the leader"));
         events.AddRange(faults.Select(f => (clock.Seconds(f.AppliedNs!.Value), "FAULT", $"{f.Kind} {f.Node}: {f.Evidence}")));
         events.AddRange(faults.Where(f => f.HealedNs is not null)
             .Select(f => (clock.Seconds(f.HealedNs!.Value), "HEALED", $"{f.Kind} {f.Node}: {f.HealEvidence}")));

@@ -68,7 +68,7 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
             ],
             OverlappingFaults = applied.Count(fault => applied.Exists(other => BeganDuring(fault, other))),
             Restarts = summary.Nodes.Sum(node => node.Restarts),
-            LeaderChanges = summary.Nodes.Count > 1 ? CountLeaderChanges(run.Nodes) : null,
+            LeaderChanges = summary.Nodes.Count > 1 ? run.Roles().Changes : null,
             KillsWithoutSuccessor = LeaderKills.WithoutSuccessor(run)
                 .Count(kill => planned.Any(fault => fault.Id == kill.Id && fault.FailoverWaitNanos > 0)),
             SnapshotsInstalled = applied.Count(fault => fault.BySnapshot),
@@ -87,40 +87,6 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
         bool hasBypass = run.Causes.Any(cause => cause is { Kind: CauseKind.FaultNotAsPlanned, Fault: not null });
         return run.Faults.Where(fault =>
             fault.AppliedNs is not null && !(hasBypass && FaultKinds.Find(fault.Kind) is { NeedsLinkProxy: true }));
-    }
-
-    /// <summary>Returns the samples in which a node reported its role or was down, in time order.</summary>
-    public static IEnumerable<NodeRow> RoleSamples(IEnumerable<NodeRow> samples) =>
-        samples.Where(row => row.IsDown || row.Role.Length > 0).OrderBy(row => row.TNs);
-
-    /// <summary>Counts leader changes. The result is a lower bound, because roles are only sampled.</summary>
-    internal static int? CountLeaderChanges(IEnumerable<NodeRow> samples)
-    {
-        // A sharded store starts with several leaders.
-        List<NodeRow> leaders = [.. NewLeaders(samples)];
-        return leaders.Count == 0 ? null : leaders.Count(sample => sample.TNs > leaders[0].TNs);
-    }
-
-    /// <summary>
-    /// Returns the samples in which a different node first claims to be the leader. A deposed leader that keeps
-    /// claiming the role, even after a pause, does not count as a change.
-    /// </summary>
-    internal static IEnumerable<NodeRow> NewLeaders(IEnumerable<NodeRow> samples)
-    {
-        HashSet<string> claiming = [];
-        string? leader = null;
-        foreach (NodeRow sample in RoleSamples(samples))
-        {
-            if (sample.Role != "leader")
-            {
-                claiming.Remove(sample.Node);
-            }
-            else if (claiming.Add(sample.Node) && sample.Node != leader)
-            {
-                leader = sample.Node;
-                yield return sample;
-            }
-        }
     }
 
     private static bool BeganDuring(FaultMetrics fault, FaultMetrics other) => fault.Kind != other.Kind

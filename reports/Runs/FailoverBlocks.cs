@@ -16,9 +16,8 @@ internal static class FailoverBlocks
         Table rows = Table.Of(shown).Text("failover", each => Units.Count(each.FaultId))
             .Number("at", each => Units.Seconds(findings.Clock.Seconds(each.StartNs)), Media.Page)
             .Text("from", each => NodeNames.Short(findings.Run, each.Primary))
-            .Text("to", each => each.Outcome == FailoverOutcome.NobodyTookOver ? "nobody"
-                : NodeNames.Short(findings.Run, each.Successor ?? ""))
-            .Number("seen after", each => After(each, each.TakeoverNs), Media.Page)
+            .Text("to", each => Successor(each, findings.Run))
+            .Number("seen after", each => After(each, each.TakeoverNs ?? each.LateTakeoverNs), Media.Page)
             .Number("writes down", each => WritesDown(each, findings))
             .Number("further outages", each => Further(each, findings))
             .Number("lost writes", each => Lost(each, findings))
@@ -27,6 +26,13 @@ internal static class FailoverBlocks
             : [$"these are the worst {Units.Count(maxRows)} of {Units.Count(all.Count)}; failovers.csv has all"];
         return new Section("Failovers", rows, new Paragraphs(remarks));
     }
+
+    private static string Successor(Failover failover, RunData run) => failover switch
+    {
+        { LateSuccessor: { } late } => NodeNames.Short(run, late) + " (late)",
+        { Outcome: FailoverOutcome.NobodyTookOver } => "nobody",
+        _ => NodeNames.Short(run, failover.Successor ?? ""),
+    };
 
     private static string After(Failover failover, long? nanos) =>
         nanos is null ? "" : Units.Nanos(nanos - failover.StartNs);

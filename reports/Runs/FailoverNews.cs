@@ -34,7 +34,11 @@ internal static class FailoverNews
         string lengths = completed.Count == 1 ? worst
             : $"{Units.Nanos(series.MedianWritesDownNs)} (median), and {worst} at worst";
         string effect = series.WorstWritesDownNs is null ? "no write was affected" : $"{some}writes {verb} for {lengths}";
-        yield return new News(findings.LostWrites > 0 ? NewsRank.WrongAnswer : NewsRank.Outage, $"{subject} {effect}");
+
+        // The losses of a single failover do not refer to it, so they can follow the split brain that caused them.
+        bool followsLosses = series.Attempts.Count == 1 && findings.Run.Summary.SplitBrains is not null;
+        bool precedesLosses = findings.LostWrites > 0 && !followsLosses;
+        yield return new News(precedesLosses ? NewsRank.WrongAnswer : NewsRank.Outage, $"{subject} {effect}");
     }
 
     /// <summary>Names the successors of primaries that a schedule killed, or says that there was none.</summary>
@@ -109,7 +113,7 @@ internal static class FailoverNews
     private static string Takeover(Failover failover, RunData run) =>
         $"{NodeNames.Short(run, failover.Successor!)} took over from {NodeNames.Short(run, failover.Primary)}";
 
-    private static string Names(IEnumerable<string> nodes, RunData run)
+    public static string Names(IEnumerable<string> nodes, RunData run)
     {
         string[] names = [.. nodes.Distinct().Select(node => NodeNames.Short(run, node))];
         if (names.Length > MaxNames)

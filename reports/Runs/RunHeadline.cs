@@ -5,6 +5,8 @@ namespace Testbed.Reports;
 /// <summary>The importance of a sentence of the headline, highest first.</summary>
 internal enum NewsRank
 {
+    /// <summary>A split brain, or a store that the user must repair. It precedes the reason for any verdict.</summary>
+    Alarm,
     WrongAnswer,
     NotTested,
     MissedLimit,
@@ -41,6 +43,7 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         ContainerNews.Target,
         OutageNews.Of,
         FailoverNews.OfKills,
+        RoleNews.Of,
         ContainerNews.Effects,
         Failures,
     ];
@@ -53,17 +56,18 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         List<News> further = news.FindAll(each => !each.IsInReason);
         if (!summary.Verdict.Counts())
         {
-            // Only wrong answers are more important than the reason why a run proves nothing.
+            // Only alarms and wrong answers are more important than the reason why a run proves nothing.
             bool areWrongAnswersFirst = summary.Verdict != VerdictKind.Invalid
                 && news is [{ Rank: NewsRank.WrongAnswer }, ..];
-            if (!areWrongAnswersFirst)
+            if (!areWrongAnswersFirst && news is not [{ Rank: NewsRank.Alarm }, ..])
             {
                 return Leading(reason, further);
             }
 
             News verdict = new(NewsRank.NotTested, $"The run is {summary.Verdict.Headline()}: {reason}");
-            IEnumerable<News> all =
-                news.Where(each => each.Rank == NewsRank.WrongAnswer).Append(verdict).Union(further);
+            IEnumerable<News> first = (summary.Verdict == VerdictKind.Invalid ? further : news)
+                .Where(each => each.Rank <= NewsRank.WrongAnswer);
+            IEnumerable<News> all = first.Append(verdict).Union(further);
             return new RunHeadline(Join(all.Select(each => each.Text)), null);
         }
 

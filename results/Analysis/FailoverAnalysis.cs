@@ -8,34 +8,24 @@ public static class FailoverAnalysis
     /// <summary>In a series, writes succeed for this long before each failover, and after the last.</summary>
     public const long PauseNanos = 5_000_000_000;
 
-    /// <summary>Uses the sampled roles to find the kills that hit a primary, and who led afterwards.</summary>
-    /// <param name="samples">The rows of <c>nodes.csv</c>, in order.</param>
-    public static IReadOnlyList<Failover> OfKills(IEnumerable<FaultRow> kills, IReadOnlyList<NodeRow> samples)
+    /// <summary>Finds the kills that hit a primary, and who took over before that primary resumed its role.</summary>
+    public static IReadOnlyList<Failover> OfKills(IEnumerable<FaultRow> kills, RoleTimeline roles)
     {
-        var leaders = samples.Where(row => row.Role == "leader").ToList();
-        var usualCount = leaders.TakeWhile(row => row.TNs == leaders[0].TNs).Count();
         List<Failover> found = [];
-        foreach (var kill in kills.Where(kill => kill.AppliedNs is not null).OrderBy(kill => kill.AppliedNs))
+        foreach (var kill in kills.OrderBy(kill => kill.AppliedNs))
         {
-            var start = kill.AppliedNs!.Value;
-            var before = samples.Where(row => row.TNs <= start && row.Role.Length > 0).GroupBy(row => row.Node)
-                .Select(rows => rows.Last()).Where(row => row.Role == "leader").OrderByDescending(row => row.TNs)
-                .Take(usualCount).Select(row => row.Node).ToList();
-            if (!before.Contains(kill.Node))
+            if (kill.AppliedNs is not { } start || !roles.WasPrimary(kill.Node, start))
             {
                 continue;
             }
 
-            // The killed node's claim counts again only once it has been restarted.
-            var next = leaders.Find(row => row.Node == kill.Node
-                ? row.TNs > kill.HealedNs
-                : row.TNs > start && !before.Contains(row.Node));
+            var resumed = kill.HealedNs is { } healed ? roles.ResumedAt(kill.Node, healed) : null;
             var failover = new Failover(kill.Id, kill.Node, start, FailoverOutcome.NobodyTookOver);
-            if (next is not null && next.Node != kill.Node)
+            if (roles.SuccessorOf(kill.Node, start, resumed ?? long.MaxValue) is { } next)
             {
                 failover = failover with
                 {
-                    Outcome = FailoverOutcome.TookOver, Successor = next.Node, TakeoverNs = next.TNs,
+                    Outcome = FailoverOutcome.TookOver, Successor = next.Node, TakeoverNs = next.FirstNs,
                 };
             }
 
@@ -43,6 +33,20 @@ public static class FailoverAnalysis
         }
 
         return found;
+    }
+
+    /// <summary>Names the node that took over after an attempt had been given up, and before the next fault.</summary>
+    public static Failover WithLateSuccessor(Failover failover, RoleTimeline roles, IEnumerable<FaultRow> faults)
+    {
+        if (failover.Outcome != FailoverOutcome.NobodyTookOver || !roles.Nodes.Contains(failover.Primary))
+        {
+            return failover;
+        }
+
+        var nextFault = faults.Where(fault => fault.Id != failover.FaultId && fault.AppliedNs > failover.StartNs)
+            .Min(fault => fault.AppliedNs);
+        var late = roles.SuccessorOf(failover.Primary, failover.StartNs, nextFault ?? long.MaxValue);
+        return failover with { LateSuccessor = late?.Node, LateTakeoverNs = late?.FirstNs };
     }
 
     /// <summary>Gives a failover the outages that its fault caused, or that began before it was over.</summary>

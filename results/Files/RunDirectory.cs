@@ -48,6 +48,7 @@ public sealed class RunDirectory
     public string PausesPath => In("pauses.csv");
     public string BudgetPath => In("budget.csv");
     public string FailoversPath => In("failovers.csv");
+    public string RolesPath => In("roles.csv");
     public string StagesPath => In("stages.csv");
     public string StalenessPath => In("staleness.csv");
     public string AnomaliesPath => In("anomalies.csv");

@@ -49,6 +49,13 @@ public sealed record Failover(int FaultId, string Primary, long StartNs, Failove
     /// <summary>The time at which a probe first saw the successor.</summary>
     public long? TakeoverNs { get; init; }
 
+    /// <summary>A node that took over only after the wait had expired, or the old primary had returned.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LateSuccessor { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? LateTakeoverNs { get; init; }
+
     /// <summary>The time at which the cluster was complete again. Null if that was not observed.</summary>
     public long? RejoinedNs { get; init; }
 
@@ -77,12 +84,14 @@ public sealed partial record FailoverRow(
     [CsvColumn("rejoined_ns")] long? RejoinedNs,
     [CsvColumn("writes_down_ns")] long? WritesDownNs,
     [CsvColumn("outages")] int Outages,
-    [CsvColumn("lost_writes")] long? LostWrites)
+    [CsvColumn("lost_writes")] long? LostWrites,
+    [CsvColumn("late_successor")] string LateSuccessor = "",
+    [CsvColumn("late_takeover_ns")] long? LateTakeoverNs = null)
 {
     public static FailoverRow Of(Failover failover) => new(
         failover.FaultId, JsonNamingPolicy.SnakeCaseLower.ConvertName(failover.Outcome.ToString()), failover.Primary,
         failover.Successor ?? "", failover.StartNs, failover.TakeoverNs, failover.RejoinedNs, failover.WritesDownNs,
-        failover.Outages.Count, failover.LostWrites);
+        failover.Outages.Count, failover.LostWrites, failover.LateSuccessor ?? "", failover.LateTakeoverNs);
 }
 
 internal sealed class FailoverOutcomeConverter()

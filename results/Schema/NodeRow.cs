@@ -36,8 +36,33 @@ public sealed partial record NodeRow(
 {
     public const string Down = "down";
 
+    /// <summary>See <see cref="RoleSpan.Term"/>. It is stored in <c>roles.csv</c>.</summary>
+    [CsvIgnore]
+    public long? Term { get; init; }
+
+    /// <summary>See <see cref="RoleSpan.Identity"/>. It is stored in <c>roles.csv</c>.</summary>
+    [CsvIgnore]
+    public string? Identity { get; init; }
+
     [CsvIgnore]
     public bool IsDown => State == Down;
+
+    [CsvIgnore]
+    public bool IsUp => State == "up";
+
+    /// <summary>The role that the node reported, or else why it reported none.</summary>
+    [CsvIgnore]
+    public NodeRole SeenRole => (Role, State) switch
+    {
+        ("leader", _) => NodeRole.Primary,
+        ("arbiter", _) => NodeRole.Arbiter,
+        ("router", _) => NodeRole.Router,
+        ("starting", _) or ("", "starting") => NodeRole.Starting,
+        ("", Down) => NodeRole.Down,
+        ("", "paused") => NodeRole.Paused,
+        ("", _) => NodeRole.Unknown,
+        _ => NodeRole.Replica,
+    };
 
     /// <summary>True if the node is up or its state is unknown.</summary>
     [CsvIgnore]

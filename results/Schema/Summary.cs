@@ -206,6 +206,14 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public FailoverMetrics? Failovers { get; init; }
 
+    /// <summary>The periods with two primaries. Null if none was found, and in runs before 0.9.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<SplitBrain>? SplitBrains { get; init; }
+
+    /// <summary>Null unless the run injected faults into a user's store.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FinalState? FinalState { get; init; }
+
     /// <summary>The result of the rolling upgrade, or null if there was none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UpgradeMetrics? Upgrade { get; init; }

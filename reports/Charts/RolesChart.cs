@@ -1,0 +1,151 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>Draws a band for each node, which shows its role over time.</summary>
+internal static class RolesChart
+{
+    private const int RowHeight = 24;
+    private const double HalfBand = 0.4;
+
+    /// <summary>A longer name does not fit left of the plot, so it is written into the band.</summary>
+    private const int MaxTickLength = 10;
+
+    /// <summary>A band that takes less of the axis gets no label, which keeps a long run's page small.</summary>
+    private const double MinLabelledShare = 0.02;
+
+    private static readonly Fill Primary = new("primary", Tone.Green, 0.55);
+    private static readonly Fill Replica = new("replica", Tone.Sky, 0.25);
+    private static readonly Fill Rival = new("split brain", Tone.Vermilion, 0.7);
+    private static readonly Fill WritesDown = new("writes down", Tone.Purple, 0.55);
+
+    /// <summary>Returns the first chart of a series of failovers. Other runs have the bands in the timeline.</summary>
+    public static IEnumerable<Chart> Build(Findings findings)
+    {
+        TimeFrame frame = new(findings);
+        if (findings.Series is not null && Bands(findings, frame) is { } bands)
+        {
+            Panel writes = TimelineChart.Goodput(frame, findings, findings.Writes, "writes", Tone.Orange);
+            yield return new Chart(
+                "roles", "Who was the primary", "As each node answered the probes",
+                [bands, .. frame.WithFaultNames([writes with { Height = 90 }])]);
+        }
+    }
+
+    /// <summary>Returns null unless there are several nodes, and something happened to a primary.</summary>
+    public static Panel? Bands(Findings findings, TimeFrame frame)
+    {
+        RunData run = findings.Run;
+        RoleTimeline roles = run.Roles();
+        bool hasNews = run.Summary.Failovers is not null || run.Summary.SplitBrains is not null || roles.Changes > 0;
+        if (!hasNews || !roles.HasPrimary || roles.Nodes.Count < 2)
+        {
+            return null;
+        }
+
+        bool doNamesFit = roles.Nodes.All(node => NodeNames.Short(run, node).Length <= MaxTickLength);
+        List<Tick> ticks = [];
+        List<Band> bands = [];
+        foreach (string node in roles.Nodes)
+        {
+            string name = NodeNames.Short(run, node);
+            bands.AddRange(BandsOf(node, roles, findings, -ticks.Count)
+                .Select(band => doNamesFit ? band : band with { Label = $"{name}: {band.Label}" }));
+            ticks.Add(new Tick(-ticks.Count, doNamesFit ? name : node));
+        }
+
+        List<Outage> outages = [.. findings.Outages.Where(outage => outage.WriteNs > 0)];
+        if (outages.Count > 0)
+        {
+            bands.AddRange(outages.Select(outage => new Band(
+                -ticks.Count, new Period(outage.StartNs, outage.EndNs), WritesDown, Units.Nanos(outage.WriteNs))));
+            ticks.Add(new Tick(-ticks.Count, "outages"));
+        }
+
+        bands.RemoveAll(band => findings.Clock.Seconds(band.Time.Until) < frame.X.Min
+            || findings.Clock.Seconds(band.Time.From) > frame.X.Max);
+        return new Panel
+        {
+            Title = "Roles",
+            X = frame.X,
+            Y = new Axis("", 0.5 - ticks.Count, 0.5, ticks) { Grid = false },
+            Height = RowHeight * ticks.Count,
+            Marks = [.. bands.SelectMany(band => Draw(band, findings.Clock, frame.X)).OrderBy(mark => mark is TextMark)],
+            Legend = [.. bands.Select(band => band.Fill).Distinct().OrderBy(fill => fill.Tone).Select(KeyOf)],
+        };
+    }
+
+    /// <summary>A role lasts until a probe finds another. A split brain replaces its part of a primary's band.</summary>
+    private static List<Band> BandsOf(string node, RoleTimeline roles, Findings findings, int row)
+    {
+        List<Period> splits = Period.Union((findings.Run.Summary.SplitBrains ?? [])
+            .Where(split => split.Nodes.Contains(node)).Select(split => new Period(split.StartNs, split.EndNs)));
+        IReadOnlyList<RoleSpan> spans = roles.Of(node);
+        List<Band> bands = [];
+        foreach ((int i, RoleSpan span) in spans.Index())
+        {
+            Period rest = new(span.FirstNs, i + 1 < spans.Count ? spans[i + 1].FirstNs : span.LastNs);
+            List<Period> own = span.Role == NodeRole.Primary ? [.. rest.Among(splits).Select(rest.Within)] : [];
+            foreach (Period split in own)
+            {
+                Add(rest with { Until = split.From }, Primary);
+                Add(split, Rival);
+                rest = rest with { From = split.Until };
+            }
+
+            Add(rest, FillOf(span.Role));
+        }
+
+        return bands;
+
+        void Add(Period time, Fill fill)
+        {
+            if (bands is [.., var last] && last.Fill == fill)
+            {
+                bands[^1] = last with { Time = last.Time with { Until = time.Until } };
+            }
+            else if (time.Length > 0)
+            {
+                bands.Add(new Band(row, time, fill, fill == Rival ? Primary.Name : fill.Name));
+            }
+        }
+    }
+
+    private static Fill FillOf(NodeRole role) => role switch
+    {
+        NodeRole.Primary => Primary,
+        NodeRole.Replica => Replica,
+        NodeRole.Arbiter => Replica with { Name = "arbiter" },
+        NodeRole.Router => Replica with { Name = "router" },
+        NodeRole.Down => new("down", Tone.Muted, 0.5),
+        NodeRole.Paused => new("paused", Tone.Muted, 0.5),
+        NodeRole.Starting => new("starting", Tone.Orange, 0.35),
+        _ => new("no answer", Tone.Yellow, 0.45),
+    };
+
+    private static LegendEntry KeyOf(Fill fill) =>
+        new(fill.Name, fill.Tone, fill.Opacity < 0.5 ? LegendShape.Band : LegendShape.Box);
+
+    private static IEnumerable<Mark> Draw(Band band, ReportClock clock, Axis x)
+    {
+        double start = Math.Max(x.Min, clock.Seconds(band.Time.From));
+        double end = Math.Min(x.Max, clock.Seconds(band.Time.Until));
+        double pixel = (x.Max - x.Min) / Chart.Width;
+        yield return new BoxMark(
+            start, Math.Max(end, start + pixel), band.Row - HalfBand, band.Row + HalfBand, band.Fill.Tone)
+        {
+            Opacity = band.Fill.Opacity, Name = band.Fill.Name,
+        };
+        if (end - start >= MinLabelledShare * (x.Max - x.Min))
+        {
+            yield return new TextMark(start, band.Row, band.Label, Tone.Ink, Anchor.Left)
+            {
+                Until = end, NeedsRoom = true,
+            };
+        }
+    }
+
+    private sealed record Fill(string Name, Tone Tone, double Opacity);
+
+    private sealed record Band(int Row, Period Time, Fill Fill, string Label);
+}
