@@ -79,6 +79,8 @@ internal sealed class AttachedCluster : ICluster
     public Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel) =>
         Commands!.HealAsync(fault, node, cancel);
 
+    public Task UndoFaultsAsync() => Commands?.UndoAllAsync() ?? Task.CompletedTask;
+
     public async Task<int?> LeaderAsync(CancellationToken cancel) =>
         _leaderClaims.Observe(await Task.WhenAll(
             Enumerable.Range(0, Count).Select(i => StatusAsync(i, cancel))));

@@ -90,6 +90,9 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     /// </summary>
     Task<bool> CollectGarbageAsync(CancellationToken cancel) => Task.FromResult(false);
 
+    /// <summary>Makes a last attempt to undo the faults that remain on an attached store, as disposing does.</summary>
+    Task UndoFaultsAsync() => Task.CompletedTask;
+
     /// <summary>
     /// Samples a node. A dead node yields the state "down" and empty metrics. The caller must set the timestamp, which
     /// is left at 0.

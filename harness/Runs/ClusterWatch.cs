@@ -34,7 +34,6 @@ internal sealed class ClusterWatch : IDisposable
     private readonly TimeLimit _catchUpEnd;
     private readonly CancellationTokenSource _samplingEnd = new();
     private Task _sampling = Task.CompletedTask;
-    private int _shards = 1;
 
     public ClusterWatch(
         RunPlan run, ICluster cluster, RunRecording recording, OutageWatch outages, IRunView view)
@@ -74,7 +73,6 @@ internal sealed class ClusterWatch : IDisposable
         Sampler = new NodeSampler(cluster, clock, rows =>
         {
             Network?.AddSample();
-            CountShards(rows);
             _budget.Add(rows);
             outages.Add(rows);
             recording.Add(rows);
@@ -88,7 +86,8 @@ internal sealed class ClusterWatch : IDisposable
         {
             var trigger = new TriggerCommand(run.Faults, run.System, run.Context, recording.DirectoryPath);
             Failovers = new FailoverSeries(
-                run.Store, run.Faults, plan, run.Load.DurationNanos, trigger, cluster, Tracker, recording, view);
+                run.Store, run.Faults, plan, run.Load.DurationNanos, trigger, cluster, Tracker, recording, view,
+                Sampler.Roles);
         }
         else if (run.WaitsForFailovers)
         {
@@ -163,6 +162,7 @@ internal sealed class ClusterWatch : IDisposable
             MeasuredFromNanos = MeasuredFromNanos,
             FaultRows = MeasuredFromNanos is { } origin ? Tracker.Rows(origin) : null,
             Usage = [.. Enumerable.Range(0, _run.Store.Nodes).Select(Sampler.Of)],
+            Roles = Sampler.Roles.Timeline,
             Budget = _budget.Finish(),
             Upgrade = Upgrade?.Metrics,
             Failovers = Failovers?.Attempts ?? [],
@@ -195,8 +195,9 @@ internal sealed class ClusterWatch : IDisposable
             record is { TookEffect: true, HealedNanos: null } && record.Fault.HealAtNanos <= measuredNanos);
         var caughtUpNanos = CatchUp.AllCaughtUpNanos();
         var isCatchingUp = caughtUpNanos is null || caughtUpNanos > Sampler.LastBeganNanos;
+        var roles = Sampler.Roles.Timeline;
         var isElecting = _run.System.Facts.HasLeader && Tracker.Records.Any(record => record.TookEffect)
-            && !Sampler.Last.Any(row => row.Role == "leader");
+            && (roles.ClaimantsAt(long.MaxValue).Count == 0 || roles.RivalsAt(long.MaxValue).Count > 0);
         var interval = SamplePace.At(
             measuredNanos - HeldNanos, _run.Schedule, isStarting || isCatchingUp || isElecting);
         return _run.Context.Round == RoundKind.Soak && interval > SamplePace.OfSoak ? SamplePace.OfSoak : interval;
@@ -209,22 +210,14 @@ internal sealed class ClusterWatch : IDisposable
     private bool HasRecovered(int fault) =>
         CatchUp.CaughtUpNanos(fault) is { } caughtUp
         && Sampler.Last.All(row => row.TNs > caughtUp + SamplePace.Frequent.TotalNanoseconds)
-        && (_run.System.Facts.IsSharded || Sampler.Last.Count(row => row.Role == "leader") <= _shards);
+        && (_run.System.Facts.IsSharded || Sampler.Roles.Timeline.RivalsAt(_recording.Clock.NowNanos).Count == 0);
 
     private bool HasSuccessor()
     {
         var away = Tracker.Records.Where(record => record is { State: FaultState.Applied, Fault.Kind.TakesAway: true })
-            .SelectMany(record => record.Away(_run.Store.Nodes));
-        return Sampler.Last.Where((row, node) => row.Role == "leader" && !away.Contains(node)).Count() >= _shards;
-    }
-
-    /// <summary>Counts the leaders before the first fault. Another shard's leader is no successor.</summary>
-    private void CountShards(IReadOnlyList<NodeRow> rows)
-    {
-        if (Tracker.Records.Count == 0 && rows.All(row => row.Role.Length > 0))
-        {
-            _shards = Math.Max(1, rows.Count(row => row.Role == "leader"));
-        }
+            .SelectMany(record => record.Away(_run.Store.Nodes)).Select(node => FormattableString.Invariant($"n{node}"));
+        var roles = Sampler.Roles.Timeline;
+        return roles.ClaimantsAt(_recording.Clock.NowNanos).Except(away).Count() >= roles.UsualPrimaries;
     }
 
     private void Healed(int fault, int node) => CatchUp.Begin(fault, node, _catchUpEnd.Token);

@@ -159,6 +159,11 @@ internal sealed record RunFindings
     /// <summary>The attempts of <c>--failovers</c>, still without their outages and losses.</summary>
     public IReadOnlyList<Failover> Failovers { get; init; } = [];
 
+    public RoleTimeline Roles { get; init; } = new([]);
+
+    /// <inheritdoc cref="Summary.FinalState"/>
+    public FinalState? FinalState { get; init; }
+
     public ReadBackMetrics? ReadBack =>
         FinalRead is { } final ? new(final.Ok + final.NotFound, final.Unfinished) { FromNs = final.StartNanos } : null;
 

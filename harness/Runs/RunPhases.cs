@@ -77,6 +77,7 @@ internal sealed class RunPhases(
         }
         finally
         {
+            await LookAtStoreAsync(cancel);
             Found = Found with { Causes = [.. Found.Causes, .. cluster.Flaws] };
             var observed = load.Report(await watch.StopAsync(Found));
             Found = watch.Cpu.AddTo(observed, run.Place.Kind, run.Load, run.WaitsForFailovers) with
@@ -571,6 +572,18 @@ internal sealed class RunPhases(
         if (replicas.State == ReplicaState.NotCompared && run.Store.Promises.MaxStalenessNanos is { } lag)
         {
             await _clock.DelayUntilAsync(_clock.NowNanos + lag - run.Context.QuietNanos, cancel);
+        }
+    }
+
+    /// <summary>Notes the state in which faults leave a user's store. Also runs after Ctrl-C.</summary>
+    private async Task LookAtStoreAsync(CancellationToken interruption)
+    {
+        var hadFaults = watch.Tracker.Records.Count > 0 || watch.Faults.AreIn(FaultPhase.Load);
+        if (run.Store.IsAttached && hadFaults)
+        {
+            var look = new LastLook(cluster, watch.Sampler, _clock, run.Store.RoleRules());
+            var state = await look.TakeAsync(Found.SampleBefore, interruption);
+            Found = Found with { FinalState = state };
         }
     }
 

@@ -132,6 +132,9 @@ internal abstract class SystemDescription
     /// <summary>Returns true if these addresses suffice to ask for roles. NATS needs a further port.</summary>
     public virtual bool CanAskRoles(IReadOnlyList<string> addresses) => Facts.HasLeader;
 
+    /// <summary>True if a primary is known to need no other node for a write, unless it is told to wait.</summary>
+    public virtual bool CommitsAlone => false;
+
     /// <summary>Runs one of the <see cref="Actions"/> on a node, and says what happened.</summary>
     public virtual Task<(bool IsDone, string Text)> ActAsync(
         string action, IReadOnlyList<NodePlace> places, int node, TimeProvider time, CancellationToken cancel) =>

@@ -47,6 +47,9 @@ internal interface IUserNodes : IAsyncDisposable
 
     Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel);
 
+    /// <inheritdoc cref="ICluster.UndoFaultsAsync"/>
+    Task UndoFaultsAsync();
+
     /// <summary>Undoes a fault, without waiting for the store's server.</summary>
     Task<FaultEvidence> HealAsync(PlannedFault fault, int node);
 }

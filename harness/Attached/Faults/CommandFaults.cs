@@ -172,9 +172,11 @@ internal sealed class CommandFaults : IAsyncDisposable
         }
     }
 
+    public Task UndoAllAsync() => _undo.TryUndoAsync();
+
     public async ValueTask DisposeAsync()
     {
-        await _undo.TryUndoAsync();
+        await UndoAllAsync();
         _transport.Dispose();
     }
 

@@ -80,6 +80,8 @@ internal sealed class ContainerCluster(FoundContainers found, ClusterOptions opt
         return undone.Then(Invariant($"ready after {time.GetElapsedTime(begun).TotalMilliseconds:F0} ms"));
     }
 
+    public Task UndoFaultsAsync() => nodes.UndoFaultsAsync();
+
     public async Task<int?> LeaderAsync(CancellationToken cancel) => _claims.Observe(
         await Task.WhenAll(Enumerable.Range(0, Count).Select(node => StatusAsync(node, cancel))));
 

@@ -1,3 +1,4 @@
+using Testbed.Checker;
 using Testbed.Clients;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Options.Parts;
@@ -79,6 +80,21 @@ internal sealed record StoreFacts : StoreSetup
 
     /// <summary>True unless it is certain that no other node can take over from the leader.</summary>
     public bool MayFailOver => System.Facts.HasLeader && (Tolerance is { } known ? known > 0 : Nodes > 1);
+
+    /// <summary>Says what the roles of this store's nodes can prove.</summary>
+    public RoleRules RoleRules()
+    {
+        // A configuration that keeps every write waits for other nodes. The user's --promises change nothing there.
+        var kept = ConfiguredPromises.Of(System.Facts.Promises, Caveats);
+        return new RoleRules
+        {
+            HasOnePrimary = System.Facts is { HasLeader: true, IsSharded: false }
+                && Containers?.Writers is not (WriterLayout.Sharded or WriterLayout.All),
+            CommitsAlone = System.CommitsAlone && !kept.Has(Promise.Linearizable) && !kept.Has(Promise.NoLostWrites),
+            SeesNodes = !IsAttached || Containers is not null,
+            KnowsAllMembers = Attached?.Members is { } members ? members <= Nodes : Containers is not null,
+        };
+    }
 
     /// <summary>
     /// Gives the client the setting that an application has. A user who chose that setting keeps it, and one who stated

@@ -61,7 +61,9 @@ internal sealed class AttachedFaults(
 
     public Task<FaultEvidence> HealAsync(PlannedFault fault) => _heals[fault.Id]();
 
-    public async ValueTask DisposeAsync() => await _log.TryUndoAsync();
+    public Task UndoAllAsync() => _log.TryUndoAsync();
+
+    public async ValueTask DisposeAsync() => await UndoAllAsync();
 
     /// <summary>Kills or stops a container. Docker then suspends its restart policy until the next start.</summary>
     private async Task<FaultEvidence> EndAsync(PlannedFault fault, AttachedNode node, CancellationToken cancel)

@@ -84,6 +84,16 @@ internal sealed class DockerNodes : IUserNodes
         return undone;
     }
 
+    public async Task UndoFaultsAsync()
+    {
+        await _faults.UndoAllAsync();
+        foreach (var node in _nodes.Where(node => node.IsHeldDown))
+        {
+            await node.RefreshAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            node.IsHeldDown = false;
+        }
+    }
+
     public string? HaltedState(int node) => _nodes[node] switch
     {
         { IsDown: true } => NodeRow.Down,

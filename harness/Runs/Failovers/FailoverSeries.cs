@@ -16,7 +16,7 @@ namespace Testbed.Harness.Runs.Failovers;
 /// </summary>
 internal sealed class FailoverSeries(
     StoreFacts store, FaultSettings faults, FaultPlan schedule, long plannedNanos, TriggerCommand trigger,
-    ICluster cluster, PhaseTracker tracker, RunRecording recording, IRunView view)
+    ICluster cluster, PhaseTracker tracker, RunRecording recording, IRunView view, RoleWatch roles)
 {
     private const long SecondNanos = 1_000_000_000;
 
@@ -26,7 +26,7 @@ internal sealed class FailoverSeries(
     /// <summary>Built-in nodes answer a probe at little cost. An external store's probe may need a login.</summary>
     private readonly long _pollNanos = store.System.Admin.AnswersAtOnce ? 20_000_000 : 200_000_000;
 
-    private readonly FailoverWitness _witness = new(store, cluster, isTriggered: faults.Trigger is not null);
+    private readonly FailoverWitness _witness = new(store, cluster, roles, isTriggered: faults.Trigger is not null);
     private readonly List<Failover> _attempts = [];
     private Task<TriggerResult>? _command;
     private long _originNanos;

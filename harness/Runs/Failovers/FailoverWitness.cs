@@ -2,7 +2,9 @@ using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Planning;
+using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Stores.External;
+using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Failovers;
 
@@ -10,7 +12,7 @@ namespace Testbed.Harness.Runs.Failovers;
 /// Compares a cluster with its state before a failover. It uses the roles of the nodes where it can ask each of them,
 /// and otherwise the identity of the server behind the client's addresses.
 /// </summary>
-internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, bool isTriggered)
+internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWatch roles, bool isTriggered)
 {
     private const int CountTries = 3;
 
@@ -19,6 +21,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, bool i
 
     private bool _usesServers;
     private int? _replicas;
+    private long _rememberedNanos;
 
     /// <summary>The nodes that led before the failover, one for each shard. Empty if no roles are known.</summary>
     public IReadOnlyList<int> Leaders { get; private set; } = [];
@@ -49,7 +52,8 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, bool i
         }
 
         var hasRoles = FailoverPlan.HasRoles(store);
-        Leaders = hasRoles ? LeadersOf(statuses) : [];
+        _rememberedNanos = roles.NowNanos;
+        Leaders = hasRoles ? Claimants() : [];
         if (hasRoles && Leaders.Count == 0)
         {
             return "no node says that it is the primary";
@@ -87,9 +91,8 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, bool i
         }
 
         // The old primary is not asked, because the request may hang.
-        var others = Enumerable.Range(0, cluster.Count).Except(Leaders).ToList();
-        var statuses = await Task.WhenAll(others.Select(node => cluster.StatusAsync(node, cancel)));
-        return NodeStatus.Leader(statuses) is { } place ? LinkPlan.NodeName(others[place]) : null;
+        await roles.AskAsync(Enumerable.Range(0, cluster.Count).Except(Leaders), cancel);
+        return roles.Timeline.SuccessorOf(LinkPlan.NodeName(Leaders[0]), _rememberedNanos)?.Node;
     }
 
     /// <summary>Returns what the cluster still lacks of its state before the failover, or null.</summary>
@@ -102,7 +105,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, bool i
         }
 
         // A deposed Redis primary, for example, is ready long before it becomes a replica.
-        if (Leaders.Count > 0 && LeadersOf(statuses) is var leaders && leaders.Count > Leaders.Count)
+        if (Leaders.Count > 0 && Claimants() is var leaders && leaders.Count > Leaders.Count)
         {
             return $"{string.Join(" and ", leaders.Select(LinkPlan.NodeName).Select(Shown))} each say that they are the primary";
         }
@@ -124,12 +127,16 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, bool i
         return node < 0 ? null : $"{Shown(LinkPlan.NodeName(node))} is not ready";
     }
 
-    private static List<int> LeadersOf(NodeStatus?[] statuses) =>
-        [.. Enumerable.Range(0, statuses.Length).Where(node => statuses[node] is { IsLeader: true })];
+    private List<int> Claimants()
+    {
+        var timeline = roles.Timeline;
+        var nodes = Enumerable.Range(0, cluster.Count);
+        return [.. nodes.Where(node => timeline.RoleAt(LinkPlan.NodeName(node), long.MaxValue) == NodeRole.Primary)];
+    }
 
     private Task<int?> CountReplicasAsync(CancellationToken cancel) =>
         _servers?.CountReplicasAsync(cancel) ?? Task.FromResult<int?>(null);
 
     private Task<NodeStatus?[]> AskNodesAsync(CancellationToken cancel) =>
-        Task.WhenAll(Enumerable.Range(0, cluster.Count).Select(node => cluster.StatusAsync(node, cancel)));
+        roles.AskAsync(Enumerable.Range(0, cluster.Count), cancel);
 }

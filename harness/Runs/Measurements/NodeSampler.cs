@@ -21,6 +21,8 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     /// <summary>The newest sample; empty before the first.</summary>
     public IReadOnlyList<NodeRow> Last => _last;
 
+    public RoleWatch Roles { get; } = new(cluster, clock);
+
     /// <summary>The time at which the latest sample began.</summary>
     public long LastBeganNanos { get; private set; }
 
@@ -93,7 +95,9 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
         await _one[node].WaitAsync(cancel);
         try
         {
+            var askedNanos = clock.NowNanos;
             var row = await cluster.SampleAsync(node, cancel);
+            Roles.Add(row, askedNanos);
             _usage[node].Add(row, Measuring);
             _rows[node] = row;
         }

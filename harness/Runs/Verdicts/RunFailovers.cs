@@ -11,12 +11,14 @@ internal static class RunFailovers
     public static FailoverMetrics? Of(
         int planned, Summary summary, RunFindings found, RunDirectory directory, DiskGuard disk)
     {
-        var attempts = planned > 0 ? found.Failovers : OfKills(found, directory, disk);
+        var attempts = planned > 0 ? found.Failovers : OfKills(found);
         if (attempts.Count == 0 && planned == 0)
         {
             return null;
         }
 
+        var faults = found.FaultRows ?? [];
+        attempts = [.. attempts.Select(attempt => FailoverAnalysis.WithLateSuccessor(attempt, found.Roles, faults))];
         attempts = [.. attempts.Select(attempt => FailoverAnalysis.WithOutages(attempt, summary))];
         var losses = found.Check!.Losses;
         if (planned > 0 && losses.Values.Sum() == Downtime.LostWrites(summary))
@@ -28,13 +30,24 @@ internal static class RunFailovers
         return new FailoverMetrics(planned, attempts);
     }
 
-    private static IReadOnlyList<Failover> OfKills(RunFindings found, RunDirectory directory, DiskGuard disk)
+    /// <summary>Writes <c>roles.csv</c>, and returns the split brains, or null if there were none.</summary>
+    public static IReadOnlyList<SplitBrain>? SplitBrainsOf(
+        RoleRules rules, RunFindings found, RunDirectory directory, DiskGuard disk)
+    {
+        disk.Try(() => CsvRows.Write(directory.RolesPath, found.Roles.Spans.Select(RoleRow.Of)));
+
+        // A cache may evict any key, and other runs may overwrite those of a data set.
+        var history = found.History is { AllowsMisses: false, DataSet: null } own ? own.Parts : [];
+        return disk.Try(() => SplitBrains.Find(found.Roles, rules, history)) is [_, ..] splits ? splits : null;
+    }
+
+    private static IReadOnlyList<Failover> OfKills(RunFindings found)
     {
         var ids = found.Faults.Where(record => record is
         {
             TookEffect: true, Fault: { Phase: FaultPhase.Measured, Kind: { EndsNode: true, EndsAtOnce: false } },
         }).Select(record => record.Fault.Id).ToHashSet();
         var kills = (found.FaultRows ?? []).Where(row => ids.Contains(row.Id));
-        return ids.Count == 0 ? [] : FailoverAnalysis.OfKills(kills, disk.Try(directory.ReadNodes) ?? []);
+        return FailoverAnalysis.OfKills(kills, found.Roles);
     }
 }

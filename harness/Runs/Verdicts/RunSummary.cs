@@ -123,6 +123,8 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             DeclaredLost = loss,
             Nodes = Nodes(found),
             Neighbours = found.Neighbours,
+            SplitBrains = RunFailovers.SplitBrainsOf(store.RoleRules(), found, directory, disk),
+            FinalState = found.FinalState,
             ClientCounters = found.ClientCounters,
             Notes = [.. notes.Select(store.System.Redact)],
         };

@@ -29,7 +29,7 @@ internal sealed record Failovers
 
     public Failovers With(RunData run)
     {
-        var roles = HuntRow.RoleSamples(run.Nodes).ToList();
+        var roles = run.Roles();
         var absences = run.Faults.Where(fault => FaultKinds.Find(fault.Kind) is { TakesAway: true }).ToList();
 
         // If other nodes were unavailable too, the election may have had to wait for them.
@@ -39,29 +39,25 @@ internal sealed record Failovers
             .Aggregate(this, (known, fault) => known.With(fault, roles));
     }
 
-    private Failovers With(FaultRow fault, List<NodeRow> roles)
+    private Failovers With(FaultRow fault, RoleTimeline roles)
     {
         if (fault is not { AppliedNs: { } began, HealRequestedNs: { } ended })
         {
             return this;
         }
 
-        // A sharded store has several leaders, and none of them succeeds another.
-        var leaders = roles.Where(sample => sample.TNs < began).GroupBy(sample => sample.Node)
-            .Where(node => node.Last().Role == "leader").Select(node => node.Key).ToHashSet();
-        if (!leaders.Contains(fault.Node))
+        if (!roles.WasPrimary(fault.Node, began))
         {
             return this;
         }
 
-        var successor = roles.Find(sample =>
-            sample.Role == "leader" && sample.TNs > began && sample.TNs < ended && !leaders.Contains(sample.Node));
+        var successor = roles.SuccessorOf(fault.Node, began, ended);
         if (successor is null)
         {
             return this with { LongestVacancyNanos = Math.Max(LongestVacancyNanos ?? 0, ended - began) };
         }
 
-        var nanos = successor.TNs - began;
+        var nanos = successor.FirstNs - began;
         return IsHandover(nanos) ? this : this with { Times = Times.Add(nanos) };
     }
 

@@ -36,6 +36,9 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         HidesCatchUp = File.Start.Ready.OnlyConnects && MaxNodes > 0, ElectionTimeout = File.ElectionTimeout,
     };
 
+    // A user's description may put any store behind a known protocol.
+    public override bool CommitsAlone => Source.Path is null && File.Client.Kind.Server is { CommitsAlone: true };
+
     public override IReadOnlyList<Durability> DurabilityLevels => [.. File.UsableLevels.Keys];
 
     public override int MaxNodes => File.Nodes.Max;

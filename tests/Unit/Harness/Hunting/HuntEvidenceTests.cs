@@ -43,24 +43,4 @@ public sealed class HuntEvidenceTests
     [InlineData("failed to reach the peer: connection refused", false)]
     public void Panics_and_failed_assertions_are_alarms_and_ordinary_errors_are_not(string line, bool isAlarm) =>
         Assert.Equal(isAlarm, LogAlarms.IsAlarm(line));
-
-    /// <summary>A word for each sample, with a letter for each node: leader, follower or silent.</summary>
-    [Theory]
-    [InlineData("-- --", null)]
-    [InlineData("Lf -f Lf", 0)]
-    [InlineData("Lf LL LL fL", 1)]
-    [InlineData("Lf -L LL fL Lf", 2)]
-    [InlineData("LLf -Lf LLf", 0)]
-    [InlineData("LLf -LL fLL", 1)]
-    public void A_deposed_leader_or_the_leader_of_another_shard_is_no_change_of_leader(string samples, int? changes)
-    {
-        var any = new FakeRun().Build().Nodes[0];
-        var rows =
-            from sample in samples.Split(' ').Index()
-            from node in sample.Item.Index()
-            let role = node.Item switch { 'L' => "leader", 'f' => "follower", _ => "" }
-            select any with { TNs = sample.Index, Node = $"n{node.Index}", Role = role };
-
-        Assert.Equal(changes, HuntRow.CountLeaderChanges(rows));
-    }
 }

@@ -101,6 +101,25 @@ public sealed class FailoverRunTests : IDisposable
 
         Assert.Equal((VerdictKind.Void, 4), (run.Summary.Verdict, _host.Launches.Count));
         Assert.StartsWith("only 1 of 2 failovers took place: the old primary n0 did not rejoin", run.Summary.VerdictReason, StringComparison.Ordinal);
+
+        // The old primary only claims its role, and nothing shows that it could commit.
+        Assert.Single(run.Run.Roles().Rivalries());
+        Assert.Null(run.Summary.SplitBrains);
+    }
+
+    [Fact]
+    public void A_node_that_takes_over_after_the_wait_is_named_as_a_late_successor()
+    {
+        _election = TimeSpan.FromHours(1);
+        _host.Says = node => new()
+        {
+            ["role"] = node == 0 || (node == 1 && _host.Launches.Count > 3) ? "leader" : "follower",
+        };
+
+        var run = Run("--failovers=1", "--failover-wait=10s");
+
+        Assert.Equal("n1", Assert.Single(run.Summary.Failovers!.Attempts).LateSuccessor);
+        Assert.Matches(@"\n1 +n0 +n1 \(late\) ", run.Text);
     }
 
     [Fact]

@@ -1,0 +1,69 @@
+using Testbed.Reports;
+using Testbed.Results;
+using Testbed.Tests.Unit.Results;
+using static Testbed.Tests.Unit.Results.RoleSketch;
+
+namespace Testbed.Tests.Unit.Reports;
+
+public sealed class RoleNewsTests
+{
+    private static readonly SplitBrain Split = new(["n0", "n1"], 2 * Second, 5 * Second, 3 * Second, false);
+
+    [Theory]
+    [InlineData(VerdictKind.Valid)]
+    [InlineData(VerdictKind.Invalid)]
+    [InlineData(VerdictKind.Void)]
+    [InlineData(VerdictKind.Unknown)]
+    public void What_the_run_leaves_behind_and_a_split_brain_come_first_whatever_the_verdict(VerdictKind verdict)
+    {
+        var run = Run(summary => summary with
+        {
+            Verdict = verdict, VerdictReason = "its reason", SplitBrains = [Split],
+            FinalState = new(Leadership.TooManyPrimaries, ["n0", "n1"], ["n2"], []),
+        });
+
+        var headline = RunHeadline.Of(new Findings(run));
+
+        Assert.StartsWith(
+            "The run leaves two primaries: db0 and db1. The run leaves the container db2 down. "
+            + "Split brain: db0 and db1 were both primary for 3.00 s.", headline.Answer, StringComparison.Ordinal);
+        Assert.Contains("its reason", headline.Answer + headline.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Of_several_split_brains_the_one_with_proven_writes_is_described()
+    {
+        var proven = Split with { Nodes = ["n1", "n2"], LengthNs = Second, BothAcceptedWrites = true };
+        var run = Run(summary => summary with { SplitBrains = [Split, proven] });
+
+        Assert.Equal(
+            "Split brain, 2 times: at worst, db1 and db2 both accepted writes for 1.00 s",
+            Assert.Single(RoleNews.Of(new Findings(run))).Text);
+    }
+
+    [Fact]
+    public void A_store_that_is_left_as_it_was_is_no_news() => Assert.Empty(RoleNews.Of(new Findings(
+        Run(summary => summary with { FinalState = new(Leadership.Normal, ["n1"], [], []) }))));
+
+    [Fact]
+    public void The_bands_show_each_role_and_the_split_brain_without_gaps()
+    {
+        var findings = new Findings(Run(summary => summary with { SplitBrains = [Split], Phases = [new("steady", 0, 7 * Second)] }));
+
+        var boxes = RolesChart.Bands(findings, new TimeFrame(findings))!.Marks.OfType<BoxMark>();
+
+        Assert.Equal(
+            ["primary 0-1", "down 1-2", "split brain 2-5", "primary 5-6", "replica 6-7"],
+            boxes.Where(box => box.Y2 > 0).Select(box => FormattableString.Invariant($"{box.Name} {box.X1}-{box.X2}")));
+    }
+
+    private static RunData Run(Func<Summary, Summary> change) => new()
+    {
+        Manifest = Sample.Manifest("id") with
+        {
+            Containers = [.. Enumerable.Range(0, 3).Select(i => new NodeContainer($"n{i}", $"shop-db{i}-1", $"db{i}", null, false))],
+        },
+        Summary = change(Sample.Summary("id", complete: true)),
+        Nodes = Rows("Prr dPr PPr PPr PPr PPr rPr rPr"),
+    };
+}

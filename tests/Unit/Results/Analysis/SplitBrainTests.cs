@@ -1,0 +1,133 @@
+using CsCheck;
+using Testbed.Checker;
+using Testbed.Operations;
+using Testbed.Results;
+using static Testbed.Tests.Unit.Results.RoleSketch;
+
+namespace Testbed.Tests.Unit.Results;
+
+/// <summary>See <see cref="RoleSketch"/> for the notation.</summary>
+public sealed class SplitBrainTests
+{
+    private const string Split = "Pr dP PP PP PP PP rP";
+    private const long Milli = 1_000_000;
+
+    [Theory]
+    [InlineData(Split, "3")]
+    [InlineData("Pr PP PP -P PP PP rP", "2")]
+    [InlineData("Pr PP PP rP PP PP PP", "1 2")]
+    [InlineData("2r 20 01 01 r2", "2")]
+    [InlineData("Pr zP zP zP PP rP", "")]
+    [InlineData("Pr -P -P -P PP rP", "")]
+    [InlineData("Pr P- -P P- -P", "")]
+    [InlineData("PPP dPP sPP PPP PPP", "")]
+    [InlineData("PPrr dPPr PPPr PPPr", "")]
+    [InlineData("P- P- PP PP PP", "")]
+    public void Two_nodes_are_both_primary_only_while_both_keep_saying_so(string sketch, string seconds)
+    {
+        var splits = SplitBrains.Find(Timeline(sketch), Unfenced, []);
+
+        Assert.Equal(seconds, string.Join(' ', splits.Select(split => split.LengthNs / Second)));
+        Assert.DoesNotContain(splits, split => split.BothAcceptedWrites);
+    }
+
+    /// <param name="fates">A letter for each write while both were primary: kept, lost, or never read.</param>
+    [Theory]
+    [InlineData("kkkk", false, null)]
+    [InlineData("kkll", false, null)]
+    [InlineData("llll", false, null)]
+    [InlineData("??kk", false, null)]
+    [InlineData("llkk", false, true)]
+    [InlineData("kkkk", true, false)]
+    [InlineData("llll", true, false)]
+    [InlineData("klkl", true, true)]
+    public void Both_accepted_writes_only_if_a_lost_write_precedes_a_kept_one(
+        string fates, bool commitsAlone, bool? bothAccepted)
+    {
+        var splits = SplitBrains.Find(Timeline(Split), Unfenced with { CommitsAlone = commitsAlone }, [Writes(fates)]);
+
+        Assert.Equal(bothAccepted, splits.SingleOrDefault()?.BothAcceptedWrites);
+    }
+
+    [Fact]
+    public void Shards_and_stores_with_several_writable_nodes_have_no_split_brain() =>
+        Assert.Empty(SplitBrains.Find(Timeline(Split), Unfenced with { HasOnePrimary = false }, [Writes("lklk")]));
+
+    [Fact]
+    public void Reads_that_either_primary_may_have_answered_prove_nothing() =>
+        Assert.False(SplitBrains.Find(Timeline(Split), Unfenced, [Writes("lklk", readAt: 4)])[0].BothAcceptedWrites);
+
+    [Theory]
+    [InlineData(HistoryKind.Write, Outcome.Ok, 6)]
+    [InlineData(HistoryKind.Delete, Outcome.Ok, 6)]
+    [InlineData(HistoryKind.Write, Outcome.Unknown, 0)]
+    public void A_write_that_another_may_have_replaced_is_not_lost(HistoryKind kind, Outcome outcome, int second)
+    {
+        var other = new HistoryOperation(9, kind, 0, 99, second * Second, (second * Second) + Milli, outcome);
+
+        Assert.False(SplitBrains.Find(Timeline(Split), Unfenced, [[other, .. Writes("lk")]])[0].BothAcceptedWrites);
+    }
+
+    [Theory]
+    [InlineData("", "", 0)]
+    [InlineData("a", "", 0)]
+    [InlineData("a", "a", 0)]
+    [InlineData("a", "b", 1)]
+    public void Two_addresses_are_two_primaries_only_if_their_identities_differ(string one, string other, int count)
+    {
+        var roles = Timeline(Split, node => node == "n0" ? one : other);
+
+        Assert.Equal(count, SplitBrains.Find(roles, Unfenced with { SeesNodes = false }, []).Count);
+    }
+
+    [Fact]
+    public void Primaries_that_follow_each_other_are_never_rivals_however_late_their_answers_arrive()
+    {
+        var probe = Gen.Select(Gen.Int[0, 2], Gen.Long[0, 1000], Gen.Long[0, 150], Gen.Long[0, 150], Gen.Int[0, 9]);
+        Gen.Select(Gen.Long[1, 999].Array[2], probe.Array[0, 200]).Sample((handovers, probes) =>
+        {
+            var log = new RoleLog();
+            foreach (var (node, asked, there, back, luck) in probes.OrderBy(each => each.Item2 + each.Item3 + each.Item4))
+            {
+                var isPrimary = node == handovers.Count(at => at <= asked + there);
+                var role = isPrimary ? NodeRole.Primary : NodeRole.Replica;
+                var answered = asked + there + back;
+                log.Add(new RoleSpan($"n{node}", luck == 0 ? NodeRole.Unknown : role, answered, answered), asked);
+            }
+
+            Assert.Empty(log.Timeline.Rivalries());
+        }, iter: 500, threads: 1);
+    }
+
+    [Fact]
+    public void A_store_with_one_log_is_never_accused_whatever_its_nodes_claim()
+    {
+        var word = Gen.OneOfConst("PPPrsdz-".ToCharArray()).Array[3].Select(letters => new string(letters));
+        Gen.Select(word.Array[1, 8], Gen.Int[0, 20], Gen.Int[0, 20]).Sample((words, kept, lost) =>
+        {
+            var roles = Timeline("Prr " + string.Join(' ', words));
+            var history = Writes(new string('k', kept) + new string('l', lost));
+
+            Assert.Empty(SplitBrains.Find(roles, Unfenced with { CommitsAlone = false }, [history]));
+        }, iter: 500, threads: 1);
+    }
+
+    private static List<HistoryOperation> Writes(string fates, int readAt = 20)
+    {
+        List<HistoryOperation> history = [];
+        foreach (var (key, fate) in fates.Index())
+        {
+            var start = (2 * Second) + ((key + 1) * 50 * Milli);
+            var write = new HistoryOperation(key, HistoryKind.Write, key, (ulong)key + 1, start, start + Milli, Outcome.Ok);
+            history.Add(write);
+            history.Add(write with
+            {
+                Kind = HistoryKind.Read, Value = fate == 'k' ? write.Value : 0,
+                InvokeNanos = readAt * Second, CompleteNanos = (readAt * Second) + Milli,
+                Outcome = fate == '?' ? Outcome.Unknown : Outcome.Ok,
+            });
+        }
+
+        return history;
+    }
+}
