@@ -12,7 +12,10 @@ internal static class FailoverChart
     private const string Outages = "writes down";
     private const string Takeovers = "successor seen";
 
-    public static IEnumerable<Chart> Build(Findings findings)
+    /// <summary>Returns the charts of a series of failovers, beginning with the roles.</summary>
+    public static IEnumerable<Chart> Build(Findings findings) => RolesChart.Build(findings).Concat(Aligned(findings));
+
+    private static IEnumerable<Chart> Aligned(Findings findings)
     {
         if (findings.Series is not { Attempts: [_, ..] attempts } || findings.Writes.IsEmpty)
         {
@@ -26,7 +29,7 @@ internal static class FailoverChart
         Axis time = AxisScales.Linear($"seconds since the {cause}", -margin, last + margin, wanted: 10);
         yield return new Chart(
             "failovers", "Failovers", $"Each is aligned at its {cause}",
-            [Rates(attempts, findings, time), Bars([.. attempts.Take(MaxRows)], findings, time)]);
+            [Bars([.. attempts.Take(MaxRows)], findings, time), Rates(attempts, findings, time)]);
     }
 
     private static IEnumerable<Outage> OutagesOf(Failover failover, Findings findings) =>
@@ -75,13 +78,22 @@ internal static class FailoverChart
             double y = attempts.Count - i;
             ticks.Add(new Tick(y, Units.Count(failover.FaultId)));
             marks.AddRange(OutagesOf(failover, findings).Select(outage =>
-                new BoxMark(Since(outage.StartNs), Since(outage.EndNs), y - 0.3, y + 0.3, Tone.Vermilion)
+                new BoxMark(Since(outage.StartNs), Since(outage.EndNs), y - 0.4, y + 0.4, Tone.Vermilion)
                 {
-                    Name = Outages, Hint = $"{Outages} for {Units.Nanos(outage.WriteNs)}", Opacity = 0.6,
+                    Name = Outages, Hint = $"{Outages} for {Units.Nanos(outage.WriteNs)}", Opacity = 0.45,
                 }));
             if (failover.TakeoverNs is long takeover)
             {
                 marks.Add(new LineMark([Since(takeover)], [y], Tone.Ink) { DotRadius = 3.5, Name = Takeovers });
+            }
+
+            if (failover.WritesDownNs is not null)
+            {
+                string lost = failover.LostWrites is > 0 and long count ? $", {Units.Count(count)} lost" : "";
+                marks.Add(new TextMark(0, y, Units.Nanos(failover.WritesDownNs) + lost, Tone.Ink, Anchor.Left)
+                {
+                    Until = time.Max,
+                });
             }
 
             double Since(long nanos) => (nanos - failover.StartNs) / 1e9;
@@ -92,7 +104,7 @@ internal static class FailoverChart
             Title = "Outages",
             X = time,
             Y = new Axis("failover", 0.4, attempts.Count + 0.6, ticks) { Grid = false },
-            Height = Math.Max(70, 18 * attempts.Count),
+            Height = Math.Max(40, 20 * attempts.Count),
             Marks = marks,
             Legend = [new(Outages, Tone.Vermilion, LegendShape.Box), new(Takeovers, Tone.Ink, LegendShape.Dot)],
         };

@@ -55,7 +55,6 @@ internal static class RunDocument
             Blocks =
             [
                 FailoverBlocks.Of(findings, MaxFaultRows),
-                .. (withCharts ? RolesChart.Build(findings) : []).Select(chart => new ChartBlock(chart)),
                 .. (withCharts ? FailoverChart.Build(findings) : []).Select(chart => new ChartBlock(chart)),
                 .. first,
                 StageBlocks.Of(findings),

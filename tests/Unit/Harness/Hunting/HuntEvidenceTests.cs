@@ -1,10 +1,9 @@
 using Testbed.Harness.Series.Hunting;
 using Testbed.Reports;
-using Testbed.Tests.Unit.Reports;
 
 namespace Testbed.Tests.Unit.Hunting;
 
-/// <summary>What a hunt reads from the logs and samples of nodes.</summary>
+/// <summary>What a hunt reads from the logs of nodes.</summary>
 public sealed class HuntEvidenceTests
 {
     [Fact]

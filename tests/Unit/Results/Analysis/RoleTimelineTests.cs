@@ -78,7 +78,7 @@ public sealed class RoleTimelineTests
     {
         using var directory = new ScratchDirectory();
         var path = Path.Combine(directory.FullPath, "roles.csv");
-        var word = Gen.OneOfConst("Prsdz-".ToCharArray()).Array[3].Select(letters => new string(letters));
+        var word = Gen.String[Gen.Char["Prsdz-"], 3, 3];
         word.Array[1, 12].Select(words => string.Join(' ', words)).Sample(sketch =>
         {
             var roles = Timeline(sketch);

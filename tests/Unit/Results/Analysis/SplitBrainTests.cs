@@ -102,7 +102,7 @@ public sealed class SplitBrainTests
     [Fact]
     public void A_store_with_one_log_is_never_accused_whatever_its_nodes_claim()
     {
-        var word = Gen.OneOfConst("PPPrsdz-".ToCharArray()).Array[3].Select(letters => new string(letters));
+        var word = Gen.String[Gen.Char["PPPrsdz-"], 3, 3];
         Gen.Select(word.Array[1, 8], Gen.Int[0, 20], Gen.Int[0, 20]).Sample((words, kept, lost) =>
         {
             var roles = Timeline("Prr " + string.Join(' ', words));
