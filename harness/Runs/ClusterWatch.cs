@@ -215,7 +215,8 @@ internal sealed class ClusterWatch : IDisposable
     private bool HasSuccessor()
     {
         var away = Tracker.Records.Where(record => record is { State: FaultState.Applied, Fault.Kind.TakesAway: true })
-            .SelectMany(record => record.Away(_run.Store.Nodes)).Select(node => FormattableString.Invariant($"n{node}"));
+            .SelectMany(record => record.Away(_run.Store.Nodes))
+            .Select(node => FormattableString.Invariant($"n{node}"));
         var roles = Sampler.Roles.Timeline;
         return roles.ClaimantsAt(_recording.Clock.NowNanos).Except(away).Count() >= roles.UsualPrimaries;
     }

@@ -64,18 +64,19 @@ internal static class RolesChart
 
         bands.RemoveAll(band => findings.Clock.Seconds(band.Time.Until) < frame.X.Min
             || findings.Clock.Seconds(band.Time.From) > frame.X.Max);
+        IEnumerable<Mark> marks = bands.SelectMany(band => Draw(band, findings.Clock, frame.X));
         return new Panel
         {
             Title = "Roles",
             X = frame.X,
             Y = new Axis("", 0.5 - ticks.Count, 0.5, ticks) { Grid = false },
             Height = RowHeight * ticks.Count,
-            Marks = [.. bands.SelectMany(band => Draw(band, findings.Clock, frame.X)).OrderBy(mark => mark is TextMark)],
+            Marks = [.. marks.OrderBy(mark => mark is TextMark)],
             Legend = [.. bands.Select(band => band.Fill).Distinct().OrderBy(fill => fill.Tone).Select(KeyOf)],
         };
     }
 
-    /// <summary>A role lasts until a probe finds another. A split brain replaces its part of a primary's band.</summary>
+    /// <summary>A role lasts until a probe finds another. A split brain replaces a part of the band.</summary>
     private static List<Band> BandsOf(string node, RoleTimeline roles, Findings findings, int row)
     {
         List<Period> splits = Period.Union((findings.Run.Summary.SplitBrains ?? [])
