@@ -134,7 +134,7 @@ internal sealed class CliCommand : Command
             : new Option<string>(flag.Name, aliases);
         option.Description = flag.Describe(defaults);
         option.HelpName = flag.Form.Placeholder;
-        option.Hidden = flag.IsHidden || Testbed.Harness.Options.Flags.Shorthands.Any(each => each.Name == flag.Name);
+        option.Hidden = flag.IsHidden || Harness.Options.Flags.Shorthands.Any(each => each.Name == flag.Name);
         option.CompletionSources.Add([.. flag.Form.Words]);
         return option;
     }

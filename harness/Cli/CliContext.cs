@@ -28,7 +28,7 @@ internal sealed record CliContext
     public Func<string?>? ReadAnswer { get; init; }
 
     /// <summary>The platform of <c>--compose</c> and <c>--containers</c>, or null if there is none.</summary>
-    public Testbed.Harness.Attached.Containers.IUserContainers? UserContainers { get; init; }
+    public Attached.Containers.IUserContainers? UserContainers { get; init; }
 
     public HostOs Os { get; init; } = HostOs.Current;
 

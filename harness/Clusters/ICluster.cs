@@ -49,7 +49,7 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     IGeneratorPlaces? Generators => null;
 
     /// <summary>The links between the cluster's sites, or null if the run has no network of its own.</summary>
-    Testbed.Harness.Clusters.Links.SiteLinks? Network => null;
+    Links.SiteLinks? Network => null;
 
     /// <summary>The nodes' sync statistics, or null if syncs are not intercepted.</summary>
     SyncTally? Syncs => null;
@@ -81,7 +81,7 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     /// <summary>Returns a function that reads the CPU time of this machine and of the run's known processes.</summary>
     Func<CpuReading> MeterCpu() => new CpuMeter().Read;
 
-    /// <inheritdoc cref="Testbed.Harness.Clusters.Links.LinkController.TakePausesAsync"/>
+    /// <inheritdoc cref="Links.LinkController.TakePausesAsync"/>
     Task<IReadOnlyList<Period>> TakeProxyPausesAsync() => Task.FromResult<IReadOnlyList<Period>>([]);
 
     /// <summary>

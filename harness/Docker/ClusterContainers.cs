@@ -4,7 +4,6 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using Docker.DotNet.Models;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Timing;

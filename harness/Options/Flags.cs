@@ -194,7 +194,7 @@ internal static class Flags
         64, "64; 10 for append");
 
     public static readonly Flag<int> Connections = Add(OfLoad, "--connections",
-        Forms.Number(1, Testbed.Harness.Load.Connections.Max),
+        Forms.Number(1, Load.Connections.Max),
         "Client instances per generator. They share the load, and each finds the leader independently.", 1);
 
     public static readonly Flag<bool> PinClients = Add(OfLoad, "--pin-clients", Forms.Switch,
@@ -287,7 +287,7 @@ internal static class Flags
         "Kills the primary N times. Each time, waits for a successor, restarts the old primary, and waits until it has "
         + "rejoined. The defaults become --workload set and --rate 200, and --duration only limits the run.");
 
-    public static readonly Flag<string?> Trigger = Maybe(OfFaults, Testbed.Harness.Stores.Redaction.ShellPasswords.Option,
+    public static readonly Flag<string?> Trigger = Maybe(OfFaults, Stores.Redaction.ShellPasswords.Option,
         Forms.Of("COMMAND", text => text.Trim().Length > 0 ? text : throw Forms.Wrong(text, "is not a command")),
         "Shell command that causes each failover in place of the kill, such as \"patronictl switchover --force\". "
         + "Implies --failovers 1.");
@@ -313,7 +313,7 @@ internal static class Flags
         "Directory where run results are stored.", text: "results/runs in the repository or current directory");
 
     public static readonly Flag<IReadOnlyList<string>> Label = Add(OfResults, "--label",
-        Forms.Of("TEXT", Testbed.Harness.Stores.Redaction.Passwords.Hide).Many(),
+        Forms.Of("TEXT", Stores.Redaction.Passwords.Hide).Many(),
         "Label that identifies the run in the list, report, check, compare and rerun commands; repeatable.", []);
 
     public static readonly Flag<bool> FailFast = Add(OfResults, "--fail-fast", Forms.Switch,

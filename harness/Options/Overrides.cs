@@ -47,7 +47,7 @@ internal static class Overrides
     }
 
     /// <summary>Returns the store-specific options that the given store does not support.</summary>
-    public static Flag[] Lacked(Testbed.Harness.Stores.SystemDescription system) =>
+    public static Flag[] Lacked(Stores.SystemDescription system) =>
     [
         .. system.Facts.Redundancy == Redundancy.ErasureCoding ? [] : (Flag[])[Flags.Code],
         .. Flags.OfStores.Where(own => !system.Options.Contains(own.Option)).Select(own => own.Flag),

@@ -33,7 +33,7 @@ public sealed partial record RunSpec
     internal IEnumerable<string> Arguments =>
         from value in Said.Values
         from text in value.Texts
-        let name = value.Value is Testbed.Harness.Stores.SystemDescription ? value.Flag.Alias ?? value.Flag.Name : value.Flag.Name
+        let name = value.Value is Stores.SystemDescription ? value.Flag.Alias ?? value.Flag.Name : value.Flag.Name
         from word in value.Value is true ? [name]
             : value.Value is false || text is "" or ['-' or '@', ..] ? [$"{name}={text}"] : new[] { name, text }
         select word;

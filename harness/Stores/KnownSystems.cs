@@ -9,11 +9,11 @@ namespace Testbed.Harness.Stores;
 internal static class KnownSystems
 {
     /// <summary>The system used if none is specified.</summary>
-    public static SystemDescription Default { get; } = new Testbed.Harness.Stores.BuiltIn.EccSystem();
+    public static SystemDescription Default { get; } = new BuiltIn.EccSystem();
 
     public static IReadOnlyList<SystemDescription> All { get; } =
     [
-        new Testbed.Harness.Stores.BuiltIn.RaftSystem(),
+        new BuiltIn.RaftSystem(),
         Default,
     ];
 

@@ -109,8 +109,8 @@ internal sealed record ClusterState
     [JsonIgnore]
     public IReadOnlyList<int> Ports =>
     [
-        .. Members.Select(member => Testbed.Harness.Clusters.Processes.Ports.Of(member.Address)),
-        .. Members.Select(member => member.Metrics).OfType<string>().Select(Testbed.Harness.Clusters.Processes.Ports.Of),
+        .. Members.Select(member => Processes.Ports.Of(member.Address)),
+        .. Members.Select(member => member.Metrics).OfType<string>().Select(Processes.Ports.Of),
         .. Members.SelectMany(member => member.Ports ?? []),
     ];
 
@@ -118,8 +118,8 @@ internal sealed record ClusterState
     {
         Members = [.. Members.Select((member, node) => member with
         {
-            Address = Testbed.Harness.Clusters.Processes.Ports.Loopback(ports[node]),
-            Metrics = member.Metrics is null ? null : Testbed.Harness.Clusters.Processes.Ports.Loopback(ports[Members.Count + node]),
+            Address = Processes.Ports.Loopback(ports[node]),
+            Metrics = member.Metrics is null ? null : Processes.Ports.Loopback(ports[Members.Count + node]),
             Ports = member.Ports is { Count: var count }
                 ? [.. ports.TakeLast((Members.Count - node) * count).Take(count)] : null,
         })],
@@ -285,7 +285,7 @@ internal sealed record MemberState(
 
     /// <summary>Creates the entry for a new node, calling <paramref name="port"/> to allocate each port.</summary>
     public static MemberState New(SystemDescription system, Func<int> port) => new(
-        Testbed.Harness.Clusters.Processes.Ports.Loopback(port()), system.Launcher.ServesMetrics ? Testbed.Harness.Clusters.Processes.Ports.Loopback(port()) : null,
+        Processes.Ports.Loopback(port()), system.Launcher.ServesMetrics ? Processes.Ports.Loopback(port()) : null,
         0, null)
     {
         Ports = system.Launcher.TakesOwnLinks ? null : [.. system.Launcher.MorePorts.Select(_ => port())],

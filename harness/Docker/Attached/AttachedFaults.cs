@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Faults;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Injectors;
 using static System.FormattableString;

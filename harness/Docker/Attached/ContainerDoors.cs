@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Formats.Tar;
 using Docker.DotNet.Models;
 using Testbed.Harness.Attached.Containers;
-using Testbed.Harness.Clusters;
 
 namespace Testbed.Harness.Docker.Attached;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Processes;
 using Testbed.Injectors;
 using Testbed.Results;

@@ -1,6 +1,5 @@
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Stores;
 using Testbed.Reports;
 
@@ -26,7 +25,7 @@ internal static class HarmRules
             var container = await UserContainer.InspectAsync(engine, node.Id);
             var guest = running.FirstOrDefault(each => each.HostConfig?.NetworkMode?.Split(':') is ["container", var host]
                 && (host == node.Name || node.Id.StartsWith(host, StringComparison.Ordinal))
-                && each.Labels?.ContainsKey(Testbed.Harness.Clusters.Containers.ContainerLabels.Cluster) != true);
+                && each.Labels?.ContainsKey(Clusters.Containers.ContainerLabels.Cluster) != true);
             var inMemory = await MemoryMountsAsync(engine, container);
             foreach (var kind in options.Faults)
             {

@@ -103,7 +103,7 @@ internal sealed record HuntCluster(Durability Level, FaultLimits Limits, bool Ca
     /// <summary>True if failures beyond the tolerance can leave the nodes waiting for an operator.</summary>
     public bool NeedsOperator { get; init; }
 
-    /// <inheritdoc cref="Testbed.Harness.Stores.SystemDescription.MaxFailoverNanos"/>
+    /// <inheritdoc cref="Stores.SystemDescription.MaxFailoverNanos"/>
     public long? MaxFailoverNanos { get; init; }
 
     /// <summary>

@@ -80,7 +80,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     /// <summary>The longest catch-up of either side in a gate's kill rounds so far.</summary>
     public long CatchUpNanos { get; init; }
 
-    /// <inheritdoc cref="Testbed.Harness.Planning.RunContext.HasSilentReplicas"/>
+    /// <inheritdoc cref="Planning.RunContext.HasSilentReplicas"/>
     public bool HasSilentReplicas { get; init; }
 
     /// <summary>

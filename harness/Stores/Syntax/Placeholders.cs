@@ -15,14 +15,14 @@ internal static partial class Placeholders
 
     /// <summary>
     /// The placeholder prefix that refers to the node being added or removed, as in <c>{member_name}</c>. See
-    /// <see cref="MembersSection"/>.
+    /// <c>MembersSection</c>.
     /// </summary>
     public const string Member = "member_";
 
     /// <summary>The placeholder for text captured by an earlier step, such as a member's ID in the store.</summary>
     public const string Found = "found";
 
-    /// <summary>The placeholder for a setting's value in <see cref="SettingSection"/>.</summary>
+    /// <summary>The placeholder for a setting's value in <c>SettingSection</c>.</summary>
     public const string Value = "value";
 
     /// <summary>

@@ -37,5 +37,6 @@ public sealed class DirectoryCycleTests
         ProductDirectories.Select(directory => Path.Combine(ProjectReferenceTests.Root, directory))
             .SelectMany(directory =>
                 Directory.EnumerateFiles(directory, "Testbed.*.csproj", SearchOption.AllDirectories))
-            .Select(file => Path.GetDirectoryName(file)!);
+            .Select(file => Path.GetDirectoryName(file)!)
+            .Concat(EngineLayerTests.Directories);
 }

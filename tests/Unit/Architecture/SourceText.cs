@@ -8,8 +8,16 @@ internal static class SourceText
         path.Split(Path.DirectorySeparatorChar) is var names
         && (names.Contains("obj") || names.Contains("bin"));
 
-    /// <summary>The directory of the innermost project around a file.</summary>
-    public static string? ProjectOf(string path) =>
-        Path.GetDirectoryName(path) is not { } directory ? null
-            : Directory.EnumerateFiles(directory, "*.csproj").Any() ? directory : ProjectOf(directory);
+    /// <summary>The directory of the innermost project, or part of the engine, around a file.</summary>
+    public static string? ProjectOf(string path)
+    {
+        if (Path.GetDirectoryName(path) is not { } directory)
+        {
+            return null;
+        }
+
+        var isRoot = EngineLayerTests.Directories.Contains(directory)
+            || Directory.EnumerateFiles(directory, "*.csproj").Any();
+        return isRoot ? directory : ProjectOf(directory);
+    }
 }

@@ -41,7 +41,10 @@ public sealed class SourceTextTests
     [Fact]
     public void The_files_of_a_folder_share_one_namespace()
     {
-        var mixed = Sources().GroupBy(file => Path.GetDirectoryName(file), NamespaceOf)
+        // In the harness, the analyzer enforces a stricter rule, with exceptions for the library's API.
+        var harness = Path.Combine(ProjectReferenceTests.Root, "harness");
+        var mixed = Sources().Where(file => !file.StartsWith(harness, StringComparison.Ordinal))
+            .GroupBy(file => Path.GetDirectoryName(file), NamespaceOf)
             .Where(folder => folder.OfType<string>().Distinct().Count() > 1);
 
         Assert.Empty(mixed.Select(folder => folder.Key));

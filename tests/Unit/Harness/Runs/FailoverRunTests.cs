@@ -194,9 +194,9 @@ public sealed class FailoverRunTests : IDisposable
     [Fact]
     public void A_trigger_replaces_the_kill()
     {
-        _shell = async (_, _) =>
+        _shell = async (_, cancel) =>
         {
-            await Task.Delay(TimeSpan.FromSeconds(1), _time);
+            await Task.Delay(TimeSpan.FromSeconds(1), _time, cancel);
             _leader = (_leader + 1) % 3;
             return new ProgramResult(0, "switched", "");
         };

@@ -1,6 +1,5 @@
 using Docker.DotNet;
 using Docker.DotNet.Models;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Docker;
 using Testbed.Harness.Docker.Resources;
 using ClusterOptions = Testbed.Harness.Clusters.ClusterOptions;

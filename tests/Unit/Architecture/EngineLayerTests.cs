@@ -1,0 +1,64 @@
+using ArchUnitNET.Domain;
+using ArchUnitNET.Loader;
+using Testbed.Harness;
+
+namespace Testbed.Tests.Unit.Architecture;
+
+/// <summary>The engine's parts are layers, and each uses only those below it.</summary>
+public sealed class EngineLayerTests
+{
+    private const int MaxLines = 12_000;
+
+    /// <summary>The parts from the bottom up, as docs/design/architecture.md draws them.</summary>
+    private static readonly string[] Parts =
+        ["Machine", "Stores", "Clusters", "Load", "Options", "Attached", "Planning", "Runs", "Series"];
+
+    /// <summary>The layers by file name, for the library's API, whose namespace names no part.</summary>
+    private static readonly ILookup<string, int> FileLayers = Parts.Index()
+        .SelectMany(part => FilesOf(part.Item), (part, file) => (Layer: part.Index, File: file))
+        .ToLookup(each => Path.GetFileNameWithoutExtension(each.File), each => each.Layer);
+
+    internal static IEnumerable<string> Directories => Parts.Select(DirectoryOf);
+
+    public static TheoryData<string> EachPart => [.. Parts];
+
+    [Fact]
+    public void No_part_of_the_engine_uses_a_higher_one()
+    {
+        var engine = new ArchLoader().LoadAssembly(typeof(Runner).Assembly).Build();
+        var types = engine.Types.Where(type => LayerOf(type) >= 0).ToList();
+
+        // The loader confuses type parameters of the same name in the generated JSON contexts.
+        var upward = from type in types
+                     from dependency in type.Dependencies
+                     where dependency.Target is not GenericParameter
+                     where LayerOf(dependency.Target) > LayerOf(type)
+                     select $"{type.FullName} uses {dependency.Target.FullName}";
+
+        Assert.Equal(Parts.Length, types.Select(LayerOf).Distinct().Count());
+        Assert.All(upward.Distinct(), Assert.Fail);
+    }
+
+    [Theory]
+    [MemberData(nameof(EachPart))]
+    public void A_part_is_small_and_its_folders_have_no_folders(string part)
+    {
+        var lines = FilesOf(part).Sum(file => File.ReadLines(file).Count());
+
+        Assert.InRange(lines, 1, MaxLines);
+        Assert.Empty(Directory.EnumerateDirectories(DirectoryOf(part)).SelectMany(Directory.EnumerateDirectories));
+    }
+
+    private static string DirectoryOf(string part) => Path.Combine(ProjectReferenceTests.Root, "harness", part);
+
+    private static IEnumerable<string> FilesOf(string part) =>
+        Directory.EnumerateFiles(DirectoryOf(part), "*.cs", SearchOption.AllDirectories);
+
+    /// <summary>Returns -1 for a type outside the parts.</summary>
+    private static int LayerOf(IType type) => type.Namespace?.FullName.Split('.') switch
+    {
+        ["Testbed", "Harness", var part, ..] => Array.IndexOf(Parts, part),
+        ["Testbed", "Harness"] => FileLayers[type.Name].FirstOrDefault(-1),
+        _ => -1,
+    };
+}
