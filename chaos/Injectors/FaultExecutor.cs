@@ -3,16 +3,16 @@ using Testbed.Faults;
 namespace Testbed.Injectors;
 
 /// <summary>
-/// Executes a fault plan on a cluster. Each fault is injected at its scheduled time or trigger event, and healed on
-/// schedule. The evidence of its effect is recorded. Use one instance per run. If a fault cannot be injected, the
-/// failure is recorded and the run continues without testing that fault.
+/// Executes a fault plan on a cluster. Each fault is injected at its scheduled time, at its trigger event or after the
+/// previous step, and healed on schedule or after its waits. The evidence of its effect is recorded. Use one instance
+/// per run. If a fault cannot be injected, the failure is recorded. A sequence then stops, and other plans continue.
 /// </summary>
 /// <param name="log">Receives every change of a fault's state.</param>
 /// <param name="originNanos">The start of the measurement on the run's clock. The plan's times are relative to
 /// it.</param>
 /// <param name="time">The time source for delays, or null to use the system clock.</param>
 /// <param name="guard">Delays faults that the cluster would not survive. Null if an outage is allowed.</param>
-public sealed class FaultExecutor(
+public sealed partial class FaultExecutor(
     FaultPlan plan, INodeControl control, Func<long> nowNanos, IFaultLog log, long originNanos = 0,
     TimeProvider? time = null, ToleranceGuard? guard = null)
 {
@@ -46,13 +46,6 @@ public sealed class FaultExecutor(
     /// </summary>
     public long EndNanos { get => field + HeldNanos; init; } = long.MaxValue;
 
-    /// <summary>
-    /// Makes the plan wait for failovers and recoveries. Requires <see cref="EndNanos"/>. If null, times are fixed.
-    /// </summary>
-    public ScheduleHold? Hold { get; init; }
-
-    private long HeldNanos => Hold?.HeldNanos ?? 0;
-
     /// <summary>The current record of each fault, ordered by id. Faults that are not due yet are omitted.</summary>
     public IReadOnlyList<FaultRecord> Records
     {
@@ -65,21 +58,6 @@ public sealed class FaultExecutor(
         }
     }
 
-    /// <summary>
-    /// Runs the whole plan. Cancellation leaves active faults in place, so always call <see cref="HealAllAsync"/>
-    /// afterwards. With a <see cref="Hold"/>, completes only at the postponed end of the phase.
-    /// </summary>
-    public async Task RunAsync(CancellationToken cancel)
-    {
-        // Faults run concurrently, so that a slow restart does not delay the next fault.
-        await Task.WhenAll(plan.Faults.Select(f => RunOneAsync(f, cancel)));
-        if (Hold is not null)
-        {
-            await WaitUntilAsync(EndNanos, cancel);
-            await AwaitRecoveryAsync(long.MaxValue, cancel);
-        }
-    }
-
     /// <summary>Heals all active faults concurrently. Call it after <see cref="RunAsync"/> has completed.</summary>
     public async Task HealAllAsync(CancellationToken cancel)
     {
@@ -87,58 +65,6 @@ public sealed class FaultExecutor(
         var now = nowNanos();
         await Task.WhenAll(open.Select(r => HealAsync(
             r with { HealRequestedNanos = r.HealRequestedNanos ?? now }, cancel)));
-    }
-
-    private async Task RunOneAsync(PlannedFault fault, CancellationToken cancel)
-    {
-        await WaitUntilAsync(() => originNanos + fault.AtNanos + HeldNanos, cancel);
-        await AwaitRecoveryAsync(fault.AtNanos, cancel);
-        fault = fault.Later(HeldNanos);
-        var record = fault.Trigger is { } trigger
-            ? await ApplyAtEventAsync(fault, trigger, cancel)
-            : await ApplyAsync(Request(fault), null, null, cancel);
-        if (record is not { State: FaultState.Applied, HealRequestedNanos: { } heal })
-        {
-            return;
-        }
-
-        await WaitUntilAsync(heal, cancel);
-        if (AwaitsSuccessor(fault))
-        {
-            await Hold!.AwaitSuccessorAsync(fault, cancel);
-            var waited = nowNanos() - heal;
-            heal += waited;
-            record = record with { HealRequestedNanos = heal, PlannedHealNanos = record.PlannedHealNanos + waited };
-            Update(record);
-        }
-
-        // Never schedule healing before the fault was observed. A restart has zero duration, so it is healed as soon as
-        // the node has stopped.
-        var wanted = Math.Max(heal, record.ObservedNanos ?? 0);
-        await HealAsync(record with { HealRequestedNanos = wanted }, cancel);
-    }
-
-    private bool AwaitsSuccessor(PlannedFault fault) => Hold?.Prolongs(fault) == true;
-
-    /// <summary>
-    /// Waits for the recovery from the faults that the plan heals by the given time, unless an earlier fault has
-    /// already waited for them.
-    /// </summary>
-    private Task AwaitRecoveryAsync(long atNanos, CancellationToken cancel)
-    {
-        if (Hold is null)
-        {
-            return Task.CompletedTask;
-        }
-
-        var previous = plan.Faults.Select(each => each.AtNanos).Where(at => at < atNanos).DefaultIfEmpty().Max();
-        var healed = plan.Faults
-            .Where(each => each.Kind.TakesAway && each.HealAtNanos > previous && each.HealAtNanos <= atNanos)
-            .Select(each => each.Id).ToList();
-        return Hold.AwaitRecoveryAsync(() => healed.Except(Failed()), cancel);
-
-        IEnumerable<int> Failed() =>
-            Records.Where(r => r.State is FaultState.NotApplied or FaultState.NotHealed).Select(r => r.Fault.Id);
     }
 
     private FaultRecord Request(PlannedFault fault) => new()
@@ -232,9 +158,11 @@ public sealed class FaultExecutor(
         try
         {
             var target = record.Fault.Target;
-            var isAdmitted = target.Kind == TargetKind.Same;
+
+            // A step of a sequence has its node already, and no other fault is active.
+            var isAdmitted = target.Kind == TargetKind.Same || plan.IsSequence;
             var begun = nowNanos();
-            record = await PlaceAsync(record, seen, cancel);
+            record = plan.IsSequence ? record : await PlaceAsync(record, seen, cancel);
             var placed = nowNanos();
             if (!isAdmitted)
             {
@@ -274,8 +202,9 @@ public sealed class FaultExecutor(
             };
         }
 
-        // If the healing waits for a successor, its time is not known yet.
-        Update(AwaitsSuccessor(record.Fault) ? record with { HealRequestedNanos = null } : record);
+        // If the healing waits for the cluster, its time is not known yet.
+        var isHealTimeOpen = WaitsOf(record.Fault, StepStage.BeforeHealing).Count > 0;
+        Update(isHealTimeOpen ? record with { HealRequestedNanos = null } : record);
         RaiseIf(record.State == FaultState.Applied, EventKind.FaultStart, record);
         return record;
     }
@@ -333,7 +262,7 @@ public sealed class FaultExecutor(
             : record with { Node = node };
     }
 
-    private async Task HealAsync(FaultRecord record, CancellationToken cancel)
+    private async Task<FaultRecord> HealAsync(FaultRecord record, CancellationToken cancel)
     {
         var node = record.Node ?? FaultTarget.NoNode;
         var begunNanos = nowNanos();
@@ -347,7 +276,8 @@ public sealed class FaultExecutor(
                 HealedNanos = Math.Max(begunNanos, nowNanos() - (long)evidence.Lag.TotalNanoseconds),
                 HealEvidence = evidence.ToString(),
                 IsRefuted = evidence.Refutation is not null,
-                Evidence = evidence.Refutation ?? record.Evidence,
+                ObservedNanos = evidence.LateEffect?.Nanos ?? record.ObservedNanos,
+                Evidence = evidence.Refutation ?? evidence.LateEffect?.Evidence ?? record.Evidence,
             };
             _claims.Free(record.Fault);
         }
@@ -358,6 +288,7 @@ public sealed class FaultExecutor(
 
         Update(record);
         RaiseIf(record.State == FaultState.Healed, EventKind.FaultEnd, record);
+        return record;
     }
 
     /// <summary>

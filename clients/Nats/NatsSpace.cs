@@ -15,7 +15,8 @@ internal static class NatsSpace
     public static StoreSpace Of(JsonNode? account, int replicas)
     {
         // An account has either one limit, or one for each number of replicas.
-        var tier = account?["tiers"]?[FormattableString.Invariant($"R{replicas}")] ?? account;
+        var ownTier = account?["tiers"]?[FormattableString.Invariant($"R{replicas}")];
+        var tier = ownTier ?? account;
 
         // The bucket keeps one message for each key, so an update frees as much as it takes.
         var space = new StoreSpace(record => new SpaceCost(replicas * (record.Bytes + MessageOverheadBytes)));
@@ -24,6 +25,8 @@ internal static class NatsSpace
             return space with { Doubt = "the account reports no limit, and only the system account may read the server's" };
         }
 
+        // The limit of a tier is for one copy of the data, but its usage counts all copies.
+        limit *= ownTier is null ? 1 : replicas;
         return space with
         {
             Limit = new SpaceLimit("account's max_file", limit, WhenFull.RefusesWrites), UsedBytes = (long?)tier!["storage"] ?? 0,

@@ -284,12 +284,17 @@ internal static class Flags
         + "(the node that triggered the event). EVENT is " + EventKinds.Forms + "; repeatable.", []);
 
     public static readonly Flag<int> Failovers = Add(OfFaults, "--failovers", Forms.Number(0, 1_000),
-        "Kills the primary N times. Each time, waits for a successor, restarts the old primary, and waits until it has "
-        + "rejoined. The defaults become --workload set and --rate 200, and --duration only limits the run.");
+        "Takes the primary away N times. Each time, waits for a successor, brings the old primary back, and waits until it "
+        + "has rejoined. The defaults become --workload set and --rate 200, and --duration only limits the run.");
+
+    public static readonly Flag<string> FailoverBy = Add(OfFaults, "--failover-by",
+        Forms.Word("kill", "partition", "pause"),
+        "Fault that causes each failover. A partition cuts the primary off from its peers and managers, but not from "
+        + "the clients.", "kill");
 
     public static readonly Flag<string?> Trigger = Maybe(OfFaults, Stores.Redaction.ShellPasswords.Option,
         Forms.Of("COMMAND", text => text.Trim().Length > 0 ? text : throw Forms.Wrong(text, "is not a command")),
-        "Shell command that causes each failover in place of the kill, such as \"patronictl switchover --force\". "
+        "Shell command that causes each failover in place of a fault, such as \"patronictl switchover --force\". "
         + "Implies --failovers 1.");
 
     public static readonly Flag<long> FailoverWait = Add(OfFaults, "--failover-wait", Forms.Duration(zeroAllowed: true),
@@ -386,7 +391,8 @@ internal static class Flags
     public static Flag[] OfSummary => [Json, Markdown, JUnit];
 
     /// <summary>The options that no series of runs has.</summary>
-    public static Flag[] OfSingleRun => [UntilInterrupted, Failovers, Trigger, .. In(OfUpgrade), .. OfSummary];
+    public static Flag[] OfSingleRun =>
+        [UntilInterrupted, Failovers, FailoverBy, Trigger, .. In(OfUpgrade), .. OfSummary];
 
     public static Flag[] In(params string[] sections) => [.. s_all.Where(f => sections.Contains(f.Section))];
 

@@ -15,9 +15,10 @@ internal static class Overrides
     {
         Drop(upper.Find(Flags.Kill) == 0, Flags.KillRole, Flags.KillAt, Flags.RestartAt, Flags.NoRestart);
         Drop(upper.Find(Flags.Pause) == 0, Flags.PauseAt, Flags.ResumeAt);
-        Drop(upper.Find(Flags.Failovers) == 0, Flags.Trigger);
+        Drop(upper.Find(Flags.Failovers) == 0, Flags.Trigger, Flags.FailoverBy);
+        Drop(upper.Has(Flags.Trigger), Flags.FailoverBy);
         Drop(upper.Get(Flags.Failovers) > 0 || upper.Has(Flags.Trigger),
-            [.. Flags.Schedule.Except([Flags.Failovers, Flags.Trigger])]);
+            [.. Flags.Schedule.Except([Flags.Failovers, Flags.FailoverBy, Flags.Trigger])]);
         Drop(upper.Has(Flags.RestartAt), Flags.NoRestart);
         Drop(upper.Get(Flags.NoRestart), Flags.RestartAt);
         Drop(upper.Get(Flags.Chaos) != Flags.Chaos.Default, Flags.Schedule);

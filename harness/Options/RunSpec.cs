@@ -96,7 +96,14 @@ public sealed partial record RunSpec
     /// </summary>
     public int? Failovers { get => Find(Flags.Failovers); init => Values = Checked(Flags.Failovers, value); }
 
-    /// <summary>A shell command that causes each failover. By default the primary is killed.</summary>
+    /// <summary>The fault behind each failover: <c>kill</c> (the default), <c>partition</c> or <c>pause</c>.</summary>
+    public string? FailoverBy
+    {
+        get => Has(Flags.FailoverBy) ? Get(Flags.FailoverBy) : null;
+        init => Values = Checked(Flags.FailoverBy, value);
+    }
+
+    /// <summary>A shell command that causes each failover, in place of a fault.</summary>
     public string? Trigger { get => Get(Flags.Trigger); init => Values = Checked(Flags.Trigger, value); }
 
     /// <summary>

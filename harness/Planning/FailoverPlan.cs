@@ -12,7 +12,7 @@ using static Testbed.Harness.UsageException;
 
 namespace Testbed.Harness.Planning;
 
-/// <summary>Checks and plans the options <c>--failovers</c> and <c>--trigger</c>.</summary>
+/// <summary>Checks and plans the options <c>--failovers</c>, <c>--failover-by</c> and <c>--trigger</c>.</summary>
 internal static class FailoverPlan
 {
     public const long PauseNanos = FailoverAnalysis.PauseNanos;
@@ -20,6 +20,7 @@ internal static class FailoverPlan
     /// <summary>The time to plan for one failover and its pause.</summary>
     public const long TypicalNanos = 3 * PauseNanos;
 
+    private const long SecondNanos = 1_000_000_000;
     private const long StartedWaitNanos = 30_000_000_000;
 
     /// <summary>Patroni and Sentinel wait 30 s by default before they act, and clouds may take longer.</summary>
@@ -38,6 +39,10 @@ internal static class FailoverPlan
     {
         ThrowIf(faults.Trigger is not null && faults.Failovers == 0,
             "--trigger needs at least one failover; omit --failovers 0", Flags.Trigger, Flags.Failovers);
+        ThrowIf(faults.IsFailoverByMeant && faults.Trigger is not null,
+            "--trigger causes the failovers itself; omit --failover-by", Flags.FailoverBy, Flags.Trigger);
+        ThrowIf(faults.IsFailoverByMeant && faults.Failovers == 0,
+            "--failover-by only chooses the fault of --failovers; add --failovers N", Flags.FailoverBy);
         if (faults.Failovers == 0)
         {
             return;
@@ -56,15 +61,15 @@ internal static class FailoverPlan
         {
             _ = ShellPasswords.Expand(command);
         }
-        else if (FaultSupport.WhyNot(FaultKinds.Kill, store, place) is { } why)
+        else if (FaultSupport.WhyNot(faults.FailoverBy, store, place) is { } why)
         {
             throw new UsageException(
-                $"--failovers cannot kill the primary: {why}; or give a command that causes a failover with --trigger",
+                $"--failovers cannot {faults.FailoverBy} the primary: {why}; or give a command that causes a failover with --trigger",
                 Flags.Failovers);
         }
     }
 
-    /// <summary>Returns the faults. Their times are nominal, since each follows the previous one.</summary>
+    /// <summary>Returns the rounds as a sequence of steps. Their times are only estimates.</summary>
     public static FaultPlan Compile(FaultSettings faults, LoadSettings load, StoreFacts store, ulong seed)
     {
         var isTriggered = faults.Trigger is not null;
@@ -76,10 +81,14 @@ internal static class FailoverPlan
         var step = load.DurationNanos / ((3 * count) + 1);
         var planned = Enumerable.Range(0, count).Select(i => new PlannedFault
         {
-            Id = i + 1, Kind = isTriggered ? Trigger : FaultKinds.Kill, Target = FaultTarget.Leader,
+            Id = i + 1, Kind = isTriggered ? Trigger : faults.FailoverBy, Target = FaultTarget.Leader,
             AtNanos = ((3 * i) + 1) * step, HealAtNanos = ((3 * i) + 3) * step,
+            Waits = [.. WaitsOf(faults, store, isFirst: i == 0)],
+
+            // A user's container may need longer than its start timeout, for example to rewind its log.
+            HealPatienceNanos = store.Containers is null ? 0 : faults.FailoverWaitNanos,
         });
-        return new FaultPlan { Seed = seed, Faults = [.. planned] };
+        return new FaultPlan { Seed = seed, Faults = [.. planned], SequenceFromNanos = 0 };
     }
 
     /// <summary>Returns true if the harness can ask each node for its role.</summary>
@@ -103,10 +112,66 @@ internal static class FailoverPlan
                 + $"after a kill; {limit}";
         }
 
-        var kill = HasRoles(store) ? "kills the primary" : "kills the next node, since no primary is known";
-        var action = faults.Trigger is { } command ? $"runs `{ShellPasswords.Hide(command)}`" : kill;
-        return $"{Units.Count(faults.Failovers, "failover")}: each {action}, and waits up to "
+        return $"{Units.Count(faults.Failovers, "failover")}: each {Action(faults, store)}, and waits up to "
             + $"{DurationText.Format(faults.FailoverWaitNanos)} for another node to take over, and again for the "
             + $"old one to rejoin, if that can be seen (--failover-wait); {limit}";
+    }
+
+    /// <summary>Returns a clause without a subject that says what the run does to the store, and how often.</summary>
+    public static string Harm(FaultSettings faults, StoreFacts store)
+    {
+        var times = faults.Failovers == 1 ? "once" : Units.Count(faults.Failovers, "time");
+        return $"{Action(faults, store)} {times}";
+    }
+
+    private static string Action(FaultSettings faults, StoreFacts store)
+    {
+        if (faults.Trigger is { } command)
+        {
+            return $"runs `{ShellPasswords.Hide(command)}`";
+        }
+
+        var victim = store.Nodes == 1 ? "the only node" : "the next node (no primary is known)";
+        victim = HasRoles(store) ? "the primary" : victim;
+        if (faults.FailoverBy != FaultKinds.Partition)
+        {
+            return $"{faults.FailoverBy}s {victim}";
+        }
+
+        var managers = store.Containers?.Others.Where(each => store.Containers.Coordinators.Contains(each.Id)) ?? [];
+        var names = string.Join(", ", managers.Select(each => each.ShortName));
+        return $"cuts {victim} off from the other nodes" + (names.Length == 0 ? "" : " and from " + names);
+    }
+
+    private static IEnumerable<StepWait> WaitsOf(FaultSettings faults, StoreFacts store, bool isFirst)
+    {
+        if (isFirst)
+        {
+            yield return Required(StepStage.BeforeFault, Milestone.Service, PauseNanos);
+        }
+
+        yield return Required(StepStage.BeforeFault, Milestone.CompleteCluster);
+        if (faults.Trigger is not null || HasRoles(store))
+        {
+            // The fault lasts until clients have moved, or the old primary's return could end their outage. Clients
+            // still reach a primary that is cut off, so it gets the time to show whether it goes on accepting writes.
+            var isCutOff = faults.Trigger is null && faults.FailoverBy == FaultKinds.Partition;
+            yield return Required(StepStage.BeforeHealing, Milestone.Successor);
+            yield return new StepWait(StepStage.BeforeHealing, Milestone.Service)
+            {
+                SteadyNanos = isCutOff ? PauseNanos : SecondNanos, IsRequired = faults.Trigger is null,
+            };
+        }
+        else if (store.Nodes > 1)
+        {
+            yield return Required(StepStage.BeforeHealing, Milestone.Service, PauseNanos);
+        }
+
+        yield return Required(StepStage.AfterHealing, Milestone.CompleteCluster, PauseNanos);
+
+        StepWait Required(StepStage stage, Milestone milestone, long steadyNanos = 0) => new(stage, milestone)
+        {
+            LimitNanos = faults.FailoverWaitNanos, SteadyNanos = steadyNanos, IsRequired = true,
+        };
     }
 }

@@ -59,7 +59,8 @@ internal static class FaultRules
         }
 
         // A user may not know that a project has no replica, and its restarts are worth measuring too.
-        var isTooSmall = store.IsAttached ? store is { Nodes: 1, Containers: null } : store.Tolerance == 0;
+        var measuresRestarts = store.Containers is not null && run.Faults.FailoverBy.EndsNode;
+        var isTooSmall = store.IsAttached ? store.Nodes == 1 && !measuresRestarts : store.Tolerance == 0;
         if (isTooSmall && run.Faults.Trigger is null)
         {
             throw new UsageException(WithoutSuccessor(run, store), Flags.Failovers);
@@ -110,7 +111,7 @@ internal static class FaultRules
 
     private static string WithoutSuccessor(RunRequest run, StoreFacts store)
     {
-        var restart = run.Spec.Said.Without(Flags.Failovers, Flags.FailoverWait, Flags.DryRun)
+        var restart = run.Spec.Said.Without(Flags.Failovers, Flags.FailoverBy, Flags.FailoverWait, Flags.DryRun)
             .With(Flags.Workload, run.Data.WorkloadName).With(Flags.Kill, 1).With(Flags.AllowOutage, true);
         return $"--failovers: {store.Name} has no node that could take over; to measure a restart instead, run: "
             + $"harness run {restart}";

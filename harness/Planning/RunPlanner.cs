@@ -204,9 +204,10 @@ internal static class RunPlanner
     private static async Task CheckContainersAsync(RunPlan plan, CancellationToken cancel)
     {
         await plan.Context.UserContainers!.CheckAsync(plan.Store.Containers!, plan.ForCluster(plan.Schedule), cancel);
+        var pause = plan.Schedule.IsSequence ? "--failover-by pause" : "pause";
         var endsNode = plan.Schedule.Faults.Any(fault => fault.Kind.EndsNode);
         UsageException.ThrowIf(plan.Store.IsInMemory && endsNode && !plan.Faults.AllowOutage,
-            "this store keeps writes only in memory, so ending a node can erase your own data; use pause, or accept that with --allow-outage");
+            $"this store keeps writes only in memory, so ending a node can erase your own data; use {pause}, or accept that with --allow-outage");
     }
 
     /// <summary>

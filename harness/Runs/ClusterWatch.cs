@@ -25,7 +25,11 @@ internal sealed class ClusterWatch : IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     private readonly RunPlan _run;
+    private readonly FaultPlan _plan;
     private readonly ICluster _cluster;
+    private readonly ScheduleWaiter? _waiter;
+    private readonly FailoverRounds? _failovers;
+    private readonly RollingUpgrade? _upgrade;
     private readonly bool _watchesPeaks;
     private readonly RunRecording _recording;
     private readonly IRunView _view;
@@ -33,12 +37,13 @@ internal sealed class ClusterWatch : IDisposable
     private readonly OutageWatch _outages;
     private readonly TimeLimit _catchUpEnd;
     private readonly CancellationTokenSource _samplingEnd = new();
+    private FaultExecutor? _executor;
     private Task _sampling = Task.CompletedTask;
 
     public ClusterWatch(
         RunPlan run, ICluster cluster, RunRecording recording, OutageWatch outages, IRunView view)
     {
-        var plan = run.Schedule;
+        var plan = _plan = StepsOf(run);
         _run = run;
         _recording = recording;
         _view = view;
@@ -53,10 +58,8 @@ internal sealed class ClusterWatch : IDisposable
             AppliedNanos = id =>
                 Tracker!.Records.FirstOrDefault(record => record.Fault.Id == id)?.AppliedNanos,
         };
-        var tracked = run.Faults.UpgradeAtNanos is { } upgradeAt
-            ? RollingUpgrade.PlanOf(run.Store.Nodes, upgradeAt, run.Seed) : plan;
         Tracker = new PhaseTracker(
-            tracked, view, recorder.SetPhase,
+            plan, view, recorder.SetPhase,
             recording.DirectoryPath,
             record => record.Away(run.Store.Nodes).ToList().ForEach(node => Healed(record.Fault.Id, node)),
             recorder.CountSuccesses)
@@ -81,26 +84,35 @@ internal sealed class ClusterWatch : IDisposable
         var guard = run.Faults.AllowOutage ? null : new ToleranceGuard(
             run.Store.MaxDown, run.Store.Level == Durability.Memory,
             id => CatchUp.CaughtUpNanos(id) is not null);
-        Faults = new PhaseFaults(plan, cluster, () => clock.NowNanos, Tracker, guard, Healed, clock.Time);
+        INodeControl control = cluster;
+        IScheduleWatch? steps = null;
         if (run.Faults.Failovers > 0)
         {
+            var witness = new FailoverWitness(
+                run.Store, cluster, Sampler.Roles, isTriggered: run.Faults.Trigger is not null);
             var trigger = new TriggerCommand(run.Faults, run.System, run.Context, recording.DirectoryPath);
-            Failovers = new FailoverSeries(
-                run.Store, run.Faults, plan, run.Load.DurationNanos, trigger, cluster, Tracker, recording, view,
-                Sampler.Roles);
+            _failovers = new FailoverRounds(
+                run.Store, run.Faults, run.Load.DurationNanos, witness, trigger, cluster, recording, view);
+            control = _failovers;
+            steps = _failovers;
+        }
+        else if (run.Faults.UpgradeTo is { } program)
+        {
+            _upgrade = new RollingUpgrade(run.Store, program, (IStartedCluster)cluster, Tracker, CatchUp, clock);
+            control = _upgrade;
+            steps = _upgrade;
         }
         else if (run.WaitsForFailovers)
         {
-            Hold = new ScheduleHold(
-                run.Faults.FailoverWaitNanos, () => clock.NowNanos, clock.Time, recorder.CountSuccesses, HasRecovered)
-            {
-                HasSuccessor = run.Store.MayFailOver ? HasSuccessor : null,
-            };
+            steps = new SampledWatch(
+                () => clock.NowNanos, clock.Time, recorder.CountSuccesses, HasSuccessor,
+                fault => HasFailed(fault) || HasRecovered(fault));
         }
 
-        Slices = clock is SliceClock sliced ? new SlicedRun(run.Load, plan, run.Context.Round, sliced, this) : null;
-        Upgrade = run.Faults.UpgradeTo is not { } program ? null
-            : new RollingUpgrade(run.Store, program, tracked, (IStartedCluster)cluster, Tracker, CatchUp, clock);
+        _waiter = steps is null ? null : new ScheduleWaiter(steps, () => clock.NowNanos, clock.Time);
+        Faults = new PhaseFaults(plan, control, () => clock.NowNanos, Tracker, guard, Healed, clock.Time);
+        Slices = clock is SliceClock sliced
+            ? new SlicedRun(run.Load, run.Schedule, run.Context.Round, sliced, this) : null;
     }
 
     public CatchUpWatch CatchUp { get; }
@@ -116,23 +128,18 @@ internal sealed class ClusterWatch : IDisposable
     /// <summary>Measures the network between sites. Null if the run has none of its own.</summary>
     public NetworkMeter? Network { get; }
 
-    /// <summary>Implements <c>--failover-wait</c>. Null if the schedule's times are fixed.</summary>
-    public ScheduleHold? Hold { get; }
-
-    /// <summary>The failovers that run instead of a schedule, or null if there are none.</summary>
-    public FailoverSeries? Failovers { get; }
-
     /// <summary>The most time that waits can add to the measurement.</summary>
-    public long MaxHeldNanos => Failovers is null ? Hold?.MaxNanos(_run.Schedule) ?? 0
+    public long MaxHeldNanos => _failovers is null ? StepWaits.MaxNanos(_plan)
         : FailoverPlan.LimitNanos(_run.Faults, _run.Load) - _run.Load.DurationNanos;
 
-    private long HeldNanos => Hold?.HeldNanos ?? 0;
+    /// <summary>The cause for the verdict if the failovers or the upgrade did not finish, and otherwise null.</summary>
+    public Cause? Shortfall => _upgrade?.WhyUnfinished(_executor?.Stop) is { } why
+        ? new Cause(CauseKind.UpgradeUnfinished, why) : _failovers?.Shortfall(_executor?.Stop);
+
+    private long HeldNanos => _executor?.HeldNanos ?? 0;
 
     /// <summary>The time-slicing state, or null if the run does not alternate with other runs.</summary>
     public SlicedRun? Slices { get; }
-
-    /// <summary>The rolling upgrade that runs instead of faults, or null if there is none.</summary>
-    public RollingUpgrade? Upgrade { get; }
 
     /// <summary>The start time of the measurement, or null until it is known.</summary>
     public long? MeasuredFromNanos { get; set; }
@@ -140,6 +147,15 @@ internal sealed class ClusterWatch : IDisposable
     public void Start(LoadSource load) => _sampling = Task.WhenAll(
         Sampler.RunAsync(SampleInterval, _samplingEnd.Token),
         _recording.Clock.RepeatAsync(Interval, () => TickAsync(load), _samplingEnd.Token));
+
+    /// <summary>Creates the executor for the faults of the measurement.</summary>
+    public FaultExecutor ExecutorFrom(long fromNanos)
+    {
+        // Waits postpone the end of a schedule with fixed times, but a sequence has all of its time from the start.
+        var untilNanos = fromNanos + _run.Load.DurationNanos + (_plan.IsSequence ? MaxHeldNanos : 0);
+        _failovers?.Measure(fromNanos, untilNanos);
+        return _executor = Faults.Measured(fromNanos, untilNanos, _waiter);
+    }
 
     /// <summary>Waits until the recovering nodes have caught up. Catch-up tracking stops at the timeout.</summary>
     public Task WaitForCatchUpAsync(TimeSpan timeout, CancellationToken cancel)
@@ -164,8 +180,8 @@ internal sealed class ClusterWatch : IDisposable
             Usage = [.. Enumerable.Range(0, _run.Store.Nodes).Select(Sampler.Of)],
             Roles = Sampler.Roles.Timeline,
             Budget = _budget.Finish(),
-            Upgrade = Upgrade?.Metrics,
-            Failovers = Failovers?.Attempts ?? [],
+            Upgrade = _upgrade?.Metrics,
+            Failovers = _failovers?.Attempts(_executor?.Stop) ?? [],
         };
     }
 
@@ -175,17 +191,28 @@ internal sealed class ClusterWatch : IDisposable
         _samplingEnd.Dispose();
     }
 
+    /// <summary>Returns the schedule with the steps and waits that the run's options add to it.</summary>
+    private static FaultPlan StepsOf(RunPlan run)
+    {
+        if (run.Faults.UpgradeAtNanos is { } upgradeAt)
+        {
+            return RollingUpgrade.PlanOf(run.Store.Nodes, upgradeAt, run.Seed);
+        }
+
+        return run.Schedule.IsSequence || !run.WaitsForFailovers ? run.Schedule
+            : StepWaits.AddTo(run.Schedule, run.Faults.FailoverWaitNanos, run.Store.MayFailOver);
+    }
+
     private TimeSpan SampleInterval()
     {
         // Frequent samples catch the brief spikes that a threshold on a peak limits, and the nodes behind an outage.
-        var isUnscheduled = Upgrade is not null || Failovers is not null;
-        if (Hold is { IsHolding: true } || isUnscheduled || _watchesPeaks || _outages.IsSuspected)
+        if (_waiter is { IsHolding: true } || _plan.IsSequence || _watchesPeaks || _outages.IsSuspected)
         {
             return SamplePace.Frequent;
         }
 
         // A gate reads CPU time and memory from the second after a recovery, however late that comes.
-        if (_run.Context.Round == RoundKind.Kill && Hold is null && Tracker.Phase == PhaseNames.Recovered)
+        if (_run.Context.Round == RoundKind.Kill && _waiter is null && Tracker.Phase == PhaseNames.Recovered)
         {
             return SamplePace.Frequent;
         }
@@ -221,6 +248,9 @@ internal sealed class ClusterWatch : IDisposable
         return roles.ClaimantsAt(_recording.Clock.NowNanos).Except(away).Count() >= roles.UsualPrimaries;
     }
 
+    private bool HasFailed(int fault) => Tracker.Records.Any(
+        record => record.Fault.Id == fault && record.State is FaultState.NotApplied or FaultState.NotHealed);
+
     private void Healed(int fault, int node) => CatchUp.Begin(fault, node, _catchUpEnd.Token);
 
     private Task TickAsync(LoadSource load)
@@ -234,7 +264,7 @@ internal sealed class ClusterWatch : IDisposable
         {
             Seconds = (now - origin) / 1e9,
             TotalSeconds = _run.Load.UntilInterrupted ? double.PositiveInfinity
-                : (Failovers?.ExpectedNanos ?? _run.Load.DurationNanos + HeldNanos) / 1e9,
+                : (_failovers?.ExpectedNanos ?? _run.Load.DurationNanos + HeldNanos) / 1e9,
             WarmupSeconds = _run.Load.WarmupNanos / 1e9,
             Phase = live.Phase,
             OkPerSecond = live.GoodputPerSecond,

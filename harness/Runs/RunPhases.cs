@@ -317,7 +317,7 @@ internal sealed class RunPhases(
         watch.MeasuredFromNanos = _measuredFrom = warmupFrom + run.Load.WarmupNanos;
         var network = watch.Network?.WatchAsync(_measuredFrom, running) ?? Task.CompletedTask;
         var fresh = load.Fresh?.RunAsync(running, _measuredFrom, load.Own.Engine.Written) ?? Task.CompletedTask;
-        var executor = watch.Faults.Measured(_measuredFrom, PlannedUntil, watch.Hold);
+        var executor = watch.ExecutorFrom(_measuredFrom);
         using var restarts = new TimeLimit(Timeout.InfiniteTimeSpan, _clock.Time);
         using var faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(end.Token, restarts.Token);
         var faults = Task.WhenAll(
@@ -340,8 +340,7 @@ internal sealed class RunPhases(
         }
 
         RecordEarlyEnd(executor, report, await room, await futility);
-        Void(CauseKind.UpgradeUnfinished, watch.Upgrade?.Unfinished);
-        if (watch.Failovers?.Shortfall is { } shortfall)
+        if (watch.Shortfall is { } shortfall)
         {
             Found = Found.With(shortfall.Kind, shortfall.Detail);
         }
@@ -433,7 +432,7 @@ internal sealed class RunPhases(
     private async Task<bool> HealAsync(FaultExecutor executor, CancellationToken healing)
     {
         healing.ThrowIfCancellationRequested();
-        var healed = watch.Failovers?.HealAsync(healing) ?? executor.HealAllAsync(healing);
+        var healed = executor.HealAllAsync(healing);
         if (!await _clock.Time.EndsWithinAsync(FaultDeadline, healed, healing))
         {
             return Void(CauseKind.FaultNotAsPlanned, "timed out waiting for the faults to be healed");
@@ -445,7 +444,7 @@ internal sealed class RunPhases(
 
     private async Task EndHeldLoadAsync(Task faults, Task running, CancellationTokenSource end)
     {
-        if ((watch.Hold is not null || watch.Failovers is not null) && await Task.WhenAny(faults, running) == faults)
+        if (run.WaitsForFailovers && await Task.WhenAny(faults, running) == faults)
         {
             await end.CancelAsync();
         }
@@ -461,9 +460,7 @@ internal sealed class RunPhases(
             BeginCounting();
         }
 
-        await (watch.Upgrade?.RunAsync(_measuredFrom, MeasuredUntil, cancel)
-            ?? watch.Failovers?.RunAsync(_measuredFrom, MeasuredUntil, cancel)
-            ?? executor.RunAsync(cancel));
+        await executor.RunAsync(cancel);
     }
 
     private void BeginCounting()

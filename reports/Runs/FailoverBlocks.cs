@@ -19,7 +19,7 @@ internal static class FailoverBlocks
             .Text("to", each => Successor(each, findings.Run))
             .Number("seen after", each => After(each, each.TakeoverNs ?? each.LateTakeoverNs), Media.Page)
             .Number("writes down", each => WritesDown(each, findings))
-            .Number("further outages", each => Further(each, findings))
+            .Number("longest piece", each => LongestPiece(each, findings))
             .Number("lost writes", each => Lost(each, findings))
             .Number("rejoined after", each => After(each, each.RejoinedNs));
         string[] remarks = all.Count <= maxRows ? []
@@ -45,24 +45,20 @@ internal static class FailoverBlocks
             return failover.WritesDownNs is null ? length : length + " (a wait)";
         }
 
-        Outage outage = findings.Outages[longest];
-        if (!outage.HasEnded)
+        Outage[] pieces = [.. failover.Outages.Select(i => findings.Outages[i])];
+        if (!pieces.All(piece => piece.HasEnded))
         {
             return "at least " + length;
         }
 
-        return OutageText.IsUncertain(outage) || IsJoined(failover, findings) ? "about " + length : length;
+        bool isJoined = pieces.Length > 1 && pieces.Any(piece => piece.IsPartial);
+        return OutageText.IsUncertain(findings.Outages[longest]) || isJoined ? "about " + length : length;
     }
 
-    private static bool IsJoined(Failover failover, Findings findings) =>
-        failover.Outages is [int longest, ..] && failover.WritesDownNs > findings.Outages[longest].WriteNs;
-
-    private static string Further(Failover failover, Findings findings)
+    private static string LongestPiece(Failover failover, Findings findings)
     {
-        IEnumerable<Outage> own = failover.Outages.Select(i => findings.Outages[i]);
-        own = IsJoined(failover, findings) ? own.Where(outage => outage.StartNs >= failover.TakeoverNs) : own.Skip(1);
-        long[] lengths = [.. own.Select(outage => outage.WriteNs)];
-        return lengths.Length == 0 ? "" : $"{Units.Count(lengths.Length)}, {Units.Nanos(lengths.Sum())}";
+        long? longest = failover.Outages is [int first, ..] ? findings.Outages[first].WriteNs : null;
+        return longest < failover.WritesDownNs ? Units.Nanos(longest) : "";
     }
 
     private static string Lost(Failover failover, Findings findings) => failover.LostWrites switch

@@ -18,15 +18,17 @@ internal static class FailoverNews
             yield break;
         }
 
+        string fault = findings.Run.Faults.FirstOrDefault(row => row.Id == completed[0].FaultId)?.Kind ?? "kill";
+        string by = fault is "partition" or "pause" ? " by " + fault : "";
         string subject = completed switch
         {
             [{ Outcome: FailoverOutcome.NoPrimary }, ..] =>
-                $"{Units.Count(completed.Count, "kill")} in a store without a known primary:",
+                $"{Units.Count(completed.Count, fault)} in a store without a known primary:",
             [{ Outcome: FailoverOutcome.Restarted }, ..] => Units.Count(completed.Count, "restart") + ":",
-            [var only] => $"1 failover: {Takeover(only, findings.Run)}, and",
-            _ => Units.Count(completed.Count, "failover") + ":",
+            [var only] => $"1 failover{by}: {Takeover(only, findings.Run)}, and",
+            _ => Units.Count(completed.Count, "failover") + by + ":",
         };
-        Outage[] outages = [.. completed.SelectMany(each => each.Outages.Take(1)).Select(i => findings.Outages[i])];
+        Outage[] outages = [.. completed.SelectMany(each => each.Outages).Select(i => findings.Outages[i])];
         string some = outages.Length > 0 && outages.All(outage => outage.IsPartial) ? "some " : "";
         string verb = outages.All(outage => outage.IsStall) ? "waited" : "were down";
         string bound = outages.All(outage => outage.HasEnded) ? "" : "at least ";

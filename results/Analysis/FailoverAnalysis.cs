@@ -55,6 +55,9 @@ public static class FailoverAnalysis
         var own = (run.Outages ?? []).Index()
             .Where(each => each.Item.WriteNs > 0 && BelongsTo(each.Item))
             .OrderByDescending(each => each.Item.WriteNs).ToList();
+
+        // Where faults overlap, a further outage may be the work of another one.
+        own = [.. own.Where((each, rank) => rank == 0 || each.Item.FaultIds.All(id => id == failover.FaultId))];
         var wait = run.Faults.FirstOrDefault(fault => fault.Id == failover.FaultId)?.WriteStallNs;
         return failover with
         {
@@ -67,19 +70,20 @@ public static class FailoverAnalysis
     }
 
     /// <summary>
-    /// Returns the length of the longest outage. Few requests reach one shard, so chance can split its outage into
-    /// pieces. A shard stays down until it has a successor, so the pieces that began before that count as one.
+    /// Returns the time for which writes were down in all of the outages. Few requests reach one shard, so chance can
+    /// split its outage into pieces. A shard stays down until it has a successor, so the gaps before that count too.
     /// </summary>
     public static long WritesDown(IReadOnlyList<Outage> outages, long? takeoverNs)
     {
-        var longest = outages.Max(outage => outage.WriteNs);
-        var pieces = outages.Where(outage => outage.StartNs < takeoverNs && outage.Failed > 0).ToList();
-        if (pieces.Count < 2 || !pieces.Exists(piece => piece.IsPartial))
+        var total = outages.Sum(outage => outage.WriteTotalNs);
+        var early = outages.Where(outage => outage.StartNs < takeoverNs && outage.Failed > 0).ToList();
+        if (early.Count < 2 || !early.Exists(piece => piece.IsPartial))
         {
-            return longest;
+            return total;
         }
 
-        return Math.Max(longest, pieces.Max(piece => piece.EndNs) - pieces.Min(piece => piece.StartNs));
+        var joined = early.Max(piece => piece.EndNs) - early.Min(piece => piece.StartNs);
+        return total - early.Sum(piece => piece.WriteTotalNs) + joined;
     }
 
     /// <summary>

@@ -68,6 +68,7 @@ internal sealed class OutageFinder(
         var proven = new Period(group.Min(part => part.Proven.From), group.Max(part => part.Proven.Until));
         var outage = new Outage(whole.From, whole.Until, LengthOf(reads), LengthOf(writes))
         {
+            WriteTotalNs = ofOneKind.Where(chain => chain[0].Log == writes).Sum(chain => Hull(chain).Length),
             WasUnderWay = !HasAnswerBefore(whole.From),
             HasEnded = whole.Until < within.Until,
             IsPartial = isPartial,

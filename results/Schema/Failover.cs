@@ -41,7 +41,7 @@ public sealed record FailoverMetrics(int Planned, IReadOnlyList<Failover> Attemp
 
 /// <summary>One attempt to replace a primary. Times are in ns since the start of the run.</summary>
 /// <param name="Primary">A node such as <c>n0</c>, or the name that a server behind one address gives itself.</param>
-/// <param name="StartNs">The time of the kill, or at which the trigger command was started.</param>
+/// <param name="StartNs">The time of the fault, or at which the trigger command was started.</param>
 public sealed record Failover(int FaultId, string Primary, long StartNs, FailoverOutcome Outcome)
 {
     public string? Successor { get; init; }
@@ -60,7 +60,7 @@ public sealed record Failover(int FaultId, string Primary, long StartNs, Failove
     public long? RejoinedNs { get; init; }
 
     /// <summary>
-    /// The time for which writes were affected in the failover's longest outage. If it caused no outage, this is the
+    /// The time for which writes were affected, in all of the failover's outages. If it caused none, this is the
     /// longest wait of a write. See <see cref="FailoverAnalysis.WritesDown"/> for the outage of one shard.
     /// </summary>
     public long? WritesDownNs { get; init; }

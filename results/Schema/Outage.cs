@@ -15,6 +15,13 @@ public sealed record Outage(long StartNs, long EndNs, long ReadNs, long WriteNs)
     /// <summary>The time from the start to the end. Release 0.6.0 stored the longer of the two kinds' times.</summary>
     public long LengthNs { get => field > 0 ? field : EndNs - StartNs; init; }
 
+    /// <summary>
+    /// The sum of all parts in which writes were affected, of which <see cref="WriteNs"/> is the longest. It is known
+    /// only while the summary is made.
+    /// </summary>
+    [JsonIgnore]
+    public long WriteTotalNs { get => Math.Max(field, WriteNs); init; }
+
     /// <summary>The shortest length that explains the requests. Null in runs before 0.7.0.</summary>
     public long? MinLengthNs { get; init; }
 

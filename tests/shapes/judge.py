@@ -61,7 +61,7 @@ class Trial:
         self.expect(len(starts) == count or not self.shape.fails_over, f"{len(starts)} of {count} failovers were begun")
         ends = [time for time, _ in starts[1:]] + [math.inf]
         for attempt, (start, victim), end in zip(attempts, starts, ends):
-            self.check_failover(attempt, victim, self.application.outage(start, end), is_timed)
+            self.check_failover(attempt, summary["outages"], victim, self.application.outage(start, end), is_timed)
             outages = {kind: self.application.outage(start, end, [kind]) for kind in KINDS}
             self.rows.append("  " + ", ".join(f"{kind} connections {each.seconds:.2f} s" for kind, each in outages.items() if each))
         self.check_losses(sum(attempt.get("lost_writes") or 0 for attempt in attempts))
@@ -83,7 +83,7 @@ class Trial:
         if self.shape.application in exited:
             self.expect(f"{self.shape.application} " in opening, f"the answer omits that {self.shape.application} exited")
 
-    def check_failover(self, attempt, victim, outage, is_timed):
+    def check_failover(self, attempt, run_outages, victim, outage, is_timed):
         if outage is None:
             self.errors.append("the application's writes never succeeded again")
             return
@@ -96,7 +96,9 @@ class Trial:
             truth = (outage.before, outage.after if outage.after != outage.before else None)
             self.expect((primary, successor) == truth, f"failover {attempt['fault_id']} names other nodes than the application")
             self.expect(victim is None or victim in self.text, f"the summary does not name {victim}")
-        is_close = abs(seconds - outage.seconds) <= max(TOLERANCE_SECONDS, RELATIVE_TOLERANCE * outage.seconds)
+        # The application reports its longest gap, and the harness adds up all pieces.
+        lengths = [seconds] + [run_outages[index]["write_ns"] / 1e9 for index in attempt["outages"][:1]]
+        is_close = min(abs(each - outage.seconds) for each in lengths) <= max(TOLERANCE_SECONDS, RELATIVE_TOLERANCE * outage.seconds)
         self.expect(is_close or not is_timed, f"the outage of failover {attempt['fault_id']} differs from the application's")
 
     def check_losses(self, reported):

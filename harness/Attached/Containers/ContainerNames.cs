@@ -9,6 +9,9 @@ internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
     /// <summary>True if the addresses must follow a container to another IP address.</summary>
     public bool MayMove { get; init; }
 
+    /// <summary>True if the run has faults, which may restart a container.</summary>
+    public bool MayRestart { get; init; }
+
     /// <summary>
     /// Returns true if a killed server could lose its IP address. An application that exits without its database is
     /// restarted by Docker at once, and gets the lowest free address, which is then the server's.
@@ -17,7 +20,7 @@ internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
         containers.Any(each => each.HasRestartPolicy && !each.Runs(programs) && !each.IsCoordinator && !each.IsProxy);
 
     public Task<string> ReachAsync(FoundNode node) =>
-        all.First(each => each.Id == node.Id).Door.ReachAsync(node.ShortName, node.Port, MayMove);
+        ReachAsync(all.First(each => each.Id == node.Id), node.ShortName, node.Port);
 
     /// <summary>
     /// Returns the containers that an address names. A scaled service has several. An IP address counts as no name,
@@ -43,7 +46,7 @@ internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
         }
 
         return await Task.WhenAll(
-            named.Select(each => each.Door.ReachAsync(named.Count == 1 ? host : each.Name, port, MayMove)));
+            named.Select(each => ReachAsync(each, named.Count == 1 ? host : each.Name, port)));
     }
 
     /// <summary>Maps each address that the given servers could announce to the one that reaches it from here.</summary>
@@ -52,7 +55,7 @@ internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
         Dictionary<string, string> map = [];
         foreach (var (container, port) in servers)
         {
-            var reached = await container.Door.ReachAsync(container.ShortName, port, MayMove);
+            var reached = await ReachAsync(container, container.ShortName, port);
             foreach (var host in container.Hosts.Append(container.Name).Where(host => Called(host).Count == 1))
             {
                 var announced = host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}";
@@ -65,4 +68,7 @@ internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
 
         return map;
     }
+
+    private Task<string> ReachAsync(NamedContainer container, string host, int port) =>
+        container.Door.ReachAsync(host, port, MayMove || (MayRestart && container.Door.HasRandomPort(port)));
 }

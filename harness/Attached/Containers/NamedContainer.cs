@@ -23,8 +23,14 @@ internal interface IContainerDoor
 
     /// <summary>Returns an address at which clients reach a port of the container, until the command ends.</summary>
     /// <param name="host">A name of the container in its own networks.</param>
-    /// <param name="mayMove">True if the address must stay valid when the container gets another IP address.</param>
+    /// <param name="mayMove">True if the address must stay valid when the container gets another address.</param>
     Task<string> ReachAsync(string host, int port, bool mayMove);
+
+    /// <summary>Returns true if clients would use a published port that changes when the container restarts.</summary>
+    bool HasRandomPort(int port) => false;
+
+    /// <summary>Returns true if a client's address is a tunnel of the harness into this container.</summary>
+    bool IsTunnel(string address) => false;
 
     /// <summary>Returns the text of a small file in the container, or null if it cannot be read.</summary>
     Task<string?> ReadAsync(string path);

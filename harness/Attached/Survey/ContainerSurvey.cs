@@ -18,6 +18,7 @@ internal static class ContainerSurvey
         var names = new ContainerNames(all)
         {
             MayMove = hasFaults && ContainerNames.MayTakeAddresses(all, programs),
+            MayRestart = hasFaults,
         };
         var store = await ResolveNamesAsync(new StoreFacts(setup), all, names, time);
         store = await ExternalAttachment.ReachAsync(store, time, cancel);
@@ -107,6 +108,14 @@ internal static class ContainerSurvey
         StoreFacts store, FoundContainers found, IReadOnlyList<NamedContainer> all)
     {
         yield return found.Describe();
+        var mapped = store.ClientSettings.GetValueOrDefault(RespClient.AddressMapSetting, "").Split(',', '=');
+        var tunnelled = all.Where(each => store.AttachTo.Concat(mapped).Any(each.Door.IsTunnel)).ToList();
+        if (tunnelled.Count > 0)
+        {
+            yield return $"the load reaches {string.Join(", ", tunnelled.Select(each => each.ShortName))} "
+                + "through a tunnel of the harness, which adds latency";
+        }
+
         if (found.Nodes.Select(node => node.Login).FirstOrDefault(login => login?.Password is not null) is { } own)
         {
             yield return $"a node refused the client's login, so probes use the password from {own.Source}";

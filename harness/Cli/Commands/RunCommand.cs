@@ -61,8 +61,9 @@ internal static class RunCommand
         }
 
         var plan = await RunPlanner.PlanAsync(run, cancel);
+        var harm = run.Faults.Failovers > 0 ? "the run " + FailoverPlan.Harm(run.Faults, plan.Store) : "the faults are real";
         await Confirmation.RequireAsync(
-            context, run.Spec, $"{found.Inference}, and the faults are real", DryRun.Lines(PlanText.Of(plan)), cancel);
+            context, run.Spec, $"{found.Inference}, and {harm}", DryRun.Lines(PlanText.Of(plan)), cancel);
     }
 
     /// <summary>Executes a run, or prints its plan if <c>--dry-run</c> is set.</summary>

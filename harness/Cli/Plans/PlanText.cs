@@ -50,7 +50,7 @@ internal static class PlanText
             yield return ("load", Text($"first {run.Load.Precondition:N0} operations as fast as possible"));
         }
 
-        // The times of failovers cannot be planned, so a note describes them.
+        // The times of failovers cannot be planned, so a note describes their waits.
         var isScheduled = run.Faults.Failovers == 0;
         if (isScheduled)
         {
@@ -58,6 +58,10 @@ internal static class PlanText
                 PlannedPhases.Of(run.Schedule, run.Load.WarmupNanos, run.Load.DurationNanos, run.Faults.UpgradeAtNanos)
                     .Select(phase => $"{phase.Name} from {Seconds(phase.FromNanos)}")
                     .Append("end at " + Seconds(run.Load.DurationNanos))));
+        }
+        else
+        {
+            yield return ("faults", FailoverPlan.Harm(run.Faults, run.Store));
         }
 
         foreach (var fault in isScheduled ? run.Schedule.Faults : [])

@@ -15,6 +15,9 @@ internal sealed class ContainerDoors(Engine engine, string access) : IAsyncDispo
     private readonly ConcurrentDictionary<(string Id, int Port), Lazy<Task<NodeTunnel>>> _tunnels = new();
     private readonly ConcurrentDictionary<string, (string Id, int Port)> _reached = new();
 
+    /// <summary>The id of the container behind each tunnel's address.</summary>
+    private readonly ConcurrentDictionary<string, string> _tunnelled = new();
+
     public Engine Engine => engine;
 
     public Toolbox Toolbox { get; } = new(engine, new ClusterOptions
@@ -35,22 +38,28 @@ internal sealed class ContainerDoors(Engine engine, string access) : IAsyncDispo
         engine.Dispose();
     }
 
+    /// <summary>A name in the user's hosts file leads to this machine, and so goes with a published port.</summary>
+    private static int InnerPort(UserContainer container, int port)
+    {
+        var published = container.Published.ToList();
+        return published.Exists(each => each.Inner == port) ? port
+            : published.Where(each => each.Outer.Port == port).Select(each => each.Inner).FirstOrDefault(port);
+    }
+
+    private bool HasRandomPort(UserContainer container, int port) =>
+        !NodeTunnel.IsDirect(engine, container, access) && container.IsPublishedAtRandom(InnerPort(container, port));
+
     private async Task<string> ReachAsync(UserContainer container, string host, int port, bool mayMove)
     {
-        // A name in the user's hosts file leads to this machine, and so goes with a published port.
-        var published = container.Published.ToList();
-        if (!published.Exists(each => each.Inner == port))
-        {
-            port = published.Where(each => each.Outer.Port == port).Select(each => each.Inner).FirstOrDefault(port);
-        }
-
+        port = InnerPort(container, port);
         var isDirect = NodeTunnel.IsDirect(engine, container, access);
+        var mustFollow = mayMove && (isDirect || container.IsPublishedAtRandom(port));
         string address;
         if (await SharesNetworkAsync(container))
         {
             address = $"{host}:{port}";
         }
-        else if (!(isDirect && mayMove) && NodeTunnel.RouteTo(engine, container, port, isDirect) is { } route)
+        else if (!mustFollow && NodeTunnel.RouteTo(engine, container, port, isDirect) is { } route)
         {
             address = route.Host.Contains(':', StringComparison.Ordinal) ? $"[{route.Host}]:{route.Port}" : $"{route.Host}:{route.Port}";
         }
@@ -58,6 +67,7 @@ internal sealed class ContainerDoors(Engine engine, string access) : IAsyncDispo
         {
             var opening = _tunnels.GetOrAdd((container.Id, port), _ => new(() => OpenAsync(container, port)));
             address = (await opening.Value).Address;
+            _tunnelled[address] = container.Id;
         }
 
         _reached[address] = (container.Id, port);
@@ -115,6 +125,10 @@ internal sealed class ContainerDoors(Engine engine, string access) : IAsyncDispo
         public int? PortBehind(string address) =>
             doors._reached.TryGetValue(address, out var target) && target.Id == container.Id
                 ? target.Port : container.PortBehind(address, doors.Engine.PublishedHost);
+
+        public bool HasRandomPort(int port) => doors.HasRandomPort(container, port);
+
+        public bool IsTunnel(string address) => doors._tunnelled.GetValueOrDefault(address) == container.Id;
 
         public INodeTunnel TunnelTo(FoundNode node, string? clientAddress) =>
             doors.TunnelTo(container, node, clientAddress);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Stores;
@@ -94,13 +95,7 @@ internal static class HarmRules
         }
 
         // The address may also be a name or a tunnel, which do not depend on a published port.
-        if (!container.Published.Any(each => $"{each.Outer.Port}" == NodePlace.PortOf(address)))
-        {
-            return false;
-        }
-
-        var asked = (container.Host.PortBindings?.Values ?? []).SelectMany(bindings => bindings ?? []);
-        return !asked.Any(binding => binding.HostPort == NodePlace.PortOf(address));
+        return container.IsRandom(int.Parse(NodePlace.PortOf(address), CultureInfo.InvariantCulture));
     }
 
     private static async Task<List<string>> MemoryMountsAsync(Engine engine, UserContainer container)

@@ -40,7 +40,7 @@ internal sealed class NodeTunnel(
 
         if (UsesToolbox)
         {
-            await toolbox.BesideAsync(current());
+            await toolbox.RelayToAsync(current());
         }
 
         var host = ClientAddress is { } address && NodePlace.HostOf(address) == "localhost" ? "localhost" : "127.0.0.1";

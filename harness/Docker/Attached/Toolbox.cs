@@ -9,8 +9,8 @@ using Testbed.Reports;
 namespace Testbed.Harness.Docker.Attached;
 
 /// <summary>
-/// Runs BusyBox in the network namespace of a user's container, whose own image may have no tools. The helper shares
-/// neither files nor processes with it. Methods throw <see cref="EngineException"/>.
+/// Runs BusyBox in the network or the network namespace of a user's container, whose own image may have no tools.
+/// The helper shares neither files nor processes with it. Methods throw <see cref="EngineException"/>.
 /// </summary>
 internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDisposable
 {
@@ -21,17 +21,26 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
 
     // A container gets a new namespace at each start, and so needs a new helper.
     private readonly ConcurrentDictionary<(string Id, long Pid), Lazy<Task<string>>> _helpers = new();
+    private readonly ConcurrentDictionary<string, Lazy<Task<string>>> _relays = new();
     private int _started;
 
     /// <summary>Returns the id of the container's helper, and starts it if necessary.</summary>
     public Task<string> BesideAsync(UserContainer container) =>
         _helpers.GetOrAdd((container.Id, container.State.Pid), _ => new(() => StartInAsync("container:" + container.Id))).Value;
 
+    /// <summary>
+    /// Returns the id of the helper that relays connections to a container, and starts it if necessary. It runs in the
+    /// container's network and outlives a restart, since the start of a new helper would prolong the measured outage.
+    /// </summary>
+    public Task<string> RelayToAsync(UserContainer container) => container.Addresses is [var own, ..]
+        ? _relays.GetOrAdd(container.NetworkOf(own), network => new(() => StartInAsync(network))).Value
+        : BesideAsync(container);
+
     /// <summary>Runs BusyBox commands until one fails, and returns their output.</summary>
     public async Task<string> RunAsync(UserContainer container, params IEnumerable<string> commands)
     {
         var script = string.Join(" && ", commands.Select(command => "busybox " + command));
-        using var stream = await ExecAsync(container, hasInput: false, "sh", "-c", script + " && echo done");
+        using var stream = await ExecAsync(await BesideAsync(container), hasInput: false, "sh", "-c", script + " && echo done");
         var (output, errors) = await Engine.CallAsync(stream.ReadOutputToEndAsync);
         return output.EndsWith("done\n", StringComparison.Ordinal) ? output : throw new EngineException(
             $"cannot change the routes of {container.Name}: {TableLayout.Printable(errors.Trim())}");
@@ -42,7 +51,7 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
     {
         // Servers often trust loopback. Using it would lend that trust to every user of this machine.
         var host = container.Addresses is [var own, ..] ? own : "127.0.0.1";
-        using var far = await ExecAsync(container, hasInput: true, "nc", host, $"{port}");
+        using var far = await ExecAsync(await RelayToAsync(container), hasInput: true, "nc", host, $"{port}");
         await Task.WhenAny(
             far.CopyFromAsync(near, cancel), far.CopyOutputToAsync(Stream.Null, near, Stream.Null, cancel));
     }
@@ -104,9 +113,8 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
         return id;
     }
 
-    private async Task<MultiplexedStream> ExecAsync(UserContainer container, bool hasInput, params string[] words)
+    private async Task<MultiplexedStream> ExecAsync(string helper, bool hasInput, params string[] words)
     {
-        var helper = await BesideAsync(container);
         var command = new ContainerExecCreateParameters
         {
             Cmd = ["busybox", .. words], AttachStdin = hasInput, AttachStdout = true, AttachStderr = true,

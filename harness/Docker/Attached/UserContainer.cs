@@ -52,6 +52,18 @@ internal sealed record UserContainer(ContainerInspectResponse Details)
     public static async Task<UserContainer> InspectAsync(Engine engine, string id) =>
         new(await Engine.CallAsync(c => engine.Client.Containers.InspectContainerAsync(id, c)));
 
+    /// <summary>Returns true if Docker chose a host port itself, and so chooses another at the next start.</summary>
+    public bool IsRandom(int hostPort) => Published.Any(each => each.Outer.Port == hostPort)
+        && !(Host.PortBindings?.Values ?? []).SelectMany(bindings => bindings ?? [])
+            .Any(binding => binding.HostPort == hostPort.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Returns true if a port inside the container is published on a host port that Docker chose.</summary>
+    public bool IsPublishedAtRandom(int port) => Published.Any(each => each.Inner == port && IsRandom(each.Outer.Port));
+
+    /// <summary>Returns the name of the network in which the container has an address.</summary>
+    public string NetworkOf(string address) => Details.NetworkSettings!.Networks!
+        .First(network => address == network.Value.IPAddress || address == network.Value.GlobalIPv6Address).Key;
+
     public string? Label(string name) =>
         Details.Config?.Labels is { } labels && labels.TryGetValue(name, out var value) ? value : null;
 

@@ -24,7 +24,13 @@ internal sealed class FaultSettings(RunSpec spec)
     /// <summary>The number of failovers to cause, or 0 if the faults follow a schedule.</summary>
     public int Failovers => spec.Find(Flags.Failovers) ?? (Trigger is null ? 0 : 1);
 
-    /// <summary>The shell command that causes each failover, or null to kill the primary.</summary>
+    /// <summary>The fault that causes each failover, unless there is a trigger.</summary>
+    public FaultKind FailoverBy => FaultKinds.Find(spec.Get(Flags.FailoverBy))!;
+
+    /// <summary>True if the user set <c>--failover-by</c> other than by an environment variable.</summary>
+    public bool IsFailoverByMeant => spec.IsMeant(Flags.FailoverBy);
+
+    /// <summary>The shell command that causes each failover, or null if a fault does.</summary>
     public string? Trigger => spec.Get(Flags.Trigger);
 
     /// <summary>True if the run has faults, including random ones that have not been drawn yet.</summary>

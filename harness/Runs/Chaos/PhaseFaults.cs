@@ -24,8 +24,11 @@ internal sealed class PhaseFaults(
     public bool AreIn(FaultPhase phase) => plan.Faults.Any(fault => fault.Phase == phase);
 
     /// <summary>Creates the executor for the faults scheduled in the measurement phase.</summary>
-    public FaultExecutor Measured(long fromNanos, long untilNanos = long.MaxValue, ScheduleHold? hold = null) =>
-        ExecutorOf(PlanOf(FaultPhase.Measured, 0), fromNanos, log, untilNanos, hold);
+    public FaultExecutor Measured(long fromNanos, long untilNanos = long.MaxValue, ScheduleWaiter? waiter = null)
+    {
+        var part = plan with { Faults = PlanOf(FaultPhase.Measured, 0).Faults };
+        return ExecutorOf(part, fromNanos, log, untilNanos, waiter);
+    }
 
     /// <summary>
     /// Returns true if a required fault of the measurement phase is missing from the given fault records.
@@ -110,11 +113,13 @@ internal sealed class PhaseFaults(
     }
 
     private FaultExecutor ExecutorOf(
-        FaultPlan part, long originNanos, IFaultLog told, long endNanos = long.MaxValue, ScheduleHold? hold = null) =>
-        new(part, nodes, nowNanos, told, originNanos, time, guard) { EndNanos = endNanos, Hold = hold };
+        FaultPlan part, long originNanos, IFaultLog told, long endNanos = long.MaxValue,
+        ScheduleWaiter? waiter = null) =>
+        new(part, nodes, nowNanos, told, originNanos, time, guard) { EndNanos = endNanos, Waiter = waiter };
 
-    private FaultPlan PlanOf(FaultPhase phase, long laterNanos) => plan with
+    private FaultPlan PlanOf(FaultPhase phase, long laterNanos) => new()
     {
+        Seed = plan.Seed,
         Faults = [.. plan.Faults.Where(f => f.Phase == phase).Select(f => f.Later(laterNanos))],
     };
 

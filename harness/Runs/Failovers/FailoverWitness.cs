@@ -4,6 +4,7 @@ using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Stores.External;
+using Testbed.Injectors;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Failovers;
@@ -43,7 +44,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         .Where((_, node) => LinkPlan.NodeName(node) == name).FirstOrDefault()?.ShortName ?? name;
 
     /// <summary>Notes the state before a failover. Returns why none can begin yet, or null.</summary>
-    public async Task<string?> RememberAsync(CancellationToken cancel)
+    public async Task<Obstacle?> RememberAsync(CancellationToken cancel)
     {
         var statuses = await AskNodesAsync(cancel);
         if (WhoIsMissing(statuses) is { } missing)
@@ -56,19 +57,19 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         Leaders = hasRoles ? Claimants() : [];
         if (hasRoles && Leaders.Count == 0)
         {
-            return "no node says that it is the primary";
+            return new ClusterGap.NoPrimary();
         }
 
         // If every address claims to lead, they may all be proxies for one server.
         _usesServers = isTriggered && (!hasRoles || Leaders.Count == cluster.Count);
         if (_usesServers && (_servers is null || !await _servers.RememberAsync(cancel)))
         {
-            return $"the server at {string.Join(" or ", cluster.Addresses)} does not say which server takes the writes";
+            return new ClusterGap.UnknownWriter(cluster.Addresses);
         }
 
         if (!_usesServers && Leaders.Count == cluster.Count)
         {
-            return "every node says that it is a primary, so none can take over; make the replicas read-only";
+            return new ClusterGap.OnlyPrimaries();
         }
 
         // Without a count the round would not wait for the replicas, so one slow response must not decide that.
@@ -96,7 +97,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
     }
 
     /// <summary>Returns what the cluster still lacks of its state before the failover, or null.</summary>
-    public async Task<string?> WhyIncompleteAsync(CancellationToken cancel)
+    public async Task<Obstacle?> WhyIncompleteAsync(CancellationToken cancel)
     {
         var statuses = await AskNodesAsync(cancel);
         if (WhoIsMissing(statuses) is { } missing)
@@ -107,7 +108,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         // A deposed Redis primary, for example, is ready long before it becomes a replica.
         if (Leaders.Count > 0 && Claimants() is var leaders && leaders.Count > Leaders.Count)
         {
-            return $"{string.Join(" and ", leaders.Select(LinkPlan.NodeName).Select(Shown))} each say that they are the primary";
+            return new ClusterGap.Rivals([.. leaders.Select(LinkPlan.NodeName).Select(Shown)]);
         }
 
         if (_replicas is not > 0)
@@ -117,14 +118,13 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
         // Where the nodes can be asked, the client's address may lead to a former primary, which has no count.
         var replicas = await CountReplicasAsync(cancel) ?? (_usesServers ? 0 : _replicas);
-        return replicas >= _replicas ? null
-            : FormattableString.Invariant($"only {replicas} of {_replicas} replicas follow the new primary");
+        return replicas >= _replicas ? null : new ClusterGap.FewReplicas(replicas, _replicas);
     }
 
-    private string? WhoIsMissing(NodeStatus?[] statuses)
+    private ClusterGap.NotReady? WhoIsMissing(NodeStatus?[] statuses)
     {
         var node = Array.FindIndex(statuses, status => status is not { IsCaughtUp: true });
-        return node < 0 ? null : $"{Shown(LinkPlan.NodeName(node))} is not ready";
+        return node < 0 ? null : new ClusterGap.NotReady(Shown(LinkPlan.NodeName(node)));
     }
 
     private List<int> Claimants()

@@ -36,6 +36,7 @@ public sealed class ExternalStoreTests : IDisposable
         ["--timeout"] = ("5s", ""), ["--max-lag"] = ("5s", ""), ["--seed"] = ("5", ""), ["--chaos"] = ("mild", ""),
         ["--kill"] = ("2", ""), ["--kill-role"] = ("leader", "--kill 1"), ["--kill-at"] = ("1s", "--kill 1"),
         ["--failover-wait"] = ("9s", "--kill 1"), ["--failovers"] = ("2", ""), ["--trigger"] = ("true", ""),
+        ["--failover-by"] = ("pause", "--failovers 1"),
         ["--restart-at"] = ("9s", "--kill 1 --kill-at 1s"), ["--no-restart"] = ("", "--kill 1 --no-restart=false"),
         ["--pause"] = ("1", ""), ["--pause-at"] = ("1s", "--pause 1"),
         ["--resume-at"] = ("9s", "--pause 1 --pause-at 1s"), ["--fault"] = ("pause:n1@5s", ""),

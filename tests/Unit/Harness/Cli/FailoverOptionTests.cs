@@ -35,10 +35,28 @@ public sealed class FailoverOptionTests : IDisposable
     [InlineData("--failovers 0 --trigger true")]
     [InlineData("--failovers 2 --nodes postgres://app@localhost/app")]
     [InlineData("--system ecc --trigger true")]
+    [InlineData("--failover-by pause")]
+    [InlineData("--failovers 2 --failover-by stop")]
+    [InlineData("--failover-by partition --trigger true")]
+    [InlineData("--failovers 2 --failover-by partition --nodes 1")]
+    [InlineData("--failovers 2 --failover-by partition --nodes postgres://app@localhost/app")]
     public async Task Failovers_that_cannot_be_measured_are_refused_in_one_line(string options)
     {
         Assert.Equal(ExitCodes.Usage, await _cli.Run(["run", .. options.Split(' ')]));
         Assert.Single(_cli.ErrorLines);
+    }
+
+    [Theory]
+    [InlineData("kill", "kills the primary 2 times")]
+    [InlineData("pause", "pauses the primary 2 times")]
+    [InlineData("partition", "cuts the primary off from the other nodes 2 times")]
+    public async Task The_schedule_and_the_plan_have_the_chosen_fault(string fault, string harm)
+    {
+        Assert.Equal(0, await _cli.Run("run", "--system", "raft", "--failovers", "2", "--failover-by", fault));
+
+        var run = _cli.Captured!;
+        Assert.Equal([fault, fault], run.CompileFaults().Faults.Select(each => each.Kind.Name));
+        Assert.Equal(harm, FailoverPlan.Harm(run.Faults, run.KnownStore!));
     }
 
     [Fact]

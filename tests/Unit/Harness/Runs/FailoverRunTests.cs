@@ -162,6 +162,35 @@ public sealed class FailoverRunTests : IDisposable
     public void A_threshold_limits_the_worst_outage(string limit, int exitCode) =>
         Assert.Equal(exitCode, Run("--failovers=2", "--limit=" + limit).Summary.ExitCode);
 
+    [Theory]
+    [InlineData(0.4)]
+    [InlineData(3)]
+    public void An_outage_in_two_pieces_has_their_sum_in_the_first_line_the_table_and_the_threshold(double between)
+    {
+        long? electedAt = null;
+        _elected = () => electedAt = _time.GetTimestamp();
+        _store.Serves = () => Leader() is not null && (electedAt is not { } at
+            || (_time.GetElapsedTime(at).TotalSeconds - between) is < 0 or > 2);
+
+        var run = Run("--failovers=1", "--limit=outage < 3s");
+
+        var down = run.Summary.Failovers!.WorstWritesDownNs;
+        Assert.InRange(down!.Value / 1e9, 3.8, 4.2);
+        Assert.Equal(1, run.Summary.ExitCode);
+        Assert.Contains("writes were down for " + Units.Nanos(down), run.Text, StringComparison.Ordinal);
+        Assert.Matches($@"\n1 +n0 +n1 +(about )?{Units.Nanos(down)} +[12]\.\d\d s ", SummaryForms.ForScreen(run.Run, 100));
+    }
+
+    [Fact]
+    public void A_paused_primary_is_replaced_and_resumed_without_a_restart()
+    {
+        var run = Run("--failovers=2", "--failover-by=pause");
+
+        Assert.Equal((VerdictKind.Valid, 3), (run.Summary.Verdict, _host.Launches.Count));
+        Assert.Equal(["pause n0", "pause n1"], run.Run.Faults.Select(row => $"{row.Kind} {row.Node}"));
+        Assert.StartsWith("VALID  2 failovers by pause: writes ", run.Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Without_a_primary_the_nodes_are_killed_in_turn()
     {
@@ -236,9 +265,9 @@ public sealed class FailoverRunTests : IDisposable
     }
 
     [Theory]
-    [InlineData(true, 5)]
-    [InlineData(false, 2)]
-    public void The_pieces_of_one_shards_outage_count_as_one_until_it_has_a_successor(bool isPartial, int seconds)
+    [InlineData(true, 6)]
+    [InlineData(false, 4)]
+    public void All_pieces_count_and_for_one_shard_so_do_the_gaps_until_it_has_a_successor(bool isPartial, int seconds)
     {
         Outage Piece(int from, int until) => new(from * Second, until * Second, 0, (until - from) * Second)
         {

@@ -33,13 +33,12 @@ public sealed class RollingUpgradeTests : IDisposable
     public async Task One_node_after_the_other_each_once_the_one_before_holds_its_share()
     {
         var nodes = new Nodes();
-        var (upgrade, tracker) = Upgrade(nodes, Minute);
-        await upgrade.RunAsync(0, Minute, Cancel);
+        var (upgrade, tracker, stop) = await UpgradeAsync(nodes, Minute);
 
         Assert.Equal(
             [.. Enumerable.Range(0, 3).SelectMany(n => (string[])[$"n{n} ends", $"n{n} runs new", $"n{n} holds"])],
             nodes.Log);
-        Assert.Null(upgrade.Unfinished);
+        Assert.Null(upgrade.WhyUnfinished(stop));
         Assert.Equal(("old", "new", 3, 3),
             (upgrade.Metrics.From, upgrade.Metrics.To, upgrade.Metrics.Nodes, upgrade.Metrics.Upgraded));
         Assert.True(upgrade.Metrics.TookNs >= upgrade.Metrics.SlowestNs);
@@ -54,11 +53,10 @@ public sealed class RollingUpgradeTests : IDisposable
     public async Task A_build_that_does_not_serve_touches_no_further_node()
     {
         var nodes = new Nodes { Broken = 1 };
-        var (upgrade, tracker) = Upgrade(nodes, Minute);
-        await upgrade.RunAsync(0, Minute, Cancel);
+        var (upgrade, tracker, stop) = await UpgradeAsync(nodes, Minute);
 
         Assert.Equal(["n0 ends", "n0 runs new", "n0 holds", "n1 ends"], nodes.Log);
-        Wording.Hold(upgrade.Unfinished);
+        Wording.Hold(upgrade.WhyUnfinished(stop));
         Assert.Null(upgrade.Metrics.TookNs);
         Assert.Equal(
             [FaultState.Healed, FaultState.NotHealed], tracker.Records.Select(record => record.State));
@@ -69,14 +67,13 @@ public sealed class RollingUpgradeTests : IDisposable
     {
         var nodes = new Nodes { StaysBehind = true };
         var until = _clock.NowNanos + 200_000_000;
-        var (upgrade, _) = Upgrade(nodes, until);
-        await upgrade.RunAsync(0, until, Cancel);
+        var (upgrade, _, stop) = await UpgradeAsync(nodes, until);
 
         Assert.DoesNotContain("n1 ends", nodes.Log);
-        Wording.Hold(upgrade.Unfinished);
+        Wording.Hold(upgrade.WhyUnfinished(stop));
     }
 
-    private (RollingUpgrade Upgrade, PhaseTracker Tracker) Upgrade(Nodes nodes, long until)
+    private async Task<(RollingUpgrade, PhaseTracker, ScheduleStop?)> UpgradeAsync(Nodes nodes, long until)
     {
         var options = new TestRun { Nodes = 3, DataElements = 2 };
         var plan = RollingUpgrade.PlanOf(options.Nodes, atNanos: 1, options.Seed);
@@ -86,7 +83,14 @@ public sealed class RollingUpgradeTests : IDisposable
             RunDirectory.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "b", PhaseNames.Upgrade),
             record => watch.Begin(record.Fault.Id, record.Node!.Value, _end.Token), () => 0);
         tracker.Begin(0, until);
-        return (new RollingUpgrade(options, "new", plan, nodes, tracker, watch, _clock), tracker);
+        var upgrade = new RollingUpgrade(options, "new", nodes, tracker, watch, _clock);
+        var executor = new FaultExecutor(plan, upgrade, () => _clock.NowNanos, tracker)
+        {
+            EndNanos = until, Waiter = new ScheduleWaiter(upgrade, () => _clock.NowNanos, _clock.Time),
+        };
+        await executor.RunAsync(Cancel);
+        await executor.HealAllAsync(Cancel);
+        return (upgrade, tracker, executor.Stop);
     }
 
     /// <summary>Nodes that have caught up again the third time somebody asks.</summary>

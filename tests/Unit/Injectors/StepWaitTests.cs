@@ -5,7 +5,7 @@ using Testbed.Tests.Unit.Support;
 namespace Testbed.Tests.Unit.Faults;
 
 /// <summary>A plan of 5 s kills the leader from 1 to 2 s and from 3 to 4 s.</summary>
-public sealed class ScheduleHoldTests
+public sealed class StepWaitTests
 {
     private const long Second = 1_000_000_000;
 
@@ -33,16 +33,14 @@ public sealed class ScheduleHoldTests
         int limit, PlannedFault first, int successorAt, int servedAt, int recoveredAt, int[] seconds)
     {
         var nodes = new FakeNodes(3, _time) { HasLeader = true };
-        var hold = new ScheduleHold(
-            limit * Second, () => _time.Nanos, _time, () => Math.Max(0, _time.Nanos - (servedAt * Second)),
-            _ => _time.Nanos >= recoveredAt * Second)
-        {
-            HasSuccessor = () => _time.Nanos >= successorAt * Second,
-        };
-        var plan = new FaultPlan { Seed = 1, Faults = [first, Kill(3)] };
+        var watch = new SampledWatch(
+            () => _time.Nanos, _time, () => Math.Max(0, _time.Nanos - (servedAt * Second)),
+            () => _time.Nanos >= successorAt * Second, _ => _time.Nanos >= recoveredAt * Second);
+        var timed = new FaultPlan { Seed = 1, Faults = [first, Kill(3)] };
+        var plan = StepWaits.AddTo(timed, limit * Second, mayFailOver: true);
         var executor = new FaultExecutor(plan, nodes, () => _time.Nanos, nodes, 0, _time)
         {
-            EndNanos = 5 * Second, Hold = hold,
+            EndNanos = 5 * Second, Waiter = new ScheduleWaiter(watch, () => _time.Nanos, _time),
         };
 
         _time.Run(() => executor.RunAsync(TestContext.Current.CancellationToken));
@@ -50,7 +48,7 @@ public sealed class ScheduleHoldTests
         var times = executor.Records.SelectMany(kill => new[] { kill.AppliedNanos, kill.HealedNanos });
         Assert.Equal(seconds, times.Append(executor.EndNanos).Select(nanos => (int)(nanos!.Value / Second)));
         Assert.All(executor.Records, kill => Assert.Equal(kill.PlannedHealNanos, kill.HealRequestedNanos));
-        Assert.InRange(hold.HeldNanos, 0, hold.MaxNanos(plan));
+        Assert.InRange(executor.HeldNanos, 0, StepWaits.MaxNanos(plan));
     }
 
     private static PlannedFault Kill(int second) => new()
