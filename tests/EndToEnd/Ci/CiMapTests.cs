@@ -16,7 +16,7 @@ public sealed class CiMapTests
 
         var directories = lines.Select(words => words[0]).Except(["always"]);
         Assert.All(directories, directory => Assert.True(Directory.Exists(Repository.Of(directory))));
-        Assert.All(lines.SelectMany(words => words[1..]), tests =>
+        Assert.All(lines.SelectMany(words => words[1..]).Except(["everything"]), tests =>
             Assert.Contains(classes, name => name.StartsWith($"Testbed.Tests.{tests}.", StringComparison.Ordinal)));
 
         static string NamespaceOf(string file) =>
@@ -29,6 +29,7 @@ public sealed class CiMapTests
     [InlineData("mkdir reports/Gate; touch 'reports/Gate/a b.cs'", "A.*,G.*,H.*,R.*")]
     [InlineData("touch nodes/README.md", "A.*,D.*")]
     [InlineData("touch tests/OneTests.cs tests/TwoTests.verified.txt", "*.OneTests.*,*.TwoTests.*,A.*")]
+    [InlineData("mkdir reports/Core; touch reports/Core/New.cs", "everything")]
     [InlineData("touch tests/Tests.props", "everything")]
     [InlineData("mkdir reports2; touch reports/New.cs reports2/New.cs", "everything")]
     [InlineData("git mv nodes/Old.cs reports", "everything")]
@@ -38,7 +39,7 @@ public sealed class CiMapTests
         using var clone = await ScratchClone.CreateAsync();
 
         var output = await clone.RunAsync($"""
-            printf '%s\n' 'always A' 'docs D' 'reports R' 'reports/Gate G H' >.ci/map
+            printf '%s\n' 'always A' 'docs D' 'reports R' 'reports/Gate G H' 'reports/Core everything' >.ci/map
             git -c user.name=t -c user.email=t commit -qam map
             {change}
             .ci/select HEAD

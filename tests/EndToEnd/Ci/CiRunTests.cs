@@ -85,6 +85,19 @@ public sealed class CiRunTests
     }
 
     [Fact]
+    public async Task A_rerun_is_not_green_if_it_cannot_find_the_failed_test_or_has_nothing_to_do()
+    {
+        using var clone = await ScratchClone.CreateAsync();
+        await clone.RunAsync(Set("serial.first", "Fail") + ".ci/run serial", 1);
+
+        var output = await clone.RunAsync($"sed -i 's/ serial[.]/ other./' tests/list.cs; {FixAndRerun}", 1);
+
+        Assert.EndsWith("\n0 passed, 1 failed\n", output, StringComparison.Ordinal);
+        await clone.RunAsync(".ci/run serial");
+        await clone.RunAsync(".ci/run rerun", 64);
+    }
+
+    [Fact]
     public async Task A_failure_that_the_machine_caused_is_retried_and_does_not_stop_the_run()
     {
         using var clone = await ScratchClone.CreateAsync();
