@@ -82,7 +82,7 @@ internal static class FailoverChart
                 {
                     Name = Outages, Hint = $"{Outages} for {Units.Nanos(outage.WriteNs)}", Opacity = 0.45,
                 }));
-            if (failover.TakeoverNs is long takeover)
+            if ((failover.TakeoverNs ?? failover.LateTakeoverNs) is long takeover)
             {
                 marks.Add(new LineMark([Since(takeover)], [y], Tone.Ink) { DotRadius = 3.5, Name = Takeovers });
             }
@@ -90,7 +90,8 @@ internal static class FailoverChart
             if (failover.WritesDownNs is not null)
             {
                 string lost = failover.LostWrites is > 0 and long count ? $", {Units.Count(count)} lost" : "";
-                marks.Add(new TextMark(0, y, Units.Nanos(failover.WritesDownNs) + lost, Tone.Ink, Anchor.Left)
+                double start = OutagesOf(failover, findings).Take(1).Sum(outage => Math.Max(0, Since(outage.StartNs)));
+                marks.Add(new TextMark(start, y, Units.Nanos(failover.WritesDownNs) + lost, Tone.Ink, Anchor.Left)
                 {
                     Until = time.Max,
                 });

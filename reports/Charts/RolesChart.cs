@@ -14,6 +14,8 @@ internal static class RolesChart
     /// <summary>A band that takes less of the axis gets no label, which keeps a long run's page small.</summary>
     private const double MinLabelledShare = 0.02;
 
+    private const long SplitShownNanos = 10_000_000_000;
+
     private static readonly Fill Primary = new("primary", Tone.Green, 0.55);
     private static readonly Fill Replica = new("replica", Tone.Sky, 0.25);
     private static readonly Fill Rival = new("split brain", Tone.Vermilion, 0.7);
@@ -22,7 +24,16 @@ internal static class RolesChart
     /// <summary>Returns the first chart of a series of failovers. Other runs have the bands in the timeline.</summary>
     public static IEnumerable<Chart> Build(Findings findings)
     {
+        // A split brain may begin only when the load has ended.
         TimeFrame frame = new(findings);
+        long? lastSplit = findings.Run.Summary.SplitBrains?
+            .Max(split => (long?)Math.Min(split.EndNs, split.StartNs + SplitShownNanos));
+        double until = findings.Clock.Seconds(lastSplit ?? 0);
+        if (until > frame.X.Max)
+        {
+            frame = new TimeFrame(findings, until);
+        }
+
         if (findings.Series is not null && Bands(findings, frame) is { } bands)
         {
             Panel writes = TimelineChart.Goodput(frame, findings, findings.Writes, "writes", Tone.Orange);
@@ -65,6 +76,7 @@ internal static class RolesChart
         bands.RemoveAll(band => findings.Clock.Seconds(band.Time.Until) < frame.X.Min
             || findings.Clock.Seconds(band.Time.From) > frame.X.Max);
         IEnumerable<Mark> marks = bands.SelectMany(band => Draw(band, findings.Clock, frame.X));
+        IEnumerable<Fill> fills = bands.Select(band => band.Fill).Distinct();
         return new Panel
         {
             Title = "Roles",
@@ -72,7 +84,7 @@ internal static class RolesChart
             Y = new Axis("", 0.5 - ticks.Count, 0.5, ticks) { Grid = false },
             Height = RowHeight * ticks.Count,
             Marks = [.. marks.OrderBy(mark => mark is TextMark)],
-            Legend = [.. bands.Select(band => band.Fill).Distinct().OrderBy(fill => fill.Tone).Select(KeyOf)],
+            Legend = [.. fills.OrderBy(fill => (fill != Primary, fill != Replica, fill == WritesDown)).Select(KeyOf)],
         };
     }
 

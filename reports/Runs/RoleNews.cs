@@ -54,6 +54,9 @@ internal static class RoleNews
         SplitBrain worst = splits.MaxBy(split => (split.BothAcceptedWrites, split.LengthNs))!;
         string what = worst.BothAcceptedWrites ? "both accepted writes" : "were both primary";
         string lead = splits.Count == 1 ? "Split brain:" : $"Split brain, {Units.Count(splits.Count)} times: at worst,";
-        return $"{lead} {FailoverNews.Names(worst.Nodes, run)} {what} for {Units.Nanos(worst.LengthNs)}";
+        bool goesOn = run.Summary.FinalState is { } state && worst == splits[^1]
+            && worst.Nodes.All(state.Primaries.Contains);
+        what += goesOn ? " for at least" : " for";
+        return $"{lead} {FailoverNews.Names(worst.Nodes, run)} {what} {Units.Nanos(worst.LengthNs)}";
     }
 }

@@ -4,7 +4,7 @@ An answer is right if all of this holds:
 - The harness killed only nodes, and they run again.
 - Each failover took place, and the answer names the old and the new primary. Where no node can take over, its first line says so.
 - Each outage of writes is within 10 % or 0.3 s of the application's.
-- It reports lost writes if the application lost some, and none for a store that cannot lose any.
+- It reports lost writes if the application lost some, and neither those nor a split brain for a store that cannot lose any.
 - Its first line names a service that exited.
 - The password is neither in the output nor in a file.
 """
@@ -64,6 +64,8 @@ class Trial:
             self.check_failover(attempt, summary["outages"], victim, self.application.outage(start, end), is_timed)
             outages = {kind: self.application.outage(start, end, [kind]) for kind in KINDS}
             self.rows.append("  " + ", ".join(f"{kind} connections {each.seconds:.2f} s" for kind, each in outages.items() if each))
+        self.expect(self.shape.may_lose or "split_brains" not in summary, "it reports a split brain in a store that fences its primary")
+        self.expect(not summary["final_state"]["down"], "it says that it leaves a container down")
         self.check_losses(sum(attempt.get("lost_writes") or 0 for attempt in attempts))
 
     def check_secrecy(self):
