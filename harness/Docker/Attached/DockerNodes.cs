@@ -88,7 +88,8 @@ internal sealed class DockerNodes : IUserNodes
         await _faults.UndoAllAsync();
         foreach (var node in _nodes.Where(node => node.IsHeldDown))
         {
-            await node.RefreshAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Task refreshing = node.RefreshAsync();
+            await refreshing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             node.IsHeldDown = false;
         }
     }
