@@ -42,7 +42,8 @@ internal static class RoleSketch
     {
         var state = letter switch { 'd' => "down", 'z' => "paused", '-' => "unknown", _ => "up" };
         var role = letter switch { 'P' or (>= '0' and <= '9') => "leader", 'r' => "follower", 's' => "starting", _ => "" };
-        return new NodeRow(nanos, node, state, null, null, null, null, null, null, null, null, null, null, null, null, null, role)
+        return new NodeRow(
+            nanos, node, state, null, null, null, null, null, null, null, null, null, null, null, null, null, role)
         {
             Term = char.IsAsciiDigit(letter) ? letter - '0' : null,
         };

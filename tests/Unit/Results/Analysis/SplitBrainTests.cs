@@ -87,7 +87,8 @@ public sealed class SplitBrainTests
         Gen.Select(Gen.Long[1, 999].Array[2], probe.Array[0, 200]).Sample((handovers, probes) =>
         {
             var log = new RoleLog();
-            foreach (var (node, asked, there, back, luck) in probes.OrderBy(each => each.Item2 + each.Item3 + each.Item4))
+            var byArrival = probes.OrderBy(each => each.Item2 + each.Item3 + each.Item4);
+            foreach (var (node, asked, there, back, luck) in byArrival)
             {
                 var isPrimary = node == handovers.Count(at => at <= asked + there);
                 var role = isPrimary ? NodeRole.Primary : NodeRole.Replica;
@@ -118,7 +119,8 @@ public sealed class SplitBrainTests
         foreach (var (key, fate) in fates.Index())
         {
             var start = (2 * Second) + ((key + 1) * 50 * Milli);
-            var write = new HistoryOperation(key, HistoryKind.Write, key, (ulong)key + 1, start, start + Milli, Outcome.Ok);
+            var write = new HistoryOperation(
+                key, HistoryKind.Write, key, (ulong)key + 1, start, start + Milli, Outcome.Ok);
             history.Add(write);
             history.Add(write with
             {
