@@ -51,11 +51,11 @@ public abstract record LoadShape
     /// <summary>Returns the load of a run with the given times.</summary>
     public virtual LoadShape Within(long warmupNanos, long durationNanos) => this;
 
-    /// <summary>
-    /// Returns the times, from the end of the warm-up, in which the rate is above that of the first stage. They count
-    /// only if the rate comes down again.
-    /// </summary>
-    public virtual IEnumerable<(long FromNanos, long UntilNanos)> Spikes() => [];
+    /// <summary>True if the rate comes down somewhere, so that the store can recover from the higher rate.</summary>
+    [JsonIgnore]
+    public bool HasSpike => Stages is { } stages
+        && (stages.Any(stage => stage.ToPerSecond < stage.FromPerSecond)
+            || stages.Zip(stages.Skip(1)).Any(pair => pair.Second.FromPerSecond < pair.First.ToPerSecond));
 
     /// <summary>Returns the mean number of operations that are due in the given time from the start.</summary>
     public abstract double OperationsIn(long nanos);
@@ -122,26 +122,6 @@ public abstract record LoadShape
 
             var last = Stages[^1] with { DurationNs = Math.Max(1, durationNanos - DurationNanos) };
             return new Staged([.. Stages.SkipLast(1), last], warmupNanos);
-        }
-
-        public override IEnumerable<(long FromNanos, long UntilNanos)> Spikes()
-        {
-            long start = 0;
-            long? from = null;
-            foreach (var stage in Stages)
-            {
-                if (stage.Peak > Stages[0].Peak)
-                {
-                    from ??= start;
-                }
-                else if (from is { } rise)
-                {
-                    yield return (rise, start);
-                    from = null;
-                }
-
-                start += stage.DurationNs;
-            }
         }
 
         public override double OperationsIn(long nanos)

@@ -88,6 +88,7 @@ internal sealed class OperationReporter(IOperationSink sink)
                 QueuedNanos = slot.QueuedNanos,
                 EndedInQueue = slot.WasHeldBack,
                 Sent = fill,
+                Node = (byte?)slot.Node,
                 Reason = slot.Reason,
             };
         }
@@ -159,6 +160,7 @@ internal sealed class OperationReporter(IOperationSink sink)
             EndedInQueue = slot.WasHeldBack && !outcome.IsAnswer() && !slot.HasStoreFailed,
             WasShed = slot.WasEverShed,
             Sent = slot.Sent,
+            Node = (byte?)(slot.Abandoned ? null : slot.Node),
             Retries = slot.Retries,
             Degraded = degraded,
             Reason = outcome == Outcome.Corrupt

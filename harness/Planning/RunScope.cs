@@ -68,8 +68,7 @@ internal static class RunScope
             lacks[MetricSource.Shards] = $"{facts.Title} is not configured as a sharded store";
         }
 
-        var hasSpike = load.Shape.Spikes().Any();
-        if (!hasSpike && !hasFaults)
+        if (!load.Shape.HasSpike && !hasFaults)
         {
             lacks[MetricSource.Incident] = "this run has no fault, and no spike in --rate";
         }

@@ -65,6 +65,7 @@ internal sealed class ClusterWatch : IDisposable
             recorder.CountSuccesses)
         {
             AllCaughtUpNanos = CatchUp.AllCaughtUpNanos,
+            PromptSuccesses = recorder.CountPromptSuccesses,
 
             // A gate needs the phase "recovered" to judge a build that stays slow after a node's return.
             Goodput = run.Context.Round == RoundKind.Main

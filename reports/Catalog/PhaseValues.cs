@@ -71,31 +71,27 @@ internal static class PhaseValues
 
     public static MetricValue Recovery(Summary run)
     {
-        long start = ReportClock.Of(run).Nanos(0);
-        long end = start + run.MeasuredNs;
-        FaultMetrics[] faults = [.. run.Faults.Where(fault => fault.AppliedNs >= start && fault.AppliedNs < end)];
-        bool areFaultsMeasured = faults.Min(fault => fault.AppliedNs) - start > Availability.BaselineNanos
-            && end - faults.Max(fault => fault.HealedNs ?? fault.AppliedNs) >= Availability.ObservedNanos;
-        List<(long? Nanos, bool IsMeasured)> times =
-        [
-            .. (run.Spikes ?? []).Select(spike => (spike.RecoveryNs, spike.IsMeasured)),
-            .. faults.Select(fault => (fault.FullRecoveryNs, areFaultsMeasured)),
-        ];
-        if (times.Count == 0)
+        const string Words = "the time to recover";
+        IReadOnlyList<RecoveryMetrics> all = RecoveryMetrics.AllOf(run);
+        if (RecoveryMetrics.Worst(all) is not { } worst)
         {
             return MetricValue.Without("fault or spike");
         }
 
-        const string Words = "the time to recover";
-        if (times.Contains((null, true)))
+        MetricValue value = worst switch
         {
-            return new MetricValue(double.PositiveInfinity, Words, $"no {Units.Nanos(Availability.RecoveryNanos)} of normal service followed");
-        }
-
-        return times.Contains((null, false))
-            ? new MetricValue(null, Words, $"the recovery was not measured: it needs more than {Units.Nanos(Availability.BaselineNanos)} "
-                + $"of normal service before a fault or spike, and {Units.Nanos(Availability.ObservedNanos)} of load after its end")
-            : new MetricValue(times.Max(each => each.Nanos), Words);
+            { HasFailed: true } => new MetricValue(
+                double.PositiveInfinity, Words, $"no {Units.Nanos(ServiceRules.RecoveryNanos)} of normal service followed"),
+            { State: RecoveryState.Disturbed } => new MetricValue(null, Words, "latency did not return to normal"),
+            { TookNs: null } => new MetricValue(null, Words, $"the recovery was not measured: it needs more than {Units.Nanos(RecoveryMetrics.MinBaselineNanos)} "
+                + $"of normal service before a fault or spike, and {Units.Nanos(RecoveryMetrics.MinObservedNanos)} of load after its end"),
+            _ => new MetricValue(worst.TookNs, Words)
+            {
+                AtLeast = all.Any(each => each.MayBeLonger) ? "an overload may have ended earlier" : null,
+            },
+        };
+        double undisturbed = all.Max(each => each.UndisturbedNs ?? each.TookNs ?? double.PositiveInfinity);
+        return value with { Undisturbed = all.Any(each => each.UndisturbedNs is not null) ? undisturbed : null };
     }
 
     public static MetricValue Part(

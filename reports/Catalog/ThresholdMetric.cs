@@ -11,6 +11,9 @@ public readonly record struct MetricValue(double? Value, string Words, string? W
     /// <summary>The reason why the value is only a lower bound, or null if it is exact.</summary>
     public string? AtLeast { get; init; }
 
+    /// <summary>The value without the time in which the machine was disturbed. Null if that changes nothing.</summary>
+    public double? Undisturbed { get; init; }
+
     /// <summary>Creates a missing value whose reason names the thing that the run lacked.</summary>
     public static MetricValue Without(string thing) => new(null, "", "there was no " + thing);
 }

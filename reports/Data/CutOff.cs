@@ -30,7 +30,7 @@ internal static class CutOff
             Check = new CheckMetrics("unchecked", 0, 0, 0, 0, 0, 0, 0, 0, 0, null),
             Bytes = new ByteMetrics(0, 0, 0, null, 0, null, null, null, null, null),
             Faults = Availability.Compute(
-                windows, faults, f => FaultKinds.AwayFrom(f.Kind, f.AppliedNs, f.ObservedNs)),
+                windows, faults, f => FaultKinds.AwayFrom(f.Kind, f.AppliedNs, f.ObservedNs)).Faults,
             Nodes = [],
             ClientCounters = new Dictionary<string, long>(),
             Notes = [],

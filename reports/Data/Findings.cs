@@ -8,11 +8,7 @@ internal sealed class Findings
 {
     private const double AfterHealSeconds = OutageCauses.AfterHealNanos / 1e9;
 
-    /// <summary>
-    /// The margin added around a period of external CPU contention. The contention may extend into adjacent windows
-    /// while staying below the detection threshold.
-    /// </summary>
-    private const double AroundDisturbanceSeconds = 0.25;
+    private const double AroundDisturbanceSeconds = DisturbanceRule.MarginNanos / 1e9;
 
     public Findings(RunData run)
     {
@@ -164,7 +160,8 @@ internal sealed class Findings
             return null;
         }
 
-        long? stall = Run.Summary.Faults.Where(fault => Faults.Any(shown => shown.Id == fault.Id))
+        // A fault in the warm-up counts only through an outage that lasted into the measurement.
+        long? stall = Run.Summary.Faults.Where(fault => Faults.Any(shown => shown.Id == fault.Id && shown.Start >= 0))
             .Select(fault => isRead ? fault.ReadStallNs : fault.WriteStallNs)
             .Concat(Outages.Where(outage => outage.FaultIds.Count > 0 && outage.LengthOf(isRead) > 0)
                 .Select(outage => (long?)outage.LengthOf(isRead)))

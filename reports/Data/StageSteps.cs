@@ -7,9 +7,7 @@ internal sealed class StageSteps
 {
     public StageSteps(Summary summary)
     {
-        IReadOnlyList<StageRow> rows = summary.Stages ?? [];
-        HashSet<int> ramps = [.. rows.Where(row => row.Step > 0).Select(row => row.Stage)];
-        List<StageRow> steps = [.. rows.Where(row => row.Step > 0 || !ramps.Contains(row.Stage))];
+        List<StageRow> steps = StageRow.Finest(summary.Stages ?? []);
         All = steps;
         Peak = steps.MaxBy(step => step.PlannedPerSecond);
         if (Peak is { KeptUp: false })

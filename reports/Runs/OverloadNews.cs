@@ -8,32 +8,33 @@ internal static class OverloadNews
     /// <summary>Retries are named as a cause if they multiply the load by this factor.</summary>
     private const double NotableLoadFactor = 1.2;
 
+    /// <summary>At a constant load, a recovery is news if it came this long after the node and the service.</summary>
+    private const long NotableDelayNanos = 2_000_000_000;
+
     public static IEnumerable<News> Of(Findings findings)
     {
-        StageSteps steps = new(findings.Run.Summary);
-        IReadOnlyList<SpikeMetrics> spikes = findings.Run.Summary.Spikes ?? [];
+        Summary summary = findings.Run.Summary;
+        StageSteps steps = new(summary);
+        IReadOnlyList<RecoveryMetrics> all = RecoveryMetrics.AllOf(summary);
+        RecoveryMetrics? worst = RecoveryMetrics.Worst(all);
+        bool isOfSpike = worst is { FaultId: null };
 
-        // The sentence about a spike already says that the store fell behind in it.
-        bool isSaid = spikes.Count > 0 && !steps.HasRamp
-            && steps is { FirstBehind: null } or { FirstBehind.LimitedBy: StageLimits.Store, LastKeptUp: not null };
-
-        // A store that fell behind during a fault has not shown its capacity.
-        bool isFaulted = steps.FirstBehind is { LimitedBy: StageLimits.Store } behind && findings.Run.Summary.Faults
-            .Any(fault => fault.AppliedNs < behind.EndNs && (fault.HealedNs ?? long.MaxValue) > behind.StartNs);
-        if (!isSaid && !isFaulted && StageText.Limit(steps) is { } limit)
+        // The sentence about a spike already says whether the store fell behind in it.
+        bool isSaid = isOfSpike && !steps.HasRamp
+            && (steps.FirstBehind?.LimitedBy is null or StageLimits.Store)
+            && (steps.FirstBehind is null || steps.LastKeptUp is not null);
+        if (!isSaid && !steps.IsFaulted && StageText.Limit(steps) is { } limit)
         {
             yield return new News(RankOf(steps.FirstBehind), limit);
         }
 
-        // The worst spike is one without a recovery, or else the one with the slowest.
-        SpikeMetrics? worst = spikes.MaxBy(each => (each.IsMeasured, each.RecoveryNs ?? long.MaxValue));
-        if (worst is not null)
+        if (worst is not null && isOfSpike)
         {
-            yield return Spike(worst, steps, spikes.Count == 1 ? "the spike" : $"the worst of {spikes.Count} spikes");
+            yield return Spike(worst, steps, all.Count(each => each.FaultId is null));
         }
-        else if (AfterFaults(findings) is { } lasting)
+        else if (worst is not null && Fault(worst, findings, all.Count(each => each.FaultId is not null)) is { } news)
         {
-            yield return lasting;
+            yield return news;
         }
 
         if (RequestText.Shedding(findings.Run.Summary) is { } shedding)
@@ -49,59 +50,89 @@ internal static class OverloadNews
         _ => NewsRank.NotTested,
     };
 
-    private static News Spike(SpikeMetrics spike, StageSteps steps, string name)
+    private static News Spike(RecoveryMetrics spike, StageSteps steps, int count)
     {
-        StageRow top = steps.Within(spike.StartNs, spike.EndNs).MaxBy(step => step.PlannedPerSecond)!;
-        string during = $"Goodput was {Units.Rate(top.GoodputPerSecond)} of {Units.Rate(top.OfferedPerSecond)} in {name}";
-        if (spike.RecoveryNs is not null)
+        StageRow top = steps.Within(spike.StartNs, spike.FromNs).MaxBy(step => step.PlannedPerSecond)!;
+        if (spike.State == RecoveryState.Unnoticed)
         {
-            return new News(top.KeptUp ? NewsRank.Aftermath : NewsRank.Outage,
-                $"{during}, and the store recovered {FaultSentences.WithinWindow(spike.RecoveryNs)} after it");
+            string which = count == 1 ? $"the spike of {Units.Rate(top.PlannedPerSecond)}" : $"all {count} spikes";
+            return new News(NewsRank.Aftermath, $"The store kept up with {which}, so there was nothing to recover from");
         }
 
-        if (!spike.IsMeasured)
+        string name = count == 1 ? "the spike" : $"the worst of {count} spikes";
+        string during = top.KeptUp ? $"The store kept up with {Units.Rate(top.PlannedPerSecond)} in {name}"
+            : $"Goodput was {Units.Rate(top.GoodputPerSecond)} of {Units.Rate(top.OfferedPerSecond)} in {name}";
+        string doubt = FaultSentences.Doubt(spike.UndisturbedNs is not null);
+        string later = $"had not recovered {Units.Nanos(spike.ObservedNs)} later{doubt}";
+        StageRow last = steps.Within(spike.StartNs, spike.FromNs + spike.ObservedNs)[^1];
+        return spike.State switch
         {
-            return new News(NewsRank.NotTested, $"{during}. To measure the recovery, the store must keep up for more than "
-                + $"{Units.Nanos(Availability.BaselineNanos)} before a spike, and the load must go on for {Units.Nanos(Availability.ObservedNanos)} after it");
-        }
-
-        string later = $"had not recovered {Units.Nanos(spike.ObservedNs)} later";
-        if (spike.IsGoodputBack)
-        {
-            return new News(NewsRank.Outage, $"{during}. It came back, but latency {later}");
-        }
-
-        StageRow last = steps.Within(spike.EndNs, spike.EndNs + spike.ObservedNs)[^1];
-        return new News(NewsRank.Outage, $"{during}, and {later}{Retries(last.OfferedPerSecond, last.AttemptsPerSecond)}");
+            RecoveryState.Recovered => new News(top.KeptUp ? NewsRank.Aftermath : NewsRank.Outage,
+                $"{during}, and {(top.KeptUp ? "latency" : "the store")} recovered {FaultSentences.WithinWindow(spike.TookNs)} after {EndOf(spike, top, steps)}{doubt}"
+                + (spike.MayBeLonger ? ". The overload may have ended earlier, at a higher rate" : "")),
+            RecoveryState.GoodputDown => new News(NewsRank.Outage,
+                $"{during}, and {later}{Retries(last.OfferedPerSecond, last.AttemptsPerSecond)}"),
+            RecoveryState.LatencyHigh when top.KeptUp => new News(NewsRank.Outage, $"{during}, but latency {later}"),
+            RecoveryState.LatencyHigh => new News(NewsRank.Outage, $"{during}. It came back, but latency {later}"),
+            _ => new News(NewsRank.NotTested, $"{during}. {WhyUnknown(spike.State, "spike")}"),
+        };
     }
 
-    /// <summary>Reports goodput that stayed down although all faults had been healed.</summary>
-    private static News? AfterFaults(Findings findings)
+    private static string EndOf(RecoveryMetrics spike, StageRow top, StageSteps steps)
+    {
+        StageRow relief = steps.All.First(step => step.StartNs >= spike.FromNs);
+        return relief.StartNs == top.EndNs ? "it" : $"the rate fell to {Units.Rate(relief.PlannedPerSecond)}";
+    }
+
+    private static string WhyUnknown(RecoveryState state, string incident) => state switch
+    {
+        RecoveryState.Disturbed => "Whether latency recovered is unknown, because the machine was disturbed",
+        RecoveryState.NoBaseline => $"To measure the recovery, the store must keep up for more than {Units.Nanos(RecoveryMetrics.MinBaselineNanos)} before a {incident}",
+        _ => $"To measure the recovery, the load must go on for {Units.Nanos(RecoveryMetrics.MinObservedNanos)} after a {incident}",
+    };
+
+    /// <summary>Describes the recovery from a fault. Returns null if the sentence about its outage is enough.</summary>
+    private static News? Fault(RecoveryMetrics recovery, Findings findings, int count)
     {
         Summary summary = findings.Run.Summary;
-        PhaseSpan? last = summary.Phases.LastOrDefault(phase => PhaseNames.IsMeasured(phase.Name));
-        if (last is not { Name: PhaseNames.Recovery } || !findings.Run.Manifest.Load.IsPaced
-            || summary.Faults.Any(fault => fault.AppliedNs is not null && fault.HealedNs is null))
+        FaultMetrics fault = summary.Faults.First(each => each.Id == recovery.FaultId);
+        bool hasStages = summary.Stages is not null;
+
+        // A closed loop has no backlog, and its goodput varies by itself. Earlier releases recorded no reliable state.
+        if (!findings.Run.Manifest.Load.IsPaced || summary.Recoveries is null || (fault.HealedNs is null && !hasStages))
         {
             return null;
         }
 
-        long observed = last.EndNs - (summary.Faults.Max(fault => fault.HealedNs) ?? last.EndNs);
-        OperationSummary[] operations = [.. findings.Ordered(PhaseNames.Recovery)];
-        long offered = operations.Sum(each => each.Offered);
-        if (observed < Availability.ObservedNanos
-            || operations.Sum(each => each.Answered) >= Availability.RelapseGoodput * offered)
+        string name = count == 1 ? "the fault" : $"fault {fault.Id} ({fault.Kind})";
+        string doubt = FaultSentences.Doubt(recovery.UndisturbedNs is not null);
+        string later = $"had not recovered {Units.Nanos(recovery.ObservedNs)} later{doubt}";
+        long back = findings.Outages.Where(outage => outage.FaultIds.Contains(fault.Id)).Select(outage => outage.EndNs)
+            .Append(fault.CaughtUpNs ?? fault.HealedNs ?? 0).Max();
+        bool isLate = recovery.FromNs + (recovery.UndisturbedNs ?? recovery.TookNs) > back + NotableDelayNanos;
+        return recovery.State switch
         {
-            return null;
-        }
+            RecoveryState.GoodputDown => new News(NewsRank.Outage, LastingLoss(findings, $"after {name}, and {later}")),
+            RecoveryState.LatencyHigh => new News(NewsRank.Aftermath, $"Goodput came back after {name}, but latency {later}"),
+            RecoveryState.Recovered when hasStages || isLate => new News(NewsRank.Aftermath,
+                $"The store recovered {FaultSentences.WithinWindow(recovery.TookNs)} of {name}{doubt}"),
+            _ when hasStages && !recovery.IsKnown => new News(NewsRank.NotTested, WhyUnknown(recovery.State, "fault")),
+            _ => null,
+        };
+    }
 
-        double seconds = findings.Clock.Phases.Where(each => each.Name == last.Name).Sum(each => each.End - each.Start);
-        long attempts = operations.Sum(each => each.Attempts);
-        return new News(NewsRank.Outage,
-            $"Goodput was {Units.Rate(operations.Sum(each => each.GoodputPerSecond))} of {Units.Rate(offered / seconds)} "
-            + $"after the fault, and had not recovered {Units.Nanos(observed)} later{Retries(offered / seconds, attempts / seconds)}");
+    /// <summary>Gives the goodput of the last phase of the measurement.</summary>
+    private static string LastingLoss(Findings findings, string when)
+    {
+        string phase = findings.Run.Summary.Phases.Last(each => PhaseNames.IsMeasured(each.Name)).Name;
+        OperationSummary[] operations = [.. findings.Ordered(phase)];
+        double seconds = findings.Clock.Phases.Where(each => each.Name == phase).Sum(each => each.End - each.Start);
+        double offered = operations.Sum(each => each.Offered) / seconds;
+        double attempts = operations.Sum(each => each.Attempts) / seconds;
+        double goodput = operations.Sum(each => each.GoodputPerSecond);
+        return $"Goodput was {Units.Rate(goodput)} of {Units.Rate(offered)} {when}{Retries(offered, attempts)}";
     }
 
     private static string Retries(double offered, double attempts) =>
-        attempts >= NotableLoadFactor * offered ? $". Retries kept the load at {Units.Rate(attempts)}" : "";
+        attempts > NotableLoadFactor * offered ? $". Retries kept the load at {Units.Rate(attempts)}" : "";
 }

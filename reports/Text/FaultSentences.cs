@@ -118,11 +118,11 @@ internal static class FaultSentences
                 + (isListed ? "; the list of outages times reads and writes together" : "");
         }
 
-        FaultMetrics[] faults =
-            [.. findings.Run.Summary.Faults.Where(f => findings.Faults.Any(shown => shown.Id == f.Id))];
-        if (faults.Length > 0)
+        IEnumerable<RecoveryMetrics> recoveries =
+            RecoveryMetrics.AllOf(findings.Run.Summary).Where(each => each.FaultId is not null);
+        if (RecoveryMetrics.Worst(recoveries) is { } worst)
         {
-            yield return Recovery(findings, faults);
+            yield return Recovery(worst, findings.AreFaultsDisturbed);
         }
     }
 
@@ -162,28 +162,18 @@ internal static class FaultSentences
     }
 
     /// <summary>Distinguishes a store that did not recover from a run that was too short to show a recovery.</summary>
-    private static string Recovery(Findings findings, FaultMetrics[] faults)
+    private static string Recovery(RecoveryMetrics worst, bool isDisturbed)
     {
-        string doubt = Doubt(findings.AreFaultsDisturbed);
-        if (faults.All(f => f.FullRecoveryNs is not null))
+        const string Unmeasured = "the return to full speed was not measured";
+        string doubt = Doubt(isDisturbed || worst.UndisturbedNs is not null);
+        return worst.State switch
         {
-            return $"goodput and latency recovered {WithinWindow(faults.Max(f => f.FullRecoveryNs))} of the fault{doubt}";
-        }
-
-        long start = findings.Clock.Nanos(0);
-        long end = start + findings.Run.Summary.MeasuredNs;
-        if (faults.Min(f => f.AppliedNs) - start < Availability.BaselineNanos + WindowSeries.WindowNs)
-        {
-            return $"the return to full speed was not measured: it needs a baseline of more than {Units.Nanos(Availability.BaselineNanos)} before the first fault";
-        }
-
-        long observed = end - faults.Max(f => f.CaughtUpNs ?? f.HealedNs ?? end);
-        if (observed < Availability.ObservedNanos)
-        {
-            return $"the return to full speed was not measured: the run must continue for {Units.Nanos(Availability.ObservedNanos)} after the last node rejoins";
-        }
-
-        return $"goodput or latency did not recover in the {Units.Nanos(observed)} after the last node rejoined{doubt}";
+            RecoveryState.Unnoticed => "clients noticed nothing, so there was nothing to recover from",
+            RecoveryState.Recovered => $"goodput and latency recovered {WithinWindow(worst.TookNs)} of the fault{doubt}",
+            RecoveryState.NoBaseline => $"{Unmeasured}: it needs a baseline of more than {Units.Nanos(RecoveryMetrics.MinBaselineNanos)} before the first fault",
+            RecoveryState.TooShort => $"{Unmeasured}: the run must continue for {Units.Nanos(RecoveryMetrics.MinObservedNanos)} after the last node rejoins",
+            _ => $"goodput or latency did not recover in the {Units.Nanos(worst.ObservedNs)} after the last node rejoined{doubt}",
+        };
     }
 
     /// <summary>Returns the suffix that marks a metric as possibly affected by other load on the machine.</summary>

@@ -60,18 +60,20 @@ public sealed record Threshold(string Text, ThresholdMetric Metric, string Compa
 
     /// <summary>
     /// Evaluates the threshold against a run. Returns the result for the summary, and a failure message that is null if
-    /// the threshold was met. A missing metric fails the threshold unless <see cref="MayLack"/> is set.
+    /// the threshold was met. A missing metric fails the threshold unless <see cref="MayLack"/> is set. A threshold that
+    /// only the machine's disturbances may have failed is not judged.
     /// </summary>
     public (ThresholdFinding Finding, string? Missed) Hold(Summary run)
     {
         MetricValue value = Metric.Of(run, Phase);
         (double? bound, string words) = BoundIn(run);
         bool isKept = value.Value is double has ? bound is double to && Keeps(has, to) : MayLack;
-        string? missed = isKept ? null : Missed(value, bound, words);
+        bool isExcused = !isKept && value.Undisturbed is double least && bound is double limit && Keeps(least, limit);
+        string? missed = isKept || isExcused ? null : Missed(value, bound, words);
         string found = value.Why is string why ? why + Where
             : Show(value) + (IsRelative ? $" (threshold: {words})" : "");
         return (
-            new ThresholdFinding(Text, missed is null, found,
+            new ThresholdFinding(Text, isExcused ? null : isKept, found,
                 Units.Finite(value.Value), Metric.Unit.Name),
             missed);
     }

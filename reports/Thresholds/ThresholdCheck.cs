@@ -17,6 +17,7 @@ public static class ThresholdCheck
         List<ThresholdFinding> findings = [.. run.Limits];
         List<Cause> missed = [];
         List<Cause> unjudged = [];
+        List<Cause> excused = [];
         foreach (Threshold threshold in thresholds)
         {
             (ThresholdFinding finding, string? why) = threshold.Hold(run);
@@ -36,6 +37,17 @@ public static class ThresholdCheck
             {
                 missed.Add(new Cause(CauseKind.ThresholdMissed, why) { Threshold = finding.Limit });
             }
+            else if (counts && finding.IsMet is null)
+            {
+                string detail = $"the limit \"{finding.Limit}\" was not judged, because the machine was disturbed";
+                excused.Add(new Cause(CauseKind.PartlyJudged, detail) { Threshold = finding.Limit });
+            }
+        }
+
+        if (excused.Count > 0)
+        {
+            string reason = string.Join("; ", excused.Select(cause => cause.Detail).Prepend(run.VerdictReason));
+            run = run.WithCauses(excused) with { VerdictReason = reason };
         }
 
         if (missed.Count == 0 && unjudged.Count > 0)

@@ -7,6 +7,12 @@ public static class DisturbanceRule
     public const double BusyShare = 0.75;
 
     /// <summary>
+    /// The margin around a disturbed period. The contention may extend into adjacent windows while staying below the
+    /// detection threshold.
+    /// </summary>
+    public const long MarginNanos = 250_000_000;
+
+    /// <summary>
     /// The minimum lost CPU capacity, in CPUs, that counts as a disturbance. Smaller values may be kernel work on
     /// behalf of the run, or rounding errors in the counters.
     /// </summary>

@@ -5,7 +5,7 @@ namespace Testbed.Results;
 
 /// <summary>
 /// The history of either reads or writes, condensed to the times that decide an outage. Its size does not depend on the
-/// rate: 20 bytes per window, and about 100 more for a window with a failed or slow request.
+/// rate: 24 bytes per window, and about 100 more for a window with a failed or slow request.
 /// </summary>
 internal sealed class ServiceLog
 {
@@ -23,7 +23,8 @@ internal sealed class ServiceLog
     public bool HasTrouble => _troubles.Count > 0;
 
     /// <summary>Adds a request. Requests may be added in any order.</summary>
-    public void Add(Outcome outcome, long sentNanos, long tookNanos)
+    /// <param name="isUsual">True if the distance of its node explains its latency.</param>
+    public void Add(Outcome outcome, long sentNanos, long tookNanos, bool isUsual)
     {
         var sent = Math.Max(0, sentNanos);
         var (last, offset) = Math.DivRem(sent + tookNanos, WindowNanos);
@@ -36,11 +37,11 @@ internal sealed class ServiceLog
         _windows[sent / WindowNanos].Sent += outcome == Outcome.Shed ? 0 : 1;
         if (outcome.IsAnswer())
         {
-            _windows[last].AddAnswer((int)offset, tookNanos);
+            _windows[last].AddAnswer((int)offset, tookNanos, isUsual);
             _windows[sent / WindowNanos].AddServed(tookNanos);
         }
 
-        if (!outcome.IsAnswer() || tookNanos >= WindowNanos)
+        if (!outcome.IsAnswer() || (tookNanos >= WindowNanos && !isUsual))
         {
             ref var trouble = ref CollectionsMarshal.GetValueRefOrAddDefault(_troubles, sent / WindowNanos, out _);
             trouble ??= new Trouble();
@@ -63,7 +64,8 @@ internal sealed class ServiceLog
         }
 
         var start = window * WindowNanos;
-        return new Answers(start + found.First, found.FirstTookMicros * 1000L, start + found.AfterLast - 1);
+        return new Answers(
+            start + found.First, found.FirstTookMicros * 1000L, found.IsFirstUsual, start + found.AfterLast - 1);
     }
 
     /// <summary>Returns the failed and slow requests of each window that touches the interval, in order.</summary>
@@ -78,9 +80,9 @@ internal sealed class ServiceLog
         }
     }
 
-    public readonly record struct Answers(long FirstNanos, long FirstTookNanos, long LastNanos);
+    public readonly record struct Answers(long FirstNanos, long FirstTookNanos, bool IsFirstUsual, long LastNanos);
 
-    /// <summary>The requests that were sent in one window, and failed or took at least a window.</summary>
+    /// <summary>The requests that were sent in one window, and failed or were slow for their node.</summary>
     public sealed class Trouble
     {
         public int Failed { get; private set; }
@@ -136,6 +138,7 @@ internal sealed class ServiceLog
         public int Sent;
         public int First;
         public uint FirstTookMicros;
+        public bool IsFirstUsual;
         public int AfterLast;
         public uint FastestMicros;
 
@@ -145,12 +148,13 @@ internal sealed class ServiceLog
             FastestMicros = FastestMicros == 0 ? micros : Math.Min(FastestMicros, micros);
         }
 
-        public void AddAnswer(int offset, long tookNanos)
+        public void AddAnswer(int offset, long tookNanos, bool isUsual)
         {
             if (AfterLast == 0 || offset < First || (offset == First && tookNanos / 1000 > FirstTookMicros))
             {
                 First = offset;
                 FirstTookMicros = (uint)(tookNanos / 1000);
+                IsFirstUsual = isUsual;
             }
 
             AfterLast = Math.Max(AfterLast, offset + 1);

@@ -9,12 +9,6 @@ public static class ServiceRules
     /// <summary>How long service must be normal to count as recovered.</summary>
     public const long RecoveryNanos = 5_000_000_000;
 
-    /// <summary>How long a store must be observed, with a grace period, to say that it did not recover.</summary>
-    public const long ObservedNanos = RecoveryNanos + 2_000_000_000;
-
-    /// <summary>The shortest time before the first fault or spike that can serve as a baseline.</summary>
-    public const long BaselineNanos = 1_000_000_000;
-
     /// <summary>The share of the expected goodput that counts as normal.</summary>
     public const double NormalGoodput = 0.95;
 
@@ -23,8 +17,35 @@ public static class ServiceRules
 
     private const int AnswersPerFailure = 20;
 
+    /// <summary>The number of slow windows that are tolerated, since the machine causes occasional stalls.</summary>
+    private const int MaxSlowWindows = 2;
+
     /// <summary>Returns true if an interval had answers, and at most stray failures.</summary>
     public static bool IsServing(long answered, long failed) => answered > 0 && failed * AnswersPerFailure <= answered;
+
+    /// <summary>Returns true if the operations that were due in a stage were answered, however late.</summary>
+    internal static bool IsServing(StageRow stage)
+    {
+        var failed = stage.Failed + stage.Unknown + stage.Shed;
+        return IsServing(stage.Offered - failed, failed);
+    }
+
+    /// <summary>
+    /// Returns true if reads and writes succeeded throughout the sample, and its goodput and latency were normal. A
+    /// sample in which no operation was due is normal, unless the load should have offered some.
+    /// </summary>
+    internal static bool HasRecovered(ServiceSample sample, Baseline baseline, double goodputShare)
+    {
+        if (sample.Windows.Count == 0)
+        {
+            return baseline.HasStages || sample.Length == 0;
+        }
+
+        return !sample.Windows.Exists(window => window.LacksReads || window.LacksWrites)
+            && sample.Windows.Count(baseline.IsSlow) <= MaxSlowWindows
+            && baseline.HasGoodput(sample, goodputShare)
+            && sample.P99Us <= baseline.NormalUs;
+    }
 
     /// <summary>
     /// Returns true if the number of successes in an interval is normal. At low rates, random arrivals alone can push

@@ -46,7 +46,11 @@ internal static class Silences
 
             var gap = new Period(lastAnswer, answers?.FirstNanos ?? within.Until).Within(within);
             var nextSent = answers?.FirstNanos - answers?.FirstTookNanos ?? within.Until;
-            if (gap.Length >= ShortestNanos && In(log, pauses, gap, nextSent, Median(latencies)) is { } silence)
+
+            // At a low rate, the only request in flight may be on its way to a distant node.
+            var isGap = gap.Length >= ShortestNanos
+                && (answers is not { IsFirstUsual: true } || log.Troubles(gap.From - ShortestNanos, gap.Until).Any());
+            if (isGap && In(log, pauses, gap, nextSent, Median(latencies)) is { } silence)
             {
                 silentUntil = gap.Until;
                 yield return lastAnswer > within.From ? silence : silence with { Possible = null };

@@ -21,9 +21,12 @@ internal sealed class DowntimeMeter
 
     /// <summary>Adds a completed operation.</summary>
     /// <param name="lagNanos">How much later than intended it was sent.</param>
-    public void Add(OperationType type, Outcome outcome, long sentNanos, long tookNanos, long lagNanos = 0)
+    /// <param name="normalNanos">The normal latency at its node.</param>
+    public void Add(
+        OperationType type, Outcome outcome, long sentNanos, long tookNanos, long lagNanos = 0, long normalNanos = 0)
     {
-        (OperationNames.IsRead(type) ? _reads : _writes).Add(outcome, sentNanos, tookNanos);
+        var isUsual = NormalLatency.Explains(normalNanos, tookNanos);
+        (OperationNames.IsRead(type) ? _reads : _writes).Add(outcome, sentNanos, tookNanos, isUsual);
 
         // A generator that sends nothing while an operation is due has paused. One that is merely behind has not.
         var idleNanos = Math.Min(lagNanos, sentNanos - _lastSentNanos);
@@ -49,8 +52,9 @@ internal sealed class DowntimeMeter
     public long LongestPause(Period within) =>
         within.Among(Period.Union(_pauses)).Select(pause => pause.Within(within).Length).DefaultIfEmpty().Max();
 
-    /// <summary>Returns the pauses that are too long to be noise, each with the time for its backlog.</summary>
-    public List<Period> LongPauses() => Excused().FindAll(pause => pause.Length >= RunMetrics.NotablePauseNanos);
+    /// <summary>Returns the pauses of the harness and its link proxy, each with the time for its backlog.</summary>
+    public List<Period> Pauses() => Period.Union(_pauses.Concat(_proxyPauses)
+        .Select(pause => pause with { Until = pause.Until + Math.Min(pause.Length / 4, MaxBacklogNanos) }));
 
     public IReadOnlyList<Outage> Outages(Period within) => [.. Find(within).Select(found => found.Outage)];
 
@@ -80,8 +84,5 @@ internal sealed class DowntimeMeter
         spans.Sum(span => new Period(span.StartNs, span.EndNs).CoveredBy(down));
 
     private List<FoundOutage> Find(Period within) => _reads.HasTrouble || _writes.HasTrouble
-        ? new OutageFinder(_reads, _writes, Excused(), within, IsClosedLoop).Find() : [];
-
-    private List<Period> Excused() => Period.Union(_pauses.Concat(_proxyPauses)
-        .Select(pause => pause with { Until = pause.Until + Math.Min(pause.Length / 4, MaxBacklogNanos) }));
+        ? new OutageFinder(_reads, _writes, Pauses(), within, IsClosedLoop).Find() : [];
 }

@@ -31,7 +31,14 @@ public sealed record RunMetrics
     /// <summary>The time at which the last measured operation ended, or 0 if there was none.</summary>
     public long LastMeasuredEndNs { get; init; }
 
-    internal List<Period> LongPauses { get; init; } = [];
+    /// <inheritdoc cref="DowntimeMeter.Pauses"/>
+    internal List<Period> Pauses { get; init; } = [];
+
+    /// <summary>The pauses that are too long to be noise.</summary>
+    internal List<Period> LongPauses => Pauses.FindAll(pause => pause.Length >= NotablePauseNanos);
+
+    /// <inheritdoc cref="RunConditions.WaitNanos"/>
+    internal IReadOnlyList<long>? WaitNanos { get; init; }
 
     /// <summary>
     /// The timings of individual operations, valid until the recorder is disposed. Null if they were not kept.
@@ -63,4 +70,12 @@ public sealed record RunMetrics
     /// The reason why the recorder's files are incomplete, such as a full disk. Null if they are complete.
     /// </summary>
     public required string? Problem { get; init; }
+
+    public RunConditions Conditions(long? measuredFromNanos, DisturbanceMetrics? disturbance) => new()
+    {
+        Measured = measuredFromNanos is { } from ? new Period(from, from + MeasuredNs) : null,
+        Stages = Stages,
+        WaitNanos = WaitNanos,
+        Disturbed = RunConditions.DisturbedBy(disturbance, Pauses),
+    };
 }

@@ -32,6 +32,7 @@ public sealed class RunRecorder : IDisposable
     private readonly PhaseBook _phases = new();
     private readonly LiveMeter _meter = new();
     private readonly DowntimeMeter _downtime = new();
+    private readonly NormalLatency _normal = new();
     private readonly OperationTimes _times = new();
     private readonly Dictionary<string, long> _reasons = [];
 
@@ -114,6 +115,16 @@ public sealed class RunRecorder : IDisposable
         }
     }
 
+    /// <summary>Returns the current number of successful operations that did not wait in a backlog.</summary>
+    public long CountPromptSuccesses()
+    {
+        lock (_gate)
+        {
+            Drain(_nowNanos());
+            return _normal.PromptAnswers;
+        }
+    }
+
     /// <summary>Returns the current numbers of writes that were answered, and that were not.</summary>
     public (long Ok, long Failed) CountWrites()
     {
@@ -173,9 +184,10 @@ public sealed class RunRecorder : IDisposable
         lock (_gate)
         {
             _phases.Begin(name, startNanos);
-            if (_stages is { OriginNanos: null } && PhaseNames.IsMeasured(name))
+            if (_normal.OriginNanos is null && PhaseNames.IsMeasured(name))
             {
-                _stages.OriginNanos = startNanos;
+                _normal.OriginNanos = startNanos;
+                _stages?.OriginNanos = startNanos;
             }
         }
     }
@@ -224,10 +236,11 @@ public sealed class RunRecorder : IDisposable
             {
                 Downtime = downtime,
                 Outages = outages,
-                Stages = _stages?.Rows(measured.Length),
+                Stages = _stages?.Rows(measured.Length, _downtime.Pauses()),
+                WaitNanos = _normal.WaitNanos,
                 ProxyPauses = _downtime.ProxyPauses(),
                 LastMeasuredEndNs = _lastMeasuredEndNanos,
-                LongPauses = _downtime.LongPauses(),
+                Pauses = _downtime.Pauses(),
                 LongestPauseNs = _downtime.LongestPause(measured),
                 Times = KeepsOperations ? _times : null,
             };
@@ -320,6 +333,7 @@ public sealed class RunRecorder : IDisposable
             var latency = shed ? 0 : Clamp(operation.EndNanos - operation.IntendedNanos);
             var sentNanos = operation.StartNanos + operation.QueuedNanos;
             var service = shed ? 0 : Clamp(operation.EndNanos - sentNanos);
+            var normal = _normal.Add(operation, latency, service);
             var counts = operation.Outcome.IsAnswer() ? _successes : _failures;
             counts[(int)operation.Type]++;
             _pauses.Add(operation.IntendedNanos, operation.StartNanos);
@@ -331,7 +345,7 @@ public sealed class RunRecorder : IDisposable
             if (!operation.EndedInQueue)
             {
                 var lag = operation.StartNanos - operation.IntendedNanos;
-                _downtime.Add(operation.Type, operation.Outcome, sentNanos, service, lag);
+                _downtime.Add(operation.Type, operation.Outcome, sentNanos, service, lag, normal);
             }
 
             if (KeepsOperations)
@@ -344,7 +358,7 @@ public sealed class RunRecorder : IDisposable
                 _reasons[reason] = _reasons.GetValueOrDefault(reason) + 1;
             }
 
-            _windows.Add(operation, latency, service);
+            _windows.Add(operation, latency, service, normal);
         }
     }
 

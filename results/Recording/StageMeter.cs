@@ -18,6 +18,12 @@ internal sealed class StageMeter
     /// <summary>A store whose mean service time has grown by this factor has a queue of its own.</summary>
     private const double BusyServiceFactor = 2;
 
+    /// <summary>A pause of the harness that lasts this long, with its aftermath, may make requests time out.</summary>
+    private const long HarmfulPauseNanos = 1_000_000_000;
+
+    /// <summary>The most by which an idle store's mean latency is assumed to exceed twice its lowest.</summary>
+    private const double MaxIdleSpreadNanos = 250_000_000;
+
     private readonly List<Sums> _steps = [];
     private readonly long[] _starts;
 
@@ -64,6 +70,7 @@ internal sealed class StageMeter
             {
                 var intended = start + sample.OffsetNanos;
                 At(intended)?.AddDue(outcome, sample);
+                At(intended + sample.NormalNanos)?.AddExpected();
                 At(intended + sample.LatencyNanos)?.AddEnded(outcome);
             }
         }
@@ -71,10 +78,11 @@ internal sealed class StageMeter
 
     /// <summary>Returns a row for each stage that began, followed by its steps if it has several.</summary>
     /// <param name="measuredNanos">The length of the measurement, which may have ended early.</param>
-    public List<StageRow> Rows(long measuredNanos)
+    /// <param name="pauses">The periods in which the harness did not run, on the run's clock.</param>
+    public List<StageRow> Rows(long measuredNanos, List<Period> pauses)
     {
         var begun = _steps.FindAll(step => step.Time.From < measuredNanos);
-        var idleServiceNanos = begun.Min(step => step.MeanServiceNanos);
+        var idle = new Idle(begun.Min(step => step.MeanServiceNanos), begun.Min(step => step.SpreadNanos) ?? 0);
         List<StageRow> rows = [];
         foreach (var steps in begun.GroupBy(step => step.Number).Select(stage => stage.ToList()))
         {
@@ -87,9 +95,39 @@ internal sealed class StageMeter
             }
         }
 
+        MarkLuckySteps(rows);
         return rows;
 
-        StageRow Row(Sums sums, int step) => sums.ToRow(step, OriginNanos ?? 0, measuredNanos, idleServiceNanos);
+        StageRow Row(Sums sums, int step)
+        {
+            var origin = OriginNanos ?? 0;
+            var until = Math.Min(sums.Time.Until, measuredNanos);
+
+            // The burst after a pause takes about as long again to drain.
+            var paused = pauses.Select(pause => new Period(pause.From - origin, pause.Until + pause.Length - origin))
+                .Where(pause => pause.From < until && pause.Until > sums.Time.From).ToList();
+            var limit = sums.Limit(idle, At(sums.Time.From - 1)?.Rate ?? 0, paused);
+            return sums.ToRow(step, origin, until, limit);
+        }
+    }
+
+    /// <summary>
+    /// Random arrivals can stay below a step's rate. If the next step shows that the store's goodput cannot reach that
+    /// rate, the store has not kept up with it.
+    /// </summary>
+    private static void MarkLuckySteps(List<StageRow> rows)
+    {
+        var peakGoodput = rows.Select(row => row.GoodputPerSecond).DefaultIfEmpty().Max();
+        for (var i = rows.Count - 2; i >= 0; i--)
+        {
+            var isBeforeLimit = rows[i] is { Step: > 0, KeptUp: true }
+                && rows[i + 1] is { Step: > 0, LimitedBy: StageLimits.Store } && ServiceRules.IsServing(rows[i + 1])
+                && rows[i + 1].PlannedPerSecond > rows[i].PlannedPerSecond;
+            if (isBeforeLimit && ServiceRules.NormalGoodput * rows[i].PlannedPerSecond > peakGoodput)
+            {
+                rows[i] = rows[i] with { LimitedBy = StageLimits.Store };
+            }
+        }
     }
 
     private Sums? At(long nanos)
@@ -99,6 +137,10 @@ internal sealed class StageMeter
         return index >= 0 && index < _steps.Count ? _steps[index] : null;
     }
 
+    /// <summary>The behavior of the store in its calmest step.</summary>
+    /// <param name="SpreadNanos">The mean time by which operations exceeded their node's lowest latency.</param>
+    private sealed record Idle(double? ServiceNanos, double SpreadNanos);
+
     /// <param name="time">The period that is summed up. Like the stage's start, it counts from the first stage.</param>
     private sealed class Sums(int number, LoadStage stage, long stageStartNanos, Period time)
     {
@@ -107,12 +149,16 @@ internal sealed class StageMeter
         // The operations that were due in the period, and those that ended in it. Both are indexed by outcome.
         private readonly long[] _due = new long[OutcomeNames.Count];
         private readonly long[] _ended = new long[OutcomeNames.Count];
+
+        // The operations that would have ended in the period if none had waited.
+        private long _expected;
         private long _retries;
         private long _unsent;
         private double _latencyNanos;
         private double _lagNanos;
         private double _queuedNanos;
         private double _answeredServiceNanos;
+        private double _answeredNormalNanos;
 
         public int Number => number;
 
@@ -120,6 +166,21 @@ internal sealed class StageMeter
 
         public double? MeanServiceNanos =>
             _latency.TotalCount == 0 ? null : _answeredServiceNanos / _latency.TotalCount;
+
+        /// <summary>The spread of the latencies. It is limited, since every step may have had a backlog.</summary>
+        public double? SpreadNanos
+        {
+            get
+            {
+                var normal = _answeredNormalNanos / Math.Max(1, _latency.TotalCount);
+                return MeanServiceNanos is { } mean ? Math.Clamp(mean - normal, 0, normal + MaxIdleSpreadNanos) : null;
+            }
+        }
+
+        /// <summary>The operations that were due per nanosecond.</summary>
+        public double Rate => _due.Sum() / (double)time.Length;
+
+        private long Good => _ended[(int)Outcome.Ok] + _ended[(int)Outcome.NotFound];
 
         /// <summary>Returns empty sums for a period with the same start and another end.</summary>
         public Sums Until(long nanos) => new(number, stage, stageStartNanos, time with { Until = nanos });
@@ -136,8 +197,11 @@ internal sealed class StageMeter
             {
                 _latency.RecordValue(sample.LatencyNanos);
                 _answeredServiceNanos += sample.ServiceNanos;
+                _answeredNormalNanos += sample.NormalNanos;
             }
         }
+
+        public void AddExpected() => _expected++;
 
         public void AddEnded(Outcome outcome) => _ended[(int)outcome]++;
 
@@ -150,28 +214,27 @@ internal sealed class StageMeter
             }
 
             _latency.Add(other._latency);
+            _expected += other._expected;
             _retries += other._retries;
             _unsent += other._unsent;
             _latencyNanos += other._latencyNanos;
             _lagNanos += other._lagNanos;
             _queuedNanos += other._queuedNanos;
             _answeredServiceNanos += other._answeredServiceNanos;
+            _answeredNormalNanos += other._answeredNormalNanos;
         }
 
-        public StageRow ToRow(int step, long originNanos, long measuredNanos, double? idleServiceNanos)
+        public StageRow ToRow(int step, long originNanos, long until, string limit)
         {
-            var until = Math.Min(time.Until, measuredNanos);
             var offered = _due.Sum();
             var shed = _due[(int)Outcome.Shed];
-            var good = _ended[(int)Outcome.Ok] + _ended[(int)Outcome.NotFound];
             var planned = stage.RateAt(((time.From + until) / 2) - stageStartNanos);
             return new StageRow(
                 number, step, originNanos + time.From, originNanos + until, Math.Round(planned, 3),
-                PerSecond(offered), PerSecond(offered - shed + _retries - _unsent), PerSecond(good), offered,
+                PerSecond(offered), PerSecond(offered - shed + _retries - _unsent), PerSecond(Good), offered,
                 _due[(int)Outcome.Failed] + _due[(int)Outcome.Corrupt], _due[(int)Outcome.Unknown], shed,
                 Histograms.MicrosAt(_latency, 50), Histograms.MicrosAt(_latency, 99),
-                OfAll(LatencyPoint.P50), OfAll(LatencyPoint.P99),
-                Limit(offered, good + _ended[(int)Outcome.Aborted], idleServiceNanos));
+                OfAll(LatencyPoint.P50), OfAll(LatencyPoint.P99), limit);
 
             double PerSecond(long count) => Math.Round(count / ((until - time.From) / 1e9), 3);
 
@@ -179,24 +242,37 @@ internal sealed class StageMeter
                 Histograms.MicrosOfRank(_latency, LatencyPoint.Rank(offered, point.PerMille));
         }
 
-        private string Limit(long offered, long answered, double? idleServiceNanos)
+        /// <param name="rateBefore">The <see cref="Rate"/> of the previous step.</param>
+        /// <param name="paused">The harness's pauses that touch the period, including their aftermath.</param>
+        public string Limit(Idle idle, double rateBefore, List<Period> paused)
         {
-            // Even an idle store has operations in flight at the end of a period. And responses to an earlier backlog
-            // do not make up for this period's own failures.
-            var inFlight = offered * (idleServiceNanos ?? 0) / time.Length;
-            var served = Math.Min(answered + inFlight, _latency.TotalCount);
-            if (offered - served <= NegligibleOperations || served >= Availability.RecoveredGoodput * offered)
+            // Even an idle store has more operations in flight at a higher rate, and their number varies by chance.
+            var offered = _due.Sum();
+            var rise = Math.Max(0, Rate - rateBefore) * idle.SpreadNanos;
+            var chance = 3 * Math.Sqrt((Rate + rateBefore) * idle.SpreadNanos);
+            var late = _expected - Good - _ended[(int)Outcome.Aborted] - rise;
+            var tolerated = Math.Max(NegligibleOperations, (1 - ServiceRules.NormalGoodput) * offered);
+            var toleratedLate = Math.Max(tolerated, chance);
+
+            // Responses to an earlier backlog do not make up for this period's own failures.
+            var failed = offered - _latency.TotalCount;
+            if (offered == 0 || (failed <= tolerated && late <= toleratedLate))
             {
                 return StageLimits.None;
             }
 
-            if (_lagNanos > _latencyNanos / 2)
+            // Any long pause can cause timeouts, but only one at the end leaves operations in flight.
+            var heldUp = Rate * paused.Where(pause => pause.Until > time.Until).Sum(pause => pause.Length / 2);
+            var timedOut = Rate * paused.Where(pause => pause.Length >= HarmfulPauseNanos).Sum(pause => pause.Length);
+            var isPauseToBlame = failed <= tolerated + timedOut
+                && late <= toleratedLate + heldUp + Math.Min(failed, timedOut);
+            if (isPauseToBlame || _lagNanos > _latencyNanos / 2)
             {
                 return StageLimits.Harness;
             }
 
             // A busy store fills the client's pool and the generator's slots too, so those do not show who is slow.
-            var isStoreIdle = MeanServiceNanos <= BusyServiceFactor * idleServiceNanos;
+            var isStoreIdle = MeanServiceNanos <= BusyServiceFactor * idle.ServiceNanos;
             if (isStoreIdle && _queuedNanos > _latencyNanos / 2)
             {
                 return StageLimits.Pool;

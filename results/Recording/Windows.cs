@@ -14,6 +14,9 @@ internal readonly record struct WindowSample(
     /// <inheritdoc cref="CompletedOperation.EndedInQueue"/>
     public bool EndedInQueue { get; init; }
 
+    /// <summary>The latency that its node has without a queue.</summary>
+    public long NormalNanos { get; init; }
+
     public byte Retries { get; init; }
 
     public SendCounts Sent { get; init; }
@@ -83,7 +86,7 @@ internal sealed class OpenWindows
     private Window? _last;
     private long _writtenBefore;
 
-    public void Add(in CompletedOperation operation, long latency, long service)
+    public void Add(in CompletedOperation operation, long latency, long service, long normal)
     {
         var intendedNanos = operation.IntendedNanos;
         var index = Math.Max(0, intendedNanos) / WindowRow.LengthNanos;
@@ -96,7 +99,7 @@ internal sealed class OpenWindows
         var sample = new WindowSample(offset, operation.Degraded, operation.IsFill, operation.WasShed, latency, service)
         {
             QueuedNanos = operation.QueuedNanos, EndedInQueue = operation.EndedInQueue, Retries = operation.Retries,
-            Sent = operation.Sent,
+            Sent = operation.Sent, NormalNanos = normal,
         };
         _last.Add(Window.CellOf(operation.Type, operation.Outcome), sample);
     }

@@ -43,6 +43,9 @@ public readonly record struct CompletedOperation
 
     public SendCounts Sent { get; init; }
 
+    /// <summary>The node that responded or, if none did, the node that was contacted. Null if unknown.</summary>
+    public byte? Node { get; init; }
+
     /// <summary>
     /// True if the operation needed a parity element, or its value was stored with fewer than k data elements.
     /// </summary>

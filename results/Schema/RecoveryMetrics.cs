@@ -36,6 +36,12 @@ public enum RecoveryState
 public sealed record RecoveryMetrics(
     int? FaultId, long StartNs, long FromNs, long ObservedNs, RecoveryState State, long? TookNs)
 {
+    /// <summary>How long a store must be observed, with a grace period, to say that it did not recover.</summary>
+    public const long MinObservedNanos = 7_000_000_000;
+
+    /// <summary>The shortest time before the first fault or spike that can serve as a baseline.</summary>
+    public const long MinBaselineNanos = 1_000_000_000;
+
     /// <summary>
     /// The time that the recovery took at least, if the machine's disturbances are not held against the store. Null if
     /// they make no difference.
@@ -78,7 +84,7 @@ public sealed record RecoveryMetrics(
             var state = spike switch
             {
                 { RecoveryNs: not null } => RecoveryState.Recovered,
-                { IsMeasured: false, ObservedNs: < ServiceRules.ObservedNanos } => RecoveryState.TooShort,
+                { IsMeasured: false, ObservedNs: < MinObservedNanos } => RecoveryState.TooShort,
                 { IsMeasured: false } => RecoveryState.NoBaseline,
                 { IsGoodputBack: true } => RecoveryState.LatencyHigh,
                 _ => RecoveryState.GoodputDown,
@@ -90,7 +96,7 @@ public sealed record RecoveryMetrics(
         var start = run.Phases.FirstOrDefault(phase => PhaseNames.IsMeasured(phase.Name))?.StartNs ?? 0;
         var end = start + run.MeasuredNs;
         var faults = run.Faults.Where(fault => fault.AppliedNs >= start && fault.AppliedNs < end).ToList();
-        var hasBaseline = faults.Min(fault => fault.AppliedNs) - start > ServiceRules.BaselineNanos;
+        var hasBaseline = faults.Min(fault => fault.AppliedNs) - start > MinBaselineNanos;
         var observed = end - faults.Max(fault => fault.CaughtUpNs ?? fault.HealedNs ?? fault.AppliedNs) ?? 0;
         foreach (var fault in faults)
         {
@@ -99,7 +105,7 @@ public sealed record RecoveryMetrics(
             {
                 { FullRecoveryNs: not null } => RecoveryState.Recovered,
                 _ when !hasBaseline => RecoveryState.NoBaseline,
-                _ when observed < ServiceRules.ObservedNanos => RecoveryState.TooShort,
+                _ when observed < MinObservedNanos => RecoveryState.TooShort,
                 _ => RecoveryState.LatencyHigh,
             };
             var applied = fault.AppliedNs!.Value;

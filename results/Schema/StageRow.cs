@@ -36,6 +36,13 @@ public sealed partial record StageRow(
     [CsvIgnore]
     [JsonIgnore]
     public bool KeptUp => LimitedBy == StageLimits.None;
+
+    /// <summary>Returns the constant stages and the steps of the ramps, in order.</summary>
+    public static List<StageRow> Finest(IReadOnlyList<StageRow> rows)
+    {
+        HashSet<int> ramps = [.. rows.Where(row => row.Step > 0).Select(row => row.Stage)];
+        return [.. rows.Where(row => row.Step > 0 || !ramps.Contains(row.Stage))];
+    }
 }
 
 /// <summary>Names the reason why fewer operations were answered than offered.</summary>
@@ -52,7 +59,7 @@ public static class StageLimits
     public const string Pool = "pool";
 }
 
-/// <summary>A time in which the rate was above that of the first stage, and the recovery from it.</summary>
+/// <summary>A peak of the rate, and the recovery from it. <see cref="RecoveryMetrics"/> has more detail.</summary>
 /// <param name="ObservedNs">The time from its end until the next spike or the end of the measurement.</param>
 /// <param name="RecoveryNs">The time from its end until normal service began, or null if it did not.</param>
 /// <param name="IsMeasured">False if the run was too short before or after the spike to show a recovery.</param>

@@ -9,14 +9,14 @@ using Testbed.Results;
 namespace Testbed.Harness.Load.Generators;
 
 /// <summary>
-/// Encodes a generator's events in little-endian binary. A history event takes 44 bytes. A completed operation takes 42
+/// Encodes a generator's events in little-endian binary. A history event takes 44 bytes. A completed operation takes 43
 /// bytes plus up to 255 for its failure reason. In total, about 130 bytes per operation are sent to the harness.
 /// A successful scan is followed by its limit, its number of records, and the records.
 /// </summary>
 internal sealed class EventBatch
 {
     private const int HistoryBytes = 44;
-    private const int OperationBytes = 42;
+    private const int OperationBytes = 43;
     private const int ScanBytes = 8;
     private const int RecordBytes = 16;
     private const int MaxReasonBytes = byte.MaxValue;
@@ -74,6 +74,7 @@ internal sealed class EventBatch
         BinaryPrimitives.WriteUInt16LittleEndian(to[37..], operation.Sent.Requests);
         BinaryPrimitives.WriteUInt16LittleEndian(to[39..], operation.Sent.Resends);
         to[41] = operation.Sent.Unsent;
+        to[42] = operation.Node ?? byte.MaxValue;
         reason[..length].CopyTo(to[OperationBytes..]);
     }
 
@@ -123,6 +124,7 @@ internal sealed class EventBatch
                 Sent = new SendCounts(
                     BinaryPrimitives.ReadUInt16LittleEndian(from[37..]),
                     BinaryPrimitives.ReadUInt16LittleEndian(from[39..]), from[41]),
+                Node = from[42] == byte.MaxValue ? null : from[42],
                 Reason = reason == 0 ? null : Encoding.UTF8.GetString(from.Slice(OperationBytes, reason)),
             });
             from = from[(OperationBytes + reason)..];

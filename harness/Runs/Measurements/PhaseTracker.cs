@@ -40,6 +40,9 @@ internal sealed class PhaseTracker(
     /// <summary>If null, a single success counts as the return of goodput.</summary>
     public SteadyGoodput? Goodput { get; init; }
 
+    /// <summary>Counts the successes for <see cref="Goodput"/>. Answers from a backlog show no recovery.</summary>
+    public Func<long> PromptSuccesses { get; init; } = () => 0;
+
     /// <summary>
     /// Returns the time at which all recovering nodes had caught up, or null while any is still behind.
     /// </summary>
@@ -76,7 +79,7 @@ internal sealed class PhaseTracker(
             if (!_isOver)
             {
                 _untilNanos = untilNanos;
-                Goodput?.Begin(new SuccessCount(fromNanos, successes()));
+                Goodput?.Begin(CountAt(fromNanos));
                 Enter(PhaseNames.Steady, fromNanos);
             }
         }
@@ -167,7 +170,7 @@ internal sealed class PhaseTracker(
         {
             EndTrial(applied);
             _wasGoodputDown = false;
-            Goodput?.End(new SuccessCount(applied, successes()));
+            Goodput?.End(CountAt(applied));
             _lastAppliedNanos = applied;
             var wereAllHealed = _silentFromNanos is not null;
             _silentFromNanos = null;
@@ -202,7 +205,7 @@ internal sealed class PhaseTracker(
         }
         else if (AllCaughtUpNanos() is { } caughtUp)
         {
-            _trial ??= (Math.Max(silentFrom, caughtUp), new SuccessCount(nowNanos, successes()));
+            _trial ??= (Math.Max(silentFrom, caughtUp), CountAt(nowNanos));
             if (Goodput is null || nowNanos - _trial.Value.Start.Nanos >= TrialNanos)
             {
                 EndTrial(nowNanos);
@@ -220,7 +223,7 @@ internal sealed class PhaseTracker(
         // A trial that a fault or the end of the run cuts short does not outweigh an earlier, complete one.
         _trial = null;
         var isTooShort = _wasGoodputDown && nowNanos - trial.Start.Nanos < TrialNanos;
-        _wasGoodputDown = isTooShort || Goodput?.IsDown(trial.Start, new SuccessCount(nowNanos, successes())) == true;
+        _wasGoodputDown = isTooShort || Goodput?.IsDown(trial.Start, CountAt(nowNanos)) == true;
         if (_wasGoodputDown)
         {
             _silentFromNanos = nowNanos;
@@ -230,6 +233,8 @@ internal sealed class PhaseTracker(
             Enter(PhaseNames.Recovered, trial.FromNanos);
         }
     }
+
+    private SuccessCount CountAt(long nanos) => new(nanos, PromptSuccesses());
 
     private IEnumerable<FaultRecord> InForce =>
         _records.Values.Where(r => r.State is FaultState.Applied or FaultState.NotHealed);

@@ -3,7 +3,7 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Measurements;
 
-/// <summary>The number of operations that had succeeded at a time.</summary>
+/// <summary>The number of operations that had succeeded promptly at a time.</summary>
 internal readonly record struct SuccessCount(long Nanos, long Count);
 
 /// <summary>Compares goodput with that before the first fault, while the run is in progress.</summary>
@@ -23,7 +23,7 @@ internal sealed class SteadyGoodput(LoadShape shape, long warmupNanos)
     /// <summary>Returns false if goodput was normal in the interval, or if that cannot be known.</summary>
     public bool IsDown(SuccessCount from, SuccessCount until)
     {
-        if (_end is not { } end || end.Nanos - _begin.Nanos < Availability.BaselineNanos)
+        if (_end is not { } end || end.Nanos - _begin.Nanos < RecoveryMetrics.MinBaselineNanos)
         {
             return false;
         }
@@ -31,7 +31,7 @@ internal sealed class SteadyGoodput(LoadShape shape, long warmupNanos)
         var load = (LoadUntil(until) - LoadUntil(from)) / (LoadUntil(end) - LoadUntil(_begin));
         var expected = (end.Count - _begin.Count) * load;
         return expected >= MinExpected
-            && until.Count - from.Count < Availability.MinGood(expected, load, Availability.RelapseGoodput);
+            && !ServiceRules.HasGoodput(until.Count - from.Count, expected, load, ServiceRules.BriefGoodput);
     }
 
     /// <summary>Returns a measure of the load so far. That of a closed loop is the time.</summary>

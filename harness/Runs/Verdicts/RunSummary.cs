@@ -38,7 +38,12 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
 
         var check = found.Check ?? throw new InvalidOperationException("the history was not checked");
         var rows = found.FaultRows ?? [];
-        var faults = found.FaultRows is null ? [] : Faults(directory, disk, found, rows);
+
+        // With concurrent runs, the CPU time of the harness and of other programs cannot be attributed to one run.
+        var cpus = IsSideBySide ? null : found.Cpus;
+        var conditions = metrics.Conditions(found.MeasuredFromNanos, cpus?.Disturbance);
+        var (faults, recoveries) = Incidents(directory, disk, found, conditions);
+        List<SpikeMetrics> spikes = [.. recoveries.Where(each => each.FaultId is null).Select(each => each.ToSpike())];
         var keyOutage = KeyOutage(disk, found, metrics, rows);
         var outsideOutages = OutsideOutages(directory, disk, found, metrics);
         var budget = Budget(directory, disk, found, metrics);
@@ -67,8 +72,6 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
                 directory.RunId, judged.Verdict, promises.Counterexamples, directory.TimelinePath, check.Isolation));
         }
 
-        // With concurrent runs, the CPU time of the harness and of other programs cannot be attributed to one run.
-        var cpus = IsSideBySide ? null : found.Cpus;
         var summary = new Summary
         {
             RunId = directory.RunId,
@@ -84,8 +87,8 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             Phases = metrics.Phases,
             Operations = metrics.Operations,
             Stages = metrics.Stages,
-            Spikes = Spikes(found) is [_, ..] spikes && found.MeasuredFromNanos + metrics.MeasuredNs is { } end
-                ? Availability.AfterSpikes(disk.Try(directory.ReadWindows) ?? [], rows, spikes, end) : null,
+            Spikes = spikes.Count == 0 ? null : spikes,
+            Recoveries = recoveries,
             ScheduleLagP99Ns = load.Shape.IsPaced ? metrics.ScheduleLagP99Ns : null,
             AttemptedShare = !load.Shape.IsPaced || metrics.Offered == 0
                 ? null : (double)metrics.Attempted / metrics.Offered,
@@ -149,12 +152,6 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             ? disk.Try(() => CalmLatencies.Of(File.ReadLines(directory.HistogramsPath), metrics, from))
             : null;
 
-    /// <summary>Returns the spikes on the run's clock, or null if no load with stages was measured.</summary>
-    private List<Period>? Spikes(RunFindings found) =>
-        load.Shape is { HasStages: true } staged && found.MeasuredFromNanos is { } origin
-            ? [.. staged.Spikes().Select(spike => new Period(origin + spike.FromNanos, origin + spike.UntilNanos))]
-            : null;
-
     private StoredSamples? Stored(
         RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
     {
@@ -193,23 +190,30 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             ? disk.Try(() => KeyOutages.Longest(history.Operations, Math.Max(first, from), from + metrics.MeasuredNs))
             : null;
 
-    private List<FaultMetrics> Faults(
-        RunDirectory directory, DiskGuard disk, RunFindings found, IReadOnlyList<FaultRow> rows)
+    private (IReadOnlyList<FaultMetrics> Faults, IReadOnlyList<RecoveryMetrics> Recoveries) Incidents(
+        RunDirectory directory, DiskGuard disk, RunFindings found, RunConditions conditions)
     {
+        if (found.FaultRows is not { } rows)
+        {
+            return ([], []);
+        }
+
         disk.Try(() => CsvRows.Write(directory.FaultsPath, rows));
-        return [.. Availability.Compute(
+        var (faults, recoveries) = Availability.Compute(
             disk.Try(directory.ReadWindows) ?? [], rows,
             row => FaultKinds.AwayFrom(row.Kind, row.AppliedNs, row.ObservedNs), found.Metrics?.Times,
-            row => found.CatchUps.GetValueOrDefault(row.Id).AtNanos, found.Metrics?.Outages, Spikes(found))
-            .Select(f => f with
-            {
-                // Attribute the snapshot to this fault only if the node restarted. Otherwise it may predate the fault.
-                BySnapshot = FaultKinds.Find(f.Kind) is { EndsNode: true }
-                    && found.CatchUps.GetValueOrDefault(f.Id).BySnapshot,
-                Deviation = FaultEffects.Deviation(
-                    found.Faults.FirstOrDefault(record => record.Fault.Id == f.Id), place.Kind,
-                    found.Metrics?.ProxyPauses),
-            })];
+            row => found.CatchUps.GetValueOrDefault(row.Id).AtNanos, found.Metrics?.Outages, conditions);
+        return ([.. faults.Select(Completed)], recoveries);
+
+        FaultMetrics Completed(FaultMetrics fault) => fault with
+        {
+            // Attribute the snapshot to this fault only if the node restarted. Otherwise it may predate the fault.
+            BySnapshot = FaultKinds.Find(fault.Kind) is { EndsNode: true }
+                && found.CatchUps.GetValueOrDefault(fault.Id).BySnapshot,
+            Deviation = FaultEffects.Deviation(
+                found.Faults.FirstOrDefault(record => record.Fault.Id == fault.Id), place.Kind,
+                found.Metrics?.ProxyPauses),
+        };
     }
 
     /// <summary>

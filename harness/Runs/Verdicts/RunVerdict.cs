@@ -43,7 +43,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             .. FaultEffects.Unmet(metrics.Attempted == 0 ? [] : found.Faults, metrics.LastMeasuredEndNs),
             .. FaultEffects.Unhealed(found.Faults),
             .. OfLoad(store, load, faults, found, metrics),
-            .. OfSuccess(faults, found, metrics),
+            .. OfSuccess(load, faults, found, metrics),
             .. OfFinalRead(store, faults, found, metrics, loss),
         ]);
         causes = [.. causes.Select(cause => WithStoresWords(cause, metrics))];
@@ -204,7 +204,8 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         }
     }
 
-    private static IEnumerable<Cause> OfSuccess(FaultSettings faults, RunFindings found, RunMetrics metrics)
+    private static IEnumerable<Cause> OfSuccess(
+        LoadSettings load, FaultSettings faults, RunFindings found, RunMetrics metrics)
     {
         var endedEarly = found.MeasuredFromNanos is null && (found.Interrupted || found.Causes.Count > 0);
         if (endedEarly || found.WasGivenUp || SuccessRule.WhyNoProof(metrics.Operations) is not { } why)
@@ -213,7 +214,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         }
 
         var cause = new Cause(CauseKind.AllowedOutage, "during the measurement phase, " + why);
-        if (!faults.AllowOutage)
+        if (!faults.AllowOutage && !(load.Shape.HasStages && IsOverloaded(metrics)))
         {
             var advice = metrics.Offered == 0
                 ? "; raise --rate or --duration" : ", and no outage was allowed; " + FutilityWatch.OverloadAdvice;
@@ -222,6 +223,14 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
 
         return SuccessRule.NeverSucceeded(metrics.Operations)
             .Select(operation => cause with { Operation = operation }).DefaultIfEmpty(cause);
+    }
+
+    /// <summary>Returns true if the store fell behind, but had served every type of operation before that.</summary>
+    private static bool IsOverloaded(RunMetrics metrics)
+    {
+        var served = metrics.Operations.Where(row => row.Phase == PhaseNames.WarmUp && row.Ok > 0);
+        return metrics.Stages?.Any(stage => stage.LimitedBy == StageLimits.Store) == true
+            && !SuccessRule.NeverSucceeded(metrics.Operations).Except(served.Select(row => row.Operation)).Any();
     }
 
     private static IEnumerable<Cause> OfFinalRead(

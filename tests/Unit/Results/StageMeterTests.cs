@@ -39,7 +39,7 @@ public sealed class StageMeterTests
 
         meter.Add(window);
 
-        Assert.Equal([StageLimits.None, limit], meter.Rows(2000 * Milli).Select(row => row.LimitedBy));
+        Assert.Equal([StageLimits.None, limit], meter.Rows(2000 * Milli, []).Select(row => row.LimitedBy));
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class StageMeterTests
 
         meter.Add(window);
 
-        var second = meter.Rows(2000 * Milli)[1];
+        var second = meter.Rows(2000 * Milli, [])[1];
         Assert.Equal((100, StageLimits.Store), (second.GoodputPerSecond, second.LimitedBy));
     }
 
@@ -72,13 +72,16 @@ public sealed class StageMeterTests
         var window = new Window();
         for (var millis = 0; millis < 2000; millis += millis < 1000 ? 50 : 10)
         {
-            var sample = new WindowSample((int)(millis * Milli), false, false, false, 600 * Milli, 600 * Milli);
+            var sample = new WindowSample((int)(millis * Milli), false, false, false, 600 * Milli, 600 * Milli)
+            {
+                NormalNanos = 600 * Milli,
+            };
             window.Add(Window.CellOf(OperationType.Read, Outcome.Ok), sample);
         }
 
         meter.Add(window);
 
-        Assert.All(meter.Rows(2000 * Milli), row => Assert.True(row.KeptUp));
+        Assert.All(meter.Rows(2000 * Milli, []), row => Assert.True(row.KeptUp));
     }
 
     [Fact]
@@ -88,7 +91,7 @@ public sealed class StageMeterTests
 
         Assert.Equal(
             [(0, 700 * Milli, 135.0), (1, 500 * Milli, 125.0), (2, 700 * Milli, 160.0)],
-            meter.Rows(700 * Milli).Select(row => (row.Step, row.EndNs, row.PlannedPerSecond)));
-        Assert.Empty(meter.Rows(0));
+            meter.Rows(700 * Milli, []).Select(row => (row.Step, row.EndNs, row.PlannedPerSecond)));
+        Assert.Empty(meter.Rows(0, []));
     }
 }

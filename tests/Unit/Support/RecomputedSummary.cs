@@ -103,7 +103,7 @@ internal sealed partial class RecomputedSummary
     /// <summary>What nodes, the schedule or the harness's own clock tell.</summary>
     [GeneratedRegex(@"^(exit_code|load|phases|bytes|memory|traffic|budget|nodes|client_counters|declared_lost|replicas|promises"
         + @"|read_back\.from_ns|instrument|footprint|disturbance|schedule_lag_p99_ns|attempted_share|check\.(check_seconds|counterexample)|faults\.0\.(id|caught_up_ns)"
-        + @"|failovers\.attempts\.0\.takeover_ns)\b")]
+        + @"|recoveries\.0\.observed_ns|failovers\.attempts\.0\.takeover_ns)\b")]
     private static partial Regex NotOfAHistory();
 
     private static double? Micros(IEnumerable<double> nanos, double share)
@@ -285,6 +285,9 @@ internal sealed partial class RecomputedSummary
         Values["faults.0.first_success_ns"] = (success * Window) - applied;
         Values["faults.0.full_recovery_ns"] = after.Where(w => w >= success && isKnown && IsCalmFrom(w))
             .Min(w => (long?)(w * Window) - applied);
+        Values["recoveries.0.fault_id"] = 1;
+        Values["recoveries.0.start_ns"] = Values["recoveries.0.from_ns"] = applied;
+        Values["recoveries.0.took_ns"] = Values["faults.0.full_recovery_ns"];
         Values["faults.0.ok_while_down"] = _all.Count(o => o.IsOk && o.Start >= gone && o.End <= back);
         (Values["while_down.nodes"], Values["while_down.from_ns"], Values["while_down.until_ns"]) =
             (1, gone, back);

@@ -50,6 +50,9 @@ public sealed class VirtualClock : TimeProvider
         Volatile.Write(ref _ticks, Math.Max(_ticks, end.Ticks));
     }
 
+    /// <summary>Moves the clock without firing timers, as when the machine stands still. They fire late.</summary>
+    public void Freeze(TimeSpan length) => Volatile.Write(ref _ticks, _ticks + length.Ticks);
+
     /// <summary>Starts the work on a new thread, and blocks until it has ended.</summary>
     public T Run<T>(Func<Task<T>> start)
     {

@@ -44,11 +44,12 @@ public sealed class StagedLoadTests
     }
 
     [Fact]
-    public void A_spike_ends_when_the_rate_is_back_at_that_of_the_first_stage()
+    public void A_load_has_a_spike_if_its_rate_comes_down()
     {
         LoadShape.Staged Of(params double[] rates) => new([.. rates.Select(rate => new LoadStage(rate, rate, 1))]);
 
-        Assert.Equal([(1L, 3L), (4L, 5L)], Of(5, 9, 7, 5, 6, 1, 8).Spikes());
-        Assert.Empty(Of(5, 9, 7).Spikes());
+        Assert.True(Of(5, 9, 7).HasSpike);
+        Assert.True(new LoadShape.Staged([new LoadStage(9, 5, 1)]).HasSpike);
+        Assert.False(Of(5, 9, 9).HasSpike);
     }
 }

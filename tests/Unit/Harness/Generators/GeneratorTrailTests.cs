@@ -31,7 +31,7 @@ public sealed class GeneratorTrailTests
                     {
                         Type = OperationType.Scan, Outcome = Outcome.Unknown, IntendedNanos = nanos,
                         StartNanos = nanos / 2, EndNanos = nanos / 3, Degraded = isDegraded, IsFill = nanos % 2 == 0,
-                        Reason = reason,
+                        Reason = reason, Node = e.Node,
                     };
                     batch.Add(e);
                     batch.Add(operation);

@@ -86,6 +86,9 @@ internal sealed class MemoryClient : IKvClient
     /// <summary>True: operations wait in <see cref="Pending"/>.</summary>
     public bool Manual { get; set; }
 
+    /// <summary>The node that is said to answer reads and writes.</summary>
+    public int? Node { get; set; }
+
     /// <summary>Decides outcomes; null leaves it to the store.</summary>
     public Func<KvOperation, Outcome?>? Script { get; set; }
 
@@ -174,7 +177,7 @@ internal sealed class MemoryClient : IKvClient
         var isGet = operation.Kind == RequestKind.Get;
         operation.CompleteAs(
             isRefused ? Outcome.PreconditionFailed : isGet && found is null ? Outcome.NotFound : Outcome.Ok,
-            isGet ? found : null, node: (operation as LoadSlot)?.PinnedNode);
+            isGet ? found : null, node: (operation as LoadSlot)?.PinnedNode ?? Node);
     }
 }
 

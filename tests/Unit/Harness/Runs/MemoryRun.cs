@@ -23,6 +23,8 @@ internal sealed class MemoryRun : IDisposable
         _start = _time.GetTimestamp();
     }
 
+    public VirtualClock Time => _time;
+
     public FakeHost Host { get; }
 
     public MemoryStore Store { get; }

@@ -27,7 +27,7 @@ public sealed class AvailabilityTests
         var windows = Windows(0, 300, (_, _) => "ok");
         var stop = Kill(10 * Second, healed: 20 * Second) with { ObservedNs = 10_250 * Ms };
         Assert.Equal(100 * 200, Only(windows, stop).OkWhileDown);
-        var metrics = Assert.Single(Availability.Compute(windows, [stop], fault => fault.ObservedNs));
+        var metrics = Assert.Single(Availability.Compute(windows, [stop], fault => fault.ObservedNs).Faults);
         Assert.Equal(97 * 200, metrics.OkWhileDown);
     }
 
@@ -95,7 +95,7 @@ public sealed class AvailabilityTests
         [
             Kill(10 * Second, healed: 15 * Second), Kill(11 * Second, healed: 20 * Second) with { Id = 2 },
         ];
-        Assert.All(Availability.Compute(windows, kills), metrics => Assert.Null(metrics.DetectNs));
+        Assert.All(Availability.Compute(windows, kills).Faults, metrics => Assert.Null(metrics.DetectNs));
 
         // A restart begins to be undone as soon as the node is gone.
         var restart = kills[0] with { HealRequestedNs = kills[0].ObservedNs };
@@ -134,7 +134,7 @@ public sealed class AvailabilityTests
     [Fact]
     public void Without_windows_or_faults_nothing_breaks()
     {
-        Assert.Empty(Availability.Compute([], []));
+        Assert.Empty(Availability.Compute([], []).Faults);
         var metrics = Only([], Kill(Second, null));
         Assert.Null(metrics.FullRecoveryNs);
         Assert.Null(metrics.FirstSuccessNs);
@@ -162,7 +162,7 @@ public sealed class AvailabilityTests
         // Nobody notices the kill at 10 s; the harm begins at 20 s.
         var windows = Windows(0, 300, (i, _) => i >= 200 && i < untilWindow ? harm : "ok");
         var metrics = Availability.Compute(
-            windows, [Kill(10 * Second, healed: 15 * Second)], caughtUp: _ => caughtUpSecond * Second);
+            windows, [Kill(10 * Second, healed: 15 * Second)], caughtUp: _ => caughtUpSecond * Second).Faults;
         Assert.Equal(fullAfterSeconds * Second, metrics[0].FullRecoveryNs);
     }
 
@@ -173,12 +173,50 @@ public sealed class AvailabilityTests
             .Select(row => row.TNs < 5 * Second ? row with { Phase = "warm-up" } : row).ToList();
         var late = Kill(10 * Second, healed: 20 * Second) with { Id = 2 };
         Assert.Equal(
-            Only(windows, late), Availability.Compute(windows, [Kill(Second, healed: 2 * Second), late])[1]);
-        Assert.Null(Availability.Compute(windows, [Kill(Second, healed: null), late])[1].FullRecoveryNs);
+            Only(windows, late), Availability.Compute(windows, [Kill(Second, healed: 2 * Second), late]).Faults[1]);
+        Assert.Null(Availability.Compute(windows, [Kill(Second, healed: null), late]).Faults[1].FullRecoveryNs);
+    }
+
+    [Theory]
+    [InlineData(3_000, RecoveryState.Unnoticed)]
+    [InlineData(14_000, RecoveryState.LatencyHigh)]
+    public void A_higher_latency_needs_a_recovery_only_if_clients_notice_it(double p99Us, RecoveryState state)
+    {
+        var windows = Windows(0, 300, (_, _) => "ok")
+            .Select(row => row.TNs < 10 * Second ? row : row with { LatencyP99Us = 1.5 * p99Us }).ToList();
+
+        var (_, recoveries) = Availability.Compute(windows, [Kill(10 * Second, healed: 15 * Second)]);
+
+        Assert.Equal(state, Assert.Single(recoveries).State);
+    }
+
+    [Theory]
+    [InlineData(30, RecoveryState.Disturbed)]
+    [InlineData(20, RecoveryState.LatencyHigh)]
+    public void A_disturbance_excuses_only_the_time_that_it_lasts(int untilSecond, RecoveryState state)
+    {
+        var windows = Windows(0, 300, (i, _) => i < 100 ? "ok" : "slow");
+        var conditions = new RunConditions { Disturbed = [new Period(10 * Second, untilSecond * Second)] };
+
+        var (_, recoveries) =
+            Availability.Compute(windows, [Kill(10 * Second, healed: 15 * Second)], conditions: conditions);
+
+        Assert.Equal(state, Assert.Single(recoveries).State);
+    }
+
+    [Fact]
+    public void A_fault_has_its_own_recovery_although_the_next_one_follows_soon()
+    {
+        var windows = Windows(0, 300, (i, _) => i is (>= 50 and < 60) or (>= 90 and < 130) ? "write-failed" : "ok");
+        FaultRow[] kills = [Kill(5 * Second, healed: 6 * Second), Kill(9 * Second, 10 * Second) with { Id = 2 }];
+
+        var (_, recoveries) = Availability.Compute(windows, kills);
+
+        Assert.Equal([Second, 4 * Second], recoveries.Select(recovery => recovery.TookNs));
     }
 
     private static FaultMetrics Only(IReadOnlyList<WindowRow> windows, FaultRow fault) =>
-        Assert.Single(Availability.Compute(windows, [fault]));
+        Assert.Single(Availability.Compute(windows, [fault]).Faults);
 
     private static FaultRow Kill(long applied, long? healed) =>
         new(1, "kill", "n1", applied - 1, applied, applied + 1, healed, healed, "", "");
@@ -190,7 +228,7 @@ public sealed class AvailabilityTests
         for (var i = from; i < to; i++)
         {
             var what = outcome(i, "");
-            var p99 = what == "slow" ? 4000 : 2000;
+            var p99 = what == "slow" ? 14_000 : 2000;
             rows.Add(new WindowRow(i * 100 * Ms, "steady", "read", "ok", 190, 500, p99, p99 + 100, 500, p99));
             rows.Add(new WindowRow(
                 i * 100 * Ms, "steady", "update", what == "write-failed" ? "unknown" : "ok", 10, 700, 1900,

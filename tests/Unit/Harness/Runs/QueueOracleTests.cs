@@ -1,0 +1,124 @@
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Tests.Unit.Runs;
+
+/// <summary>Compares the capacity and the recoveries of whole runs with the known answers of a queue.</summary>
+[Slow]
+public sealed class QueueOracleTests
+{
+    private const long Milli = 1_000_000;
+    private const long Second = 1_000_000_000;
+
+    [Fact]
+    public void A_ramp_finds_the_capacity_within_five_percent_and_one_step() =>
+        Check(QueueScenario.Ramps, CapacityErrors, cases: 4);
+
+    [Fact]
+    public void Each_recovery_is_right_within_ten_percent_or_a_second() =>
+        Check(QueueScenario.Shapes, RecoveryErrors, cases: 10);
+
+    [Fact]
+    public void A_store_that_never_fell_behind_is_not_blamed() => Check(QueueScenario.Harmless, Blame, cases: 4);
+
+    internal static IEnumerable<string> CapacityErrors(QueueScenario scenario, QueueRun run)
+    {
+        var steps = new StageSteps(run.Summary);
+        var tolerance = (0.05 * scenario.Capacity) + steps.All[1].PlannedPerSecond - steps.All[0].PlannedPerSecond;
+        var isRight = steps.Capacity is { } found ? Math.Abs(found - scenario.Capacity) <= tolerance
+            : scenario.Pause is not null && steps.FirstBehind?.LimitedBy == StageLimits.Harness;
+        if (!isRight)
+        {
+            yield return $"capacity: found {steps.Capacity}";
+        }
+    }
+
+    internal static IEnumerable<string> RecoveryErrors(QueueScenario scenario, QueueRun run)
+    {
+        var all = RecoveryMetrics.AllOf(run.Summary);
+        foreach (var recovery in all.Where(each => each.State == RecoveryState.Recovered))
+        {
+            var at = recovery.FromNs + recovery.TookNs!.Value;
+            if (run.Backlog(at, at + WindowRow.LengthNanos).All(each => each.WorkNanos > 100 * Milli))
+            {
+                yield return $"recovered while the backlog lasted: {recovery}";
+            }
+        }
+
+        foreach (var end in scenario.OverloadEnds().Select(end => run.Measured.From + end))
+        {
+            var recovery = all.LastOrDefault(each => each.FaultId is null && each.StartNs < end);
+            if (!IsRight(recovery, end, run.DrainedAt(end), scenario, run))
+            {
+                yield return $"overload: ended at {end}, drained at {run.DrainedAt(end)}, but {recovery}";
+            }
+        }
+
+        foreach (var fault in run.Summary.Faults)
+        {
+            var recovery = all.SingleOrDefault(each => each.FaultId == fault.Id);
+            var drained = run.DrainedAt(fault.HealedNs!.Value);
+            if (!IsRight(recovery, fault.AppliedNs!.Value, drained, scenario, run))
+            {
+                yield return $"fault: drained at {drained}, but {recovery}";
+            }
+        }
+    }
+
+    internal static IEnumerable<string> Blame(QueueScenario scenario, QueueRun run)
+    {
+        if (new StageSteps(run.Summary).FirstBehind is { LimitedBy: StageLimits.Store } behind)
+        {
+            yield return $"behind: {behind}";
+        }
+
+        var slow = RecoveryMetrics.AllOf(run.Summary)
+            .Where(each => (each.UndisturbedNs ?? each.TookNs ?? (each.HasFailed ? long.MaxValue : 0)) > Second);
+        foreach (var recovery in slow)
+        {
+            yield return $"slow recovery: {recovery}";
+        }
+
+        foreach (var outage in run.Summary.Outages!)
+        {
+            yield return $"outage: {outage}";
+        }
+    }
+
+    private static bool IsRight(RecoveryMetrics? found, long from, long? drained, QueueScenario scenario, QueueRun run)
+    {
+        if (found is null)
+        {
+            return false;
+        }
+
+        // A run cannot confirm a recovery in its last seconds, nor judge one with a pause of the machine in it.
+        var isTooLate = !(drained < run.Measured.Until - (6 * Second));
+        if (found.TookNs is not { } took)
+        {
+            return isTooLate || (scenario.Pause is not null && found.UndisturbedNs is not null);
+        }
+
+        if (drained - from is not { } truth)
+        {
+            return false;
+        }
+
+        // A run that cannot tell when the overload ended says so. It must still date the recovery.
+        var shift = found.MayBeLonger ? found.FromNs - from : 0;
+        var tolerance = Math.Max(Second, truth / 10);
+        var least = scenario.Pause is null ? took : found.UndisturbedNs ?? took;
+        return truth >= shift + least - tolerance && truth <= shift + took + tolerance;
+    }
+
+    private static void Check(
+        CsCheck.Gen<QueueScenario> scenarios, Func<QueueScenario, QueueRun, IEnumerable<string>> errors, int cases) =>
+        scenarios.Sample(
+            scenario =>
+            {
+                using var run = new QueueRun(scenario);
+                Assert.Equal(VerdictKind.Valid, run.Summary.Verdict);
+                Assert.Empty(errors(scenario, run));
+            },
+            cases, threads: 1);
+}

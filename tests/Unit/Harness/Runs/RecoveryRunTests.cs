@@ -1,0 +1,80 @@
+using Testbed.Results;
+using Testbed.Workloads;
+
+namespace Testbed.Tests.Unit.Runs;
+
+/// <summary>The verdict and the first line of whole runs against a queue that serves 200 requests per second.</summary>
+[Slow]
+public sealed class RecoveryRunTests
+{
+    private const long Second = 1_000_000_000;
+
+    [Fact]
+    public void A_cool_down_does_not_hide_a_backlog()
+    {
+        using var run = new QueueRun(Load((50, 2), (150, 2), (500, 2), (150, 16), (50, 6)), "--limit=recovery < 5s");
+
+        Assert.Equal(VerdictTable.MissedExitCode, run.Summary.ExitCode);
+        Assert.InRange(RecoveryMetrics.WorstOf(run.Summary)!.TookNs!.Value, 9 * Second, 15 * Second);
+    }
+
+    [Fact]
+    public void The_first_line_gives_the_worst_of_a_spike_and_a_fault()
+    {
+        var load = Load((80, 2), (120, 2), (80, 14)) with { TimesOut = true, Retries = 3, Fault = (7000, 3000) };
+
+        using var run = new QueueRun(load);
+
+        Assert.Equal(
+            [RecoveryState.Unnoticed, RecoveryState.GoodputDown], run.Summary.Recoveries!.Select(each => each.State));
+        Assert.Matches("after the fault, and had not recovered .* Retries kept the load", run.Text);
+    }
+
+    [Fact]
+    public void An_overload_in_the_first_stage_is_a_result()
+    {
+        var load = Load((500, 2), (100, 8)) with { TimesOut = true, Retries = 3 };
+
+        using var run = new QueueRun(load, "--limit=recovery < 5s");
+
+        Assert.Equal((VerdictKind.Valid, VerdictTable.MissedExitCode), (run.Summary.Verdict, run.Summary.ExitCode));
+        Assert.Contains(run.Summary.Causes, cause => cause.Kind == CauseKind.AllowedOutage);
+        Assert.Equal(RecoveryState.GoodputDown, Assert.Single(run.Summary.Recoveries!).State);
+    }
+
+    [Theory]
+    [InlineData("3s", null, VerdictTable.OkExitCode)]
+    [InlineData("100ms", false, VerdictTable.MissedExitCode)]
+    public void A_limit_is_not_failed_by_a_pause_of_the_machine(string limit, bool? isMet, int exitCode)
+    {
+        // Without the pause, the backlog drains in 2 s.
+        var load = Load((100, 2), (300, 2), (100, 12)) with { Pause = (6000, 1500) };
+
+        using var run = new QueueRun(load, $"--limit=recovery < {limit}");
+
+        Assert.Equal((isMet, exitCode), (Assert.Single(run.Summary.Limits).IsMet, run.Summary.ExitCode));
+        Assert.Equal(isMet is null, run.Text.Contains("was not judged", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_fault_in_the_warm_up_has_no_stall_and_no_recovery()
+    {
+        using var run = new QueueRun(Load((40, 2), (50, 2)), "--fault=pause:n0@0s for 400ms in warm-up");
+
+        Assert.True(Assert.Single(run.Summary.Faults).WriteStallNs > 0 || run.Summary.Faults[0].ReadStallNs > 0);
+        Assert.Empty(run.Summary.Recoveries!);
+        Assert.DoesNotContain("longest time without a response", run.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_phase_recovered_waits_for_the_backlog()
+    {
+        using var run = new QueueRun(Load((130, 2), (140, 18)) with { Fault = (2000, 3000) });
+
+        var start = run.Summary.Phases.Single(phase => phase.Name == PhaseNames.Recovered).StartNs;
+        Assert.InRange(run.Backlog(start, start + Second).Min(each => each.WorkNanos), 0, Second / 2);
+    }
+
+    private static QueueScenario Load(params (int Rate, int Seconds)[] stages) =>
+        new(200, [.. stages.Select(stage => new LoadStage(stage.Rate, stage.Rate, stage.Seconds * Second))]);
+}
