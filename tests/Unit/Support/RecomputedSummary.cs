@@ -164,6 +164,7 @@ internal sealed partial class RecomputedSummary
         Values[path + "not_found"] = due.Count(o => o.IsOk && o.Value is null);
         Values[path + "failed"] = due.Count(o => o.Type == "fail");
         Values[path + "unknown"] = due.Count(o => o.Type == "info");
+        Values[path + "requests"] = due.Count;
         Values[path + "corrupt"] = Values[path + "shed"] = Values[path + "degraded"] = 0;
         Values[path + "goodput_per_second"] = good.Count / (spans.Sum(span => span.Until - span.From) / 1e9);
         Values[path + "latency_mean_us"] = Values[path + "service_mean_us"] = good.Average(ns => (double?)ns) / 1000;

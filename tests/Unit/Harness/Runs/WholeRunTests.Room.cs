@@ -65,10 +65,10 @@ public sealed partial class WholeRunTests
     }
 
     [Theory]
-    [InlineData(false, Outcome.Failed, "the run leaves")]
-    [InlineData(true, Outcome.Failed, "could not delete")]
-    [InlineData(true, Outcome.NotFound, "could not delete")]
-    [InlineData(true, Outcome.Ok, "could not delete")]
+    [InlineData(false, Outcome.Failed, "the run leaves at most")]
+    [InlineData(true, Outcome.Failed, "could not delete up to")]
+    [InlineData(true, Outcome.NotFound, "could not delete up to")]
+    [InlineData(true, Outcome.Ok, "could not delete up to")]
     public void A_guest_names_the_prefix_of_the_records_that_stay(bool cleansUp, Outcome ofDelete, string words)
     {
         _store.Data.Script = operation => operation.Kind == RequestKind.Delete ? ofDelete : null;
