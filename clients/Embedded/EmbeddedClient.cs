@@ -3,6 +3,7 @@ using Testbed.Client;
 using Testbed.Clients.Connections;
 using Testbed.Clients.Exec;
 using Testbed.Operations;
+using Testbed.Transport;
 
 namespace Testbed.Clients.Embedded;
 
@@ -19,11 +20,17 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
     private readonly ExecErrors _errors = new(options.Redact);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _connecting = new();
+    private readonly ByteCounters _network = new();
     private EmbeddedConnection? _connection;
     private long _nextConnectMillis;
     private long _lastNumber;
+    private long _refused;
 
-    public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>();
+    public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>
+    {
+        [ClientCounterNames.Connections] = _network.Connections,
+        [ClientCounterNames.Refused] = Interlocked.Read(ref _refused),
+    };
 
     protected override void Begin(KvOperation operation) => _ = CarryOutAsync(operation);
 
@@ -40,10 +47,11 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
 
     private async Task<ClientAnswer> AnswerAsync(ExecCall request)
     {
+        Delivery delivery;
         do
         {
             var call = Connection().Send(request);
-            var delivery = await call.Task;
+            delivery = await call.Task;
             request.Operation.Sends += delivery is Delivery.Unreachable or Delivery.Refused ? 0 : 1;
             switch (delivery)
             {
@@ -66,6 +74,7 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
         }
         while (!IsClosed && Time.NowMillis() < request.DeadlineMillis);
 
+        Interlocked.Add(ref _refused, delivery == Delivery.Refused ? 1 : 0);
         var reason = request.LastError ?? "the store is down, or busy with earlier requests";
         return new ClientAnswer(Outcome.Failed, IsClosed ? "client closed" : reason);
     }
@@ -107,7 +116,7 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
         {
             if (_connection is null || (_connection.IsClosed && Time.NowMillis() >= _nextConnectMillis))
             {
-                _connection = new EmbeddedConnection(_relay, Time, _stop.Token);
+                _connection = new EmbeddedConnection(_relay, _network, Time, _stop.Token);
                 _nextConnectMillis = Time.After(PauseMillis);
             }
 

@@ -26,8 +26,8 @@ internal sealed class EmbeddedConnection : PipelinedConnection
     // up. After a timeout, send one request at a time until a reply arrives on time.
     private bool _isBehind;
 
-    public EmbeddedConnection(DnsEndPoint relay, TimeProvider time, CancellationToken stop)
-        : base(time) => _ = RunAsync(relay, tls: null, new ByteCounters(), stop);
+    public EmbeddedConnection(DnsEndPoint relay, ByteCounters network, TimeProvider time, CancellationToken stop)
+        : base(time) => _ = RunAsync(relay, tls: null, network, stop);
 
     protected override IEnumerable<PendingCall> Calls => _calls.Values;
 

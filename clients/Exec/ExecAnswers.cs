@@ -35,9 +35,10 @@ internal static class ExecAnswers
         }
     }
 
-    /// <summary>Returns true if a read failed with an error that may be transient.</summary>
+    /// <summary>Returns true if a read's error may be transient, and a resend would not add to an overload.</summary>
     public static bool IsRetryable(ExecCall call, in ExecReply reply, in ClientAnswer answer) =>
-        call.IsRead && answer.Outcome == Outcome.Failed && reply.IsError && ExecErrors.MayBeTransient(reply.Code);
+        call.IsRead && answer.Outcome == Outcome.Failed && reply.IsError && ExecErrors.MayBeTransient(reply.Code)
+        && !(reply.Code == ExecErrors.Busy && call.Operation.IsWorkload);
 
     /// <summary>
     /// Returns true if the program rejected a transaction as unsupported, which makes the run useless.

@@ -16,6 +16,9 @@ internal sealed class ExecErrors(Func<string, string> redact)
     public const int Abort = 14;
     public const int PreconditionFailed = 22;
 
+    /// <summary>Our own code, because 11 also stands for a failover. Maelstrom leaves codes from 1000 free.</summary>
+    public const int Busy = 1429;
+
     private const int MalformedRequest = 12;
     private const int KeyDoesNotExist = 20;
     private const int KeyExists = 21;
@@ -37,6 +40,7 @@ internal sealed class ExecErrors(Func<string, string> redact)
         [KeyExists] = ("key already exists", true),
         [PreconditionFailed] = ("precondition failed", true),
         [Conflict] = ("transaction conflict", true),
+        [Busy] = ("busy", true),
     };
 
     private readonly ConcurrentDictionary<(int Code, string? Text), string> _phrases = new();

@@ -17,4 +17,7 @@ public static class ClientCounterNames
 
     /// <summary>The bytes sent to a client program. Only a client that runs such a program has it.</summary>
     public const string ProgramBytes = "program_tx_bytes";
+
+    /// <summary>The calls of a user's class. Only a client that runs such a class has it.</summary>
+    public const string ClassCalls = "class_calls";
 }

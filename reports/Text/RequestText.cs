@@ -86,7 +86,8 @@ internal static class RequestText
             return "waits for a free connection";
         }
 
-        bool isProgram = run.ClientCounters.ContainsKey(ClientCounterNames.ProgramBytes);
+        bool isProgram = run.ClientCounters.ContainsKey(ClientCounterNames.ProgramBytes)
+            || run.ClientCounters.ContainsKey(ClientCounterNames.ClassCalls);
         return isProgram ? "is a program with its own rules" : "keeps sending";
     }
 

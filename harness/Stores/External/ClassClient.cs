@@ -20,6 +20,7 @@ internal sealed class ClassClient : ExternalClient
     private readonly Func<string, string> _redact;
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentDictionary<string, string> _reasons = new(StringComparer.Ordinal);
+    private long _calls;
 
     private ClassClient(ExternalClientOptions options, Func<ExternalClientOptions, IStoreClient> connect)
         : base(options)
@@ -42,7 +43,8 @@ internal sealed class ClassClient : ExternalClient
             CanScan = false, CanTransact = false, Settings = [], OpenQueries = null, Server = null, IsInProcess = true,
         };
 
-    public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>();
+    public override IReadOnlyDictionary<string, long> Counters() =>
+        new Dictionary<string, long> { [ClientCounterNames.ClassCalls] = Interlocked.Read(ref _calls) };
 
     protected override void Begin(KvOperation operation) => _ = CarryOutAsync(operation);
 
@@ -73,6 +75,13 @@ internal sealed class ClassClient : ExternalClient
         var timeout = TimeSpan.FromMicroseconds(operation.TimeoutMicros);
         using var call = new CancellationTokenSource();
         var cancel = call.Token;
+        if (_store is not null)
+        {
+            // The class hides its own requests, so each call counts as one.
+            operation.Sends = 1;
+            Interlocked.Increment(ref _calls);
+        }
+
         ClientAnswer answer;
         try
         {

@@ -93,6 +93,8 @@ public sealed class EmbeddedStoreTests : IDisposable
         Assert.Equal(Outcome.Unknown, (await client.PutAsync(Key, Key, brief)).Outcome);
         var sent = client.PutAsync(Key, Key, Patience);
         Assert.Equal(Outcome.Failed, (await client.PutAsync(Key, Key, brief)).Outcome);
+        Assert.Equal(1, client.Counters()[ClientCounterNames.Refused]);
+        Assert.Equal(1, client.Counters()[ClientCounterNames.Connections]);
         await cluster[0].KillAsync(Cancel);
         Assert.Equal(Outcome.Unknown, (await sent).Outcome);
     }

@@ -41,6 +41,7 @@ public sealed class ExecClientTests
     [InlineData(22, Outcome.Failed, Outcome.Failed, Outcome.PreconditionFailed)]
     [InlineData(30, Outcome.Failed, Outcome.Ok, Outcome.Failed)]
     [InlineData(1234, Outcome.Unknown, Outcome.Ok, Outcome.Unknown)]
+    [InlineData(1429, Outcome.Failed, Outcome.Ok, Outcome.Failed)]
     public async Task Only_definite_errors_fail_a_write_and_a_read_is_retried_unless_its_error_is_final(
         int code, Outcome put, Outcome get, Outcome swap)
     {
@@ -53,6 +54,21 @@ public sealed class ExecClientTests
         Assert.Equal(swap, swapped.Outcome);
         Assert.Equal(get, (await client.GetAsync(Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
         Assert.Null(client.Fault);
+    }
+
+    [Theory]
+    [InlineData(1429, Outcome.Failed, 1)]
+    [InlineData(11, Outcome.Ok, 2)]
+    public async Task A_busy_program_gets_a_request_of_the_workload_only_once(int code, Outcome outcome, int sends)
+    {
+        await using var client = Connect(Ready + $$$"""
+            read l; echo '{"body":{"type":"error","code":{{{code}}},"in_reply_to":2}}'
+            read l; echo '{"body":{"type":"read_ok","value":"v","in_reply_to":3}}'
+            """ + Wait);
+
+        var read = await WorkloadRead.SendAsync(client);
+
+        Assert.Equal((outcome, sends), (read.Outcome, read.Sends));
     }
 
     [Fact]

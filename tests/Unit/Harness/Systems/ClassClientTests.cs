@@ -5,6 +5,7 @@ using Testbed.Harness;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Operations;
+using Testbed.Tests.Unit.Clients;
 
 namespace Testbed.Tests.Unit.Systems;
 
@@ -33,6 +34,19 @@ public sealed class ClassClientTests
         }
 
         Assert.True(store.IsDisposed);
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public async Task Each_call_of_the_class_counts_as_a_request(bool exists, int calls)
+    {
+        await using var client = Connect(_ => exists ? new WholeStore() : throw new IOException());
+
+        var read = await WorkloadRead.SendAsync(client);
+
+        Assert.Equal(calls, read.Sends);
+        Assert.Equal(calls, client.Counters()[ClientCounterNames.ClassCalls]);
     }
 
     [Theory]

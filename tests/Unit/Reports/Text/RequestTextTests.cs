@@ -44,6 +44,10 @@ public sealed class RequestTextTests
         Assert.Equal(
             ["The clients differ in an overload: that of raft sheds load; that of etcd keeps sending."],
             RequestText.Policies([("raft", shedding), ("etcd", WithCounter("resends"))]));
+        Assert.EndsWith(
+            "that of mine is a program with its own rules.",
+            RequestText.Policies([("raft", shedding), ("mine", WithCounter(ClientCounterNames.ClassCalls))]).Single(),
+            StringComparison.Ordinal);
     }
 
     private static Summary WithCounter(string name) =>
