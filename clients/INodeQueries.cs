@@ -6,6 +6,9 @@ internal interface INodeQueries : IDisposable
     /// <summary>Returns the response as text. Throws the driver's exceptions.</summary>
     Task<string> QueryAsync(string query, CancellationToken cancel);
 
+    /// <inheritdoc cref="AskServer"/>
+    Task<Fact<string>> AnswerAsync(string question, CancellationToken cancel);
+
     /// <summary>Sends a frequent query, on a connection that stays open if possible. Calls must not overlap.</summary>
     Task<string> PollAsync(string query, CancellationToken cancel) => QueryAsync(query, cancel);
 

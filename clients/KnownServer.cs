@@ -15,38 +15,23 @@ internal sealed record KnownServer
     /// <summary>The names of the programs that may be a node.</summary>
     public required string[] Programs { get; init; }
 
-    /// <summary>Captures a value that differs between any two servers.</summary>
-    public required ServerRequest Self { get; init; }
+    /// <summary>The names of the programs that pass requests on to the nodes, and are part of the store.</summary>
+    public string[] Routers { get; init; } = [];
 
-    /// <summary>The first of these that matches captures a value that all nodes of one store share.</summary>
-    public required ServerRequest[] Groups { get; init; }
+    /// <summary>Asks a server about itself, and interprets its answers. It has no other input or effect.</summary>
+    public required Func<AskServer, Detail, Task<ServerDescription>> DescribeAsync { get; init; }
 
-    /// <summary>Matches only on the primary. Null if the bundled description has its own leader probe.</summary>
-    public required ServerRequest? Primary { get; init; }
+    /// <summary>True if a run polls the description of a user's node, instead of the bundled leader probe.</summary>
+    public bool PollsDescription { get; init; } = true;
 
-    /// <summary>Matches on a member that only votes. Null if the store has no such members.</summary>
-    public ServerRequest? Arbiter { get; init; }
+    /// <summary>False if <see cref="ServerDescription.Primaries"/> is always empty.</summary>
+    public bool NamesPrimaries { get; init; } = true;
 
-    /// <summary>Captures the host that a replica copies from. Null if <see cref="Groups"/> covers replicas.</summary>
-    public ServerRequest? Source { get; init; }
-
-    /// <summary>
-    /// Matches such a server without a login. Null if the client sends no password before the server has responded.
-    /// </summary>
-    public ServerRequest? Greeting { get; init; }
-
-    /// <summary>Captures the directory of the server's data. Null if the server does not report it.</summary>
-    public ServerRequest? DataDirectory { get; init; }
+    /// <summary>True if the client sends its password before the server has shown its protocol.</summary>
+    public bool SendsPasswordFirst { get; init; }
 
     /// <summary>True if the store's own drivers use all members of a cluster, whichever one they were given.</summary>
     public bool ClientsFollowMembers { get; init; }
-
-    /// <summary>
-    /// The first of these that matches finds the servers that take writes. The group <c>name</c> captures the parts of
-    /// a name for people, and <c>id</c> a value that survives a restart. If that may be equal for two servers,
-    /// <c>process</c> and <c>uptime</c> (in seconds) distinguish a promoted replica from a restarted primary.
-    /// </summary>
-    public required ServerRequest[] Writer { get; init; }
 
     /// <summary>
     /// Names the part of the server that the client writes to, given a function that looks up a client setting.
@@ -56,25 +41,30 @@ internal sealed record KnownServer
     /// <summary>Adds the logins that a container configures, the most privileged first.</summary>
     public required Func<ContainerLogins, Task> ReadLoginsAsync { get; init; }
 
-    /// <summary>A pattern for the text before the port, in a command line or in a variable as NAME=VALUE.</summary>
+    /// <summary>A pattern for the text before the port in the server's command line.</summary>
     public required string PortPrefix { get; init; }
 
-    /// <summary>A pattern for the text before the data directory, in the same places.</summary>
+    /// <summary>The variables from which the server or its image takes the port. A value may be a URL.</summary>
+    public string[] PortVariables { get; init; } = [];
+
+    /// <summary>A pattern for the text before the data directory in the server's command line.</summary>
     public required string DirectoryPrefix { get; init; }
+
+    public string? DirectoryVariable { get; init; }
 
     /// <summary>Returns the data directory for a command line that names none, or null if it is uncertain.</summary>
     public Func<string, string?> DefaultDirectoryOf { get; init; } = _ => null;
 
-    /// <summary>The variables that name a replica's primary, for a user who may not ask <see cref="Source"/>.</summary>
+    /// <summary>The variables that name a replica's primary, for a user who may not ask the replica.</summary>
     public string[] SourceVariables { get; init; } = [];
-
-    /// <summary>Matches only on the leader of a group whose writes are <see cref="WriterLayout.Forwarded"/>.</summary>
-    public ServerRequest? Leader { get; init; }
 
     /// <summary>
     /// A database that every user may read, on a server that has no default one to write to. Otherwise null.
     /// </summary>
     public string? CatalogDatabase { get; init; }
+
+    /// <summary>True if a user may have access to only some databases, none of which is the client's default.</summary>
+    public bool NeedsDatabase { get; init; }
 
     /// <summary>The client setting that turns off <see cref="ClientsFollowMembers"/>, or null.</summary>
     public string? DirectSetting { get; init; }
@@ -85,34 +75,9 @@ internal sealed record KnownServer
     /// <summary>True if Sentinels may direct clients to the primary.</summary>
     public bool HasSentinels { get; init; }
 
-    /// <summary>Returns true if a server with these arguments keeps no log. Null if it always keeps one.</summary>
+    /// <summary>Guesses from its arguments whether a silent server keeps no log. Null if all keep one.</summary>
     public Func<string, bool>? IsCache { get; init; }
 
     public static string PlaceIn(string container, Func<string, string?> setting, string defaultDatabase) =>
         $"the {container} testbed_kv of database '{setting(RoutingClient.DatabaseSetting) ?? defaultDatabase}'";
-}
-
-/// <summary>A request to a server and a pattern for its response. The members are those of a probe.</summary>
-internal sealed record ServerRequest(
-    string? Query, string Matches, string? Http = null, string? Post = null, string? Send = null)
-{
-    /// <summary>The nodes that accept writes in a group that this request identifies.</summary>
-    public WriterLayout Writers { get; init; }
-
-    /// <summary>Returns a pattern that captures a string in a JSON response.</summary>
-    public static string JsonField(string name) => $"\"{name}\":\"([^\"]+)\"";
-}
-
-/// <summary>The nodes of one store that accept writes.</summary>
-internal enum WriterLayout
-{
-    One,
-
-    /// <summary>Each shard has its own primary.</summary>
-    Sharded,
-
-    All,
-
-    /// <summary>All nodes forward writes to a leader, which is elected only when the client first writes.</summary>
-    Forwarded,
 }

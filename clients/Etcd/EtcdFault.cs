@@ -74,13 +74,16 @@ internal readonly record struct EtcdFault(
     /// <summary>True if the request found no connection, or flow control held it back until it failed.</summary>
     public bool IsUnsent { get; init; }
 
+    /// <summary>True if the member itself responded with the error.</summary>
+    public bool IsFromMember { get; private init; }
+
     /// <summary>True if the token is no longer valid.</summary>
     public bool NeedsLogin { get; private init; }
 
     /// <summary>Classifies the gRPC status of a failed call.</summary>
     public static EtcdFault Of(in Status status) => status switch
     {
-        { Detail: var text } when Refusals.TryGetValue(text, out var known) => known,
+        { Detail: var text } when Refusals.TryGetValue(text, out var known) => known with { IsFromMember = true },
         { Detail: var text } when text.StartsWith("etcdserver: ", StringComparison.Ordinal) => new(
             text, NothingDone: false, status.StatusCode == StatusCode.Unavailable, EtcdMemberState.Doubtful),
         { Detail: var text } when text.StartsWith(TooLarge, StringComparison.Ordinal) =>

@@ -13,17 +13,12 @@ internal static class EtcdKind
         Server = new()
         {
             Scheme = new("etcd", "etcd", CommonOptions.None with { Renamed = new() { ["prefix"] = "prefix" } }),
-            YcsbBindings = [], Programs = ["etcd"], Primary = null,
+            YcsbBindings = [], Programs = ["etcd"], DescribeAsync = EtcdDescriber.DescribeAsync,
             PlaceOf = setting => setting(EtcdKeys.PrefixSetting) is { } prefix ? $"the prefix '{prefix}'" : "the key space",
-            Self = Status("member_id"), Groups = [Status("cluster_id")], ClientsFollowMembers = true,
-            Writer =
-            [
-                Status("leader") with { Matches = @"""leader"":\s*""(?<id>(?<name>[1-9]\d*))" },
-                new(null, @"""lead"":""(?<id>(?<name>[1-9a-f]\w*))", Http: "/debug/vars"),
-            ],
+            ClientsFollowMembers = true,
             ReadLoginsAsync = ReadLoginsAsync,
-            PortPrefix = @"(?:-listen-client-urls[ =]|^ETCD_LISTEN_CLIENT_URLS=)\S+:",
-            DirectoryPrefix = " --data-dir[ =]|^ETCD_DATA_DIR=",
+            PortPrefix = @"-listen-client-urls[ =]\S+:", PortVariables = ["ETCD_LISTEN_CLIENT_URLS"],
+            DirectoryPrefix = " --data-dir[ =]", DirectoryVariable = "ETCD_DATA_DIR",
         },
     };
 
@@ -32,7 +27,4 @@ internal static class EtcdKind
         logins.Add("root", await logins.VariableAsync("ETCD_ROOT_PASSWORD"));
         logins.AddWithoutPassword();
     }
-
-    private static ServerRequest Status(string name) =>
-        new(null, ServerRequest.JsonField(name), Http: "/v3/maintenance/status", Post: "{}");
 }

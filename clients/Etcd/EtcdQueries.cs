@@ -16,6 +16,35 @@ internal sealed class EtcdQueries(ExternalClientOptions options) : INodeQueries
     public Task<string> QueryAsync(string query, CancellationToken cancel) =>
         throw new ExternalClientException("etcd has no query language; use 'http' or 'command' instead of 'query'");
 
+    public async Task<Fact<string>> AnswerAsync(string question, CancellationToken cancel)
+    {
+        if (question == EtcdDescriber.Variables)
+        {
+            return await EtcdPages.ReadAsync(options.Nodes[0], question, new ClientSecurity(options), cancel);
+        }
+
+        IMessage request = question switch
+        {
+            EtcdDescriber.Status => new StatusRequest(),
+            EtcdDescriber.MemberList => new MemberListRequest(),
+            _ => new RangeRequest { Key = ByteString.CopyFrom(0), Serializable = true, CountOnly = true },
+        };
+        var (answer, fault) = await TryAsync(request).WaitAsync(cancel);
+        if (answer is not null)
+        {
+            return JsonFormatter.Default.Format(answer);
+        }
+
+        var gap = fault switch
+        {
+            { IsDenied: true, NothingDone: true } => Gap.LoginRefused,
+            { IsDenied: true } => Gap.Denied,
+            { IsFromMember: true } => Gap.NotReported,
+            _ => Gap.Unreachable,
+        };
+        return new Unknown(gap, fault.Reason);
+    }
+
     // A failure gives no survey. If the client's settings caused it, the run's first request explains it.
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
     {
@@ -44,7 +73,9 @@ internal sealed class EtcdQueries(ExternalClientOptions options) : INodeQueries
         await CallAsync(new MemberListRequest()) as MemberListResponse;
 
     /// <summary>Returns null if the call fails. A member responds from its own state, without a quorum.</summary>
-    private async Task<IMessage?> CallAsync(IMessage request)
+    private async Task<IMessage?> CallAsync(IMessage request) => (await TryAsync(request)).Answer;
+
+    private async Task<(IMessage? Answer, EtcdFault Fault)> TryAsync(IMessage request)
     {
         await _member.OpenAsync();
         var login = _member.LoginAsync();
@@ -55,6 +86,6 @@ internal sealed class EtcdQueries(ExternalClientOptions options) : INodeQueries
             _member.Expire(login, fault);
         }
 
-        return answer;
+        return (answer, fault);
     }
 }

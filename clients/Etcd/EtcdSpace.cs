@@ -9,7 +9,6 @@ internal sealed class EtcdSpace(string address, ClientSecurity security)
 {
     private const string QuotaMetric = "etcd_server_quota_backend_bytes";
     private const string SizeMetric = "etcd_mvcc_db_total_size_in_bytes";
-    private const int MaxMetricsBytes = 16 << 20;
     private const int PageBytes = 4096;
 
     /// <summary>The revision, the other fields of a key-value pair, and the header of its entry in a page.</summary>
@@ -78,22 +77,7 @@ internal sealed class EtcdSpace(string address, ClientSecurity security)
         return double.TryParse(text, CultureInfo.InvariantCulture, out var value) ? (long)value : null;
     }
 
-    /// <summary>Returns no lines if the address serves no metrics, as behind a proxy for gRPC.</summary>
-    private async Task<string[]> MetricsAsync(CancellationToken cancel)
-    {
-        using var http = new HttpClient(new SocketsHttpHandler
-        {
-            UseProxy = false, AllowAutoRedirect = false, SslOptions = security.Tls(),
-        });
-        http.MaxResponseContentBufferSize = MaxMetricsBytes;
-        try
-        {
-            var url = new Uri($"{(security.UsesTls ? "https" : "http")}://{address}/metrics");
-            return (await http.GetStringAsync(url, cancel)).Split('\n');
-        }
-        catch (HttpRequestException)
-        {
-            return [];
-        }
-    }
+    /// <summary>Returns no lines if the address serves no metrics.</summary>
+    private async Task<string[]> MetricsAsync(CancellationToken cancel) =>
+        (await EtcdPages.ReadAsync(address, "/metrics", security, cancel))?.Split('\n') ?? [];
 }

@@ -54,6 +54,10 @@ internal static class MongoFaults
             Words = error.AsBsonDocument.GetValue("errmsg", "").AsString,
         };
 
+    /// <summary>Explains why the fact that a command asked for is unknown.</summary>
+    public static Unknown UnknownAfter(MongoCommandException error) =>
+        new(error.Code == Unauthorized ? Gap.Denied : Gap.NotReported, Of(error).Words ?? error.ErrorMessage);
+
     public static StoreFault Unconfirmed(BsonValue error)
     {
         var fault = Of(error);

@@ -6,6 +6,9 @@ namespace Testbed.Clients.Mongo;
 /// <summary>A server's response to the command <c>hello</c>, which needs no privileges.</summary>
 internal sealed class MongoHello(BsonDocument response)
 {
+    public const string NotInitiated =
+        "was started with --replSet, but is not a member of a replica set; run rs.initiate() or rs.add()";
+
     public bool IsPrimary => response["isWritablePrimary"].ToBoolean();
 
     public string? SetName => Text("setName");
@@ -51,13 +54,46 @@ internal sealed class MongoHello(BsonDocument response)
 
     private bool IsRouter => Text("msg") == "isdbgrid";
 
-    /// <summary>Returns the replica set's visible members that hold data, or null if this server is in none.</summary>
-    public Discovery? Discover()
+    private bool IsArbiter => response.GetValue("arbiterOnly", false).ToBoolean();
+
+    private string? Process => response.GetValue("topologyVersion", null)?["processId"].ToString();
+
+    private ServerRole Role => this switch
     {
-        var members = ((string[])["hosts", "passives"])
-            .SelectMany(list => response.GetValue(list, new BsonArray()).AsBsonArray);
-        return Text("me") is { } self ? new Discovery([.. members.Select(member => member.AsString)], self) : null;
+        { IsRouter: true } => ServerRole.Router,
+        { IsPrimary: true } => ServerRole.Primary,
+        { IsArbiter: true } => ServerRole.Arbiter,
+        _ => response.GetValue("secondary", false).ToBoolean() ? ServerRole.Replica : ServerRole.Starting,
+    };
+
+    private string? Pending => Role switch
+    {
+        ServerRole.Starting => IsUninitiated ? NotInitiated : "is still copying or recovering its data",
+        ServerRole.Replica when Primary is null => "knows no primary",
+        _ => null,
+    };
+
+    public ServerDescription Describe()
+    {
+        var self = Text("me");
+        var members = ((string[])["hosts", "passives", "arbiters"]).SelectMany(Names).ToList();
+
+        // The set's id needs privileges. Its name alone is often the same for unrelated sets.
+        var cluster = SetName is null ? null : $"{SetName} {string.Join(',', members.Order(StringComparer.Ordinal))}";
+        var term = (response.GetValue("lastWrite", null)?["opTime"] as BsonDocument)?.GetValue("t", null);
+        return new ServerDescription
+        {
+            Cluster = cluster, Identity = self, Process = Process, Role = Role, Pending = Pending, KeepsLog = true,
+            Term = term is null ? default(Fact<long>) : term.ToInt64(),
+            Members = members.Where(member => member != self).ToArray(),
+            Primaries = Primary is null ? [] : [new WritingServer(Primary, Primary)],
+            IsCoordinator = response.Contains("configsvr"),
+        };
     }
+
+    /// <summary>Returns the replica set's visible members that hold data, or null if this server is in none.</summary>
+    public Discovery? Discover() =>
+        Text("me") is { } self ? new Discovery([.. Names("hosts"), .. Names("passives")], self) : null;
 
     /// <param name="members">The members in the replica set's configuration, or null if the user may not read it.</param>
     /// <param name="journalsMajority">The configuration's writeConcernMajorityJournalDefault.</param>
@@ -65,8 +101,7 @@ internal sealed class MongoHello(BsonDocument response)
     {
         if (!IsPrimary)
         {
-            var isArbiter = response.GetValue("arbiterOnly", false).ToBoolean();
-            return new NodeSurvey(null, []) { Primary = Primary, IsArbiter = isArbiter };
+            return new NodeSurvey(null, []) { Primary = Primary, IsArbiter = IsArbiter };
         }
 
         journalsMajority &= !IsStandalone;
@@ -78,10 +113,9 @@ internal sealed class MongoHello(BsonDocument response)
 
         if (IsStandalone)
         {
-            var process = response.GetValue("topologyVersion", null)?["processId"];
             var reads = new Caveat(
                 Weakness.UnsafeReads, "a standalone MongoDB lets reads see writes that a crash can still undo");
-            return new NodeSurvey($"{process}", [.. concerns.Caveats(members: 1, journalsMajority), reads])
+            return new NodeSurvey(Process ?? "", [.. concerns.Caveats(members: 1, journalsMajority), reads])
             {
                 Level = level, Members = 1,
             };
@@ -100,6 +134,9 @@ internal sealed class MongoHello(BsonDocument response)
     }
 
     private string? Text(string name) => response.GetValue(name, null)?.AsString;
+
+    private IEnumerable<string> Names(string list) =>
+        response.GetValue(list, new BsonArray()).AsBsonArray.Select(member => member.AsString);
 
     private int Count(string name) => response.GetValue(name, null)?.AsBsonArray.Count ?? 0;
 }

@@ -12,15 +12,11 @@ internal static partial class MongoKind
         CaveatsOf = (settings, nodes) => new MongoConcerns(settings).Caveats(nodes),
         Server = new()
         {
-            Scheme = MongoUrls.Scheme, YcsbBindings = ["mongodb"], Programs = ["mongod"], Primary = null,
+            Scheme = MongoUrls.Scheme, YcsbBindings = ["mongodb"], Programs = ["mongod"], Routers = ["mongos"],
             PlaceOf = setting => KnownServer.PlaceIn("collection", setting, MongoStoreClient.DefaultDatabase),
-            Self = new("{ hello: 1 }", "\"processId\" : ([^,]+)"),
-            Groups = [new("{ hello: 1 }", @"""hosts"" : \[([^\]]+)")], ClientsFollowMembers = true,
-            Arbiter = new("{ hello: 1 }", "\"arbiterOnly\" : true"),
-            DataDirectory = new("{ getCmdLineOpts: 1 }", "\"dbPath\" : \"(/[^\"]*)"),
-            Writer = [new("{ hello: 1 }", @"""primary"" : ""(?<id>(?<name>[^""]+))")],
+            DescribeAsync = MongoDescriber.DescribeAsync, ClientsFollowMembers = true,
             ReadLoginsAsync = ReadLoginsAsync,
-            PortPrefix = " --port[ =]|^MONGODB_PORT_NUMBER=", DirectoryPrefix = " --dbpath[ =]",
+            PortPrefix = " --port[ =]", PortVariables = ["MONGODB_PORT_NUMBER"], DirectoryPrefix = " --dbpath[ =]",
             DefaultDirectoryOf = command => PlainCommand().IsMatch(command) ? "/data/db" : null,
             DirectSetting = MongoNode.DirectSetting,
         },

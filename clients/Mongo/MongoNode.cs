@@ -46,13 +46,28 @@ internal sealed class MongoNode(string address, ExternalClientOptions options) :
         var response = await RunAsync(BsonDocument.Parse(query), cancel);
         if (options.IsAttached && new MongoHello(response).IsUninitiated)
         {
-            throw new StoreFaultException(new StoreFault("the replica set is not initiated")
-            {
-                Mistake = "was started with --replSet, but is not a member of a replica set; run rs.initiate() or rs.add()",
-            });
+            throw new StoreFaultException(
+                new StoreFault("the replica set is not initiated") { Mistake = MongoHello.NotInitiated });
         }
 
         return response.ToJson();
+    }
+
+    public async Task<Fact<string>> AnswerAsync(string question, CancellationToken cancel)
+    {
+        try
+        {
+            return (await RunAsync(BsonDocument.Parse(question), cancel)).ToJson();
+        }
+        catch (MongoCommandException e)
+        {
+            return MongoFaults.UnknownAfter(e);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return Unknown.Of(FaultOf(e));
+        }
     }
 
     public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) =>

@@ -79,6 +79,8 @@ internal sealed partial class MySqlDialect : SqlDialect
 
     public override string Begin(string level) => $"SET TRANSACTION ISOLATION LEVEL {level}; START TRANSACTION";
 
+    public override Gap GapOf(DbException error) => MySqlFaults.GapOf(error);
+
     public override StoreFault FaultOf(Exception exception) => MySqlFaults.Of(exception);
 
     public override string? WhyAborted(DbException error) => MySqlFaults.WhyAborted(error);

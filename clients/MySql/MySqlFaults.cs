@@ -22,6 +22,8 @@ internal static class MySqlFaults
     private const int LoginDenied = 1045;
     private const int NotReady = 1047;
     private const int NoDatabase = 1049;
+    private const int UnknownColumn = 1054;
+    private const int BadSyntax = 1064;
     private const int HostDenied = 1130;
     private const int TableDenied = 1142;
     private const int UnknownVariable = 1193;
@@ -29,6 +31,7 @@ internal static class MySqlFaults
     private const int LockTimeout = 1205;
     private const int Deadlock = 1213;
     private const int UserLimit = 1226;
+    private const int PrivilegeMissing = 1227;
     private const int GlobalVariable = 1229;
     private const int WrongValue = 1231;
     private const int WrongType = 1232;
@@ -53,6 +56,14 @@ internal static class MySqlFaults
         NotSupportedException => StoreFault.OfLogin(new NotSupportedException("the account's authentication plugin, such as "
             + "ed25519, is not supported; use an account with mysql_native_password or caching_sha2_password")),
         _ => StoreFault.OfConnection(exception),
+    };
+
+    public static Gap GapOf(DbException error) => (error as MySqlException)?.Number switch
+    {
+        NotReady => Gap.Starting,
+        TableDenied or PrivilegeMissing => Gap.Denied,
+        NoTable or BadSyntax or UnknownColumn => Gap.NotReported,
+        _ => Unknown.Of(Of(error)).Gap,
     };
 
     public static string? WhyAborted(DbException error) => (error as MySqlException)?.Number switch

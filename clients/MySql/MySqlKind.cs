@@ -9,23 +9,9 @@ internal static class MySqlKind
     {
         Scheme = MySqlUrls.Scheme, YcsbBindings = ["db", "mysql"], Programs = ["mysqld", "mariadbd"],
         PlaceOf = setting => KnownServer.PlaceIn("table", setting, "test"),
-
-        // A replica need not be read-only. MariaDB counts its threads that apply a primary's log, even if that is down.
-        Primary = new("SHOW VARIABLES LIKE 'read_only'; SHOW GLOBAL STATUS LIKE 'Slaves_running'",
-            @"\Aread_only OFF(?!\s+Slaves_running [1-9])"),
-        Writer =
-        [
-            new($"SELECT @@hostname, @@port, @@server_id FROM DUAL WHERE NOT {MySqlDialect.ReadOnly}",
-                @"^(?<id>(?<name>\S+) (?<name>\d+) \d+)"),
-        ],
-        Self = new("SELECT @@hostname, @@port, @@server_id", "(.+)"),
-        Groups = [new("SHOW STATUS LIKE 'wsrep_cluster_state_uuid'", @"uuid (\S+)") { Writers = WriterLayout.All }],
-        DataDirectory = new("SELECT @@datadir", "^(/.*)"),
-
-        // The columns after the state are the source's host, the user, the port and the retry interval.
-        Source = new("SHOW REPLICA STATUS", @"(\S+) \S+ \d+ \d+ "),
+        DescribeAsync = MySqlDescriber.DescribeAsync, NeedsDatabase = true,
         ReadLoginsAsync = ReadLoginsAsync,
-        PortPrefix = " --port[ =]|^MYSQL_TCP_PORT=|^(?:MARIADB|MYSQL)_PORT_NUMBER=",
+        PortPrefix = " --port[ =]", PortVariables = ["MYSQL_TCP_PORT", "MARIADB_PORT_NUMBER", "MYSQL_PORT_NUMBER"],
         DirectoryPrefix = " --datadir[ =]", CatalogDatabase = "information_schema", CommitsAlone = true,
         SourceVariables = ["MARIADB_MASTER_HOST", "MYSQL_MASTER_HOST"],
     });

@@ -10,6 +10,11 @@ internal static class MySqlSurvey
 {
     private const string Replicas = "Slaves_connected";
 
+    private const string GroupName = "group_replication_group_name";
+
+    /// <summary>Our own name for the number of a replication group's members that are online.</summary>
+    private const string GroupSize = "group_size";
+
     /// <summary>No run lasts longer than a day by default, so none reaches a longer timeout.</summary>
     private const double LongestRunMillis = 24 * 3600 * 1000;
 
@@ -17,7 +22,7 @@ internal static class MySqlSurvey
     private const string Query = """
         SHOW VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only', 'hostname', 'port', 'datadir',
           'server_id', 'wsrep_on', 'wsrep_sync_wait', 'innodb_flush_log_at_trx_commit', 'log_bin', 'sync_binlog',
-          'transaction_isolation', 'tx_isolation')
+          'transaction_isolation', 'tx_isolation', 'group_replication_group_name')
           OR Variable_name LIKE 'rpl_semi_sync_%';
         SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_cluster_state_uuid', 'wsrep_cluster_size', 'Slaves_connected')
           OR Variable_name LIKE 'Rpl_semi_sync_%_status' OR Variable_name LIKE 'Rpl_semi_sync_%_clients'
@@ -36,7 +41,13 @@ internal static class MySqlSurvey
     {
         var result = await session.RunAsync(Query, [], cancel);
         var variables = result.Rows.ToDictionary(row => (string)row[0], row => row[1] as string ?? "");
-        foreach (var list in ReplicaLists.TakeWhile(_ => !variables.ContainsKey(Replicas)))
+        var isInGroup = variables.GetValueOrDefault(GroupName) is [_, ..];
+        if (isInGroup && await CountGroupAsync(session, cancel) is { } size)
+        {
+            variables[GroupSize] = size;
+        }
+
+        foreach (var list in ReplicaLists.TakeWhile(_ => !isInGroup && !variables.ContainsKey(Replicas)))
         {
             try
             {
@@ -67,7 +78,8 @@ internal static class MySqlSurvey
         var isGalera = Value("wsrep_on") == "ON";
         if (Value("read_only") != "OFF" || Value("innodb_read_only") == "ON")
         {
-            var keepsUp = isGalera || source is not null || IsSemiSynchronous("slave") || IsSemiSynchronous("replica");
+            var keepsUp = isGalera || Value(GroupName) != "" || source is not null
+                || IsSemiSynchronous("slave") || IsSemiSynchronous("replica");
             return new NodeSurvey(null, keepsUp ? [] : [asynchronous]);
         }
 
@@ -112,6 +124,14 @@ internal static class MySqlSurvey
             caveats.Add(new(Weakness.LosesWrites, $"with sync_binlog={period}, a power failure may lose writes"));
         }
 
+        if (Value(GroupName) is [_, ..] group)
+        {
+            // A majority has each transaction before it commits, but a member may not have applied it yet.
+            caveats.Add(new(Weakness.UnsafeReads, "in Group Replication, a read may be stale during a failover"));
+            var size = Number(GroupSize);
+            return new NodeSurvey(group, caveats) { Level = level, Members = size, Following = size - 1 };
+        }
+
         if (replicas > 0)
         {
             caveats.AddRange(source is null ? [asynchronous] : OfSemiSynchronous($"rpl_semi_sync_{source}_", Value));
@@ -126,6 +146,20 @@ internal static class MySqlSurvey
                 : "the replication could not be determined, because the user has neither REPLICATION SLAVE nor PROCESS; "
                 + "with asynchronous replicas, a failover may lose writes",
         };
+    }
+
+    /// <summary>Returns null if the user may not read the performance schema.</summary>
+    private static async Task<string?> CountGroupAsync(SqlSession session, CancellationToken cancel)
+    {
+        try
+        {
+            var members = await session.RunAsync(MySqlDescriber.Group, [], cancel);
+            return members.Rows.Count(row => row[1] is "ONLINE").ToString(CultureInfo.InvariantCulture);
+        }
+        catch (DbException e) when (e.SqlState is not null)
+        {
+            return null;
+        }
     }
 
     /// <summary>See MariaDB's manual, "Semisynchronous Replication".</summary>

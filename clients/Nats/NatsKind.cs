@@ -16,29 +16,21 @@ internal static class NatsKind
         Server = new()
         {
             Scheme = new("nats", "NATS", CommonOptions.None),
-            YcsbBindings = [], Programs = ["nats-server"], Primary = null,
+            YcsbBindings = [], Programs = ["nats-server"], DescribeAsync = NatsDescriber.DescribeAsync,
             PlaceOf = _ => "the bucket 'testbed'",
-            Self = Greeting("server_id"), ClientsFollowMembers = true,
-            Groups = [Greeting("cluster") with { Writers = WriterLayout.Forwarded }],
-            Writer = [],
+            ClientsFollowMembers = true, PollsDescription = false, NamesPrimaries = false,
             ReadLoginsAsync = ReadLoginsAsync,
             PortPrefix = " --port[ =]| -p ", DirectoryPrefix = " -sd | --store_dir[ =]",
-            Leader = new(NatsQueries.Role, "leader"),
         },
     };
 
     private static async Task ReadLoginsAsync(ContainerLogins logins)
     {
-        if ((await logins.ArgumentAsync("--user") ?? await logins.VariableAsync("NATS_USERNAME")) is { } user)
-        {
-            logins.Add(user.Text, await logins.ArgumentAsync("--pass") ?? await logins.VariableAsync("NATS_PASSWORD"));
-        }
-
+        // Bitnami's image has a default for the user.
+        var user = await logins.ArgumentAsync("--user") ?? await logins.VariableAsync("NATS_USERNAME");
+        var password = await logins.ArgumentAsync("--pass") ?? await logins.VariableAsync("NATS_PASSWORD");
+        logins.Add(user?.Text ?? "nats", password);
         logins.Add(null, await logins.ArgumentAsync("--auth") ?? await logins.VariableAsync("NATS_TOKEN"));
         logins.AddWithoutPassword();
     }
-
-    // An unknown command makes the server close the connection after its greeting.
-    private static ServerRequest Greeting(string name) =>
-        new(null, ServerRequest.JsonField(name), Send: "QUIT\r\n");
 }

@@ -40,6 +40,19 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
         }, cancel);
     }
 
+    public async Task<Fact<string>> AnswerAsync(string question, CancellationToken cancel)
+    {
+        try
+        {
+            return await _line.UseAsync(async (link, token) => (await ServerAsync(link, token)).ToJsonString(), cancel);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return Unknown.Of((e as StoreFaultException)?.Fault ?? FaultOf(e));
+        }
+    }
+
     // Every server accepts writes and forwards them. Only the system account may read when JetStream syncs its files.
     public Task<NodeSurvey?> SurveyAsync(CancellationToken cancel) => _line.UseAsync<NodeSurvey?>(async (link, token) =>
     {
@@ -71,11 +84,23 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
 
     private static async Task<string> RoleAsync(NatsLink link, CancellationToken cancel)
     {
+        var server = await ServerAsync(link, cancel);
+        return (string?)server["leader"] is { } leader && leader == (string?)server["name"] ? "leader" : "follower";
+    }
+
+    /// <summary>Returns the answer to <see cref="NatsDescriber.Server"/>.</summary>
+    private static async Task<JsonObject> ServerAsync(NatsLink link, CancellationToken cancel)
+    {
         // Only the leader replies about the bucket, so during an election the ping alone shows that the server is up.
         var patience = RolePatience + (2 * await link.Connection.PingAsync(cancel));
-        var bucket = await AskAsync(link.Connection, NatsClient.BucketInfo, cancel, patience);
-        var leader = (string?)bucket?["cluster"]?["leader"];
-        return leader is not null && leader == link.Connection.ServerInfo?.Name ? "leader" : "follower";
+        var group = (await AskAsync(link.Connection, NatsClient.BucketInfo, cancel, patience))?["cluster"];
+        var replicas = group?["replicas"]?.AsArray().Select(replica => replica?["name"]?.DeepClone()) ?? [];
+        var info = link.Connection.ServerInfo;
+        return new JsonObject
+        {
+            ["id"] = info?.Id, ["name"] = info?.Name, ["cluster"] = info?.Cluster,
+            ["leader"] = (string?)group?["leader"], ["replicas"] = new JsonArray([.. replicas]),
+        };
     }
 
     /// <summary>Throws <see cref="StoreFaultException"/> if the user cannot reach JetStream.</summary>

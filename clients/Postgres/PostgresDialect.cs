@@ -62,6 +62,8 @@ internal sealed class PostgresDialect : SqlDialect
 
     public override StoreFault FaultOf(Exception exception) => PostgresFaults.Of(exception);
 
+    public override Gap GapOf(DbException error) => PostgresFaults.GapOf(error);
+
     public override string? WhyAborted(DbException error) =>
         error is PostgresException known ? PostgresFaults.WhyAborted(known) : null;
 

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Security.Authentication;
 using Npgsql;
 
@@ -21,6 +22,15 @@ internal static class PostgresFaults
         NpgsqlException { InnerException: AuthenticationException or UnauthorizedAccessException } =>
             StoreFault.OfLogin(exception),
         _ => StoreFault.OfConnection(exception),
+    };
+
+    public static Gap GapOf(DbException error) => error switch
+    {
+        PostgresException { SqlState: PostgresErrorCodes.CannotConnectNow } => Gap.Starting,
+        PostgresException { InvariantSeverity: "ERROR", SqlState: PostgresErrorCodes.InsufficientPrivilege } =>
+            Gap.Denied,
+        PostgresException { InvariantSeverity: "ERROR" } => Gap.NotReported,
+        _ => Unknown.Of(Of(error)).Gap,
     };
 
     /// <summary>Returns the reason for an abort, or null if the error is not a transaction conflict.</summary>

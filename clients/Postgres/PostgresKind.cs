@@ -8,22 +8,13 @@ internal static partial class PostgresKind
 {
     public static ClientKind Describe() => SqlKind.Of("postgres", new PostgresDialect(), new()
     {
-        Scheme = PostgresUrls.Scheme, YcsbBindings = ["db", "postgrenosql", "pg"], Primary = null,
+        Scheme = PostgresUrls.Scheme, YcsbBindings = ["db", "postgrenosql", "pg"],
         PlaceOf = setting => KnownServer.PlaceIn("table", setting, setting("user") ?? "postgres"),
         Programs = ["postgres", "postmaster"],
-        Self = new("SELECT extract(epoch FROM pg_postmaster_start_time())::text", "(.+)"),
-        Groups = [new("SELECT system_identifier FROM pg_control_system()", "(.+)")],
-        DataDirectory = new("SHOW data_directory", "^(/.*)"),
-        Writer =
-        [
-            new("SELECT coalesce(host(inet_server_addr()), 'local'), current_setting('port'), "
-                + "extract(epoch FROM pg_postmaster_start_time())::text, "
-                + "extract(epoch FROM clock_timestamp() - pg_postmaster_start_time())::text WHERE NOT pg_is_in_recovery()",
-                @"^(?<id>(?<name>\S+) (?<name>\d+)) (?<process>\S+) (?<uptime>\S+)"),
-        ],
+        DescribeAsync = PostgresDescriber.DescribeAsync, NeedsDatabase = true,
         ReadLoginsAsync = ReadLoginsAsync,
-        PortPrefix = " --port[ =]| -p | port=|^PGPORT=|^POSTGRESQL_PORT_NUMBER=",
-        DirectoryPrefix = " -D ?|^PGDATA=", CommitsAlone = true,
+        PortPrefix = " --port[ =]| -p | -c ?port=", PortVariables = ["PGPORT", "POSTGRESQL_PORT_NUMBER"],
+        DirectoryPrefix = " -D ?", DirectoryVariable = "PGDATA", CommitsAlone = true,
     });
 
     private static async Task ReadLoginsAsync(ContainerLogins logins)
@@ -41,9 +32,18 @@ internal static partial class PostgresKind
         // The official image names the database after the user. Bitnami's creates none.
         var user = (await logins.VariableAsync("POSTGRES_USER", "POSTGRESQL_USERNAME", "POSTGRESQL_USER", "POSTGRES_USERNAME"))?.Text
             ?? "postgres";
-        database ??= logins.Container.Variable("BITNAMI_APP_NAME") is null ? user : "postgres";
-        logins.Add(user, await logins.VariableAsync("POSTGRES_PASSWORD", "POSTGRESQL_PASSWORD"), database);
-        logins.AddWithoutPassword(user, database);
+        var own = database ?? (logins.Container.Variable("BITNAMI_APP_NAME") is null ? user : "postgres");
+        logins.Add(user, await logins.VariableAsync("POSTGRES_PASSWORD", "POSTGRESQL_PASSWORD"), own);
+
+        // These are libpq's variables, from which pg_auto_failover also creates the user and the database.
+        if (logins.Container.Variable("PGUSER") is { } libpqUser)
+        {
+            var libpqDatabase = logins.Container.Variable("PGDATABASE") ?? database ?? libpqUser;
+            logins.Add(libpqUser, await logins.VariableAsync("PGPASSWORD"), libpqDatabase);
+            logins.AddWithoutPassword(libpqUser, libpqDatabase);
+        }
+
+        logins.AddWithoutPassword(user, logins.Container.Variable("PGDATABASE") ?? own);
     }
 
     // The key's line, and the lines that are indented further.

@@ -6,16 +6,20 @@ namespace Testbed.Clients.Postgres;
 /// <summary>Reads the settings on which PostgreSQL's guarantees depend. Any user may read them.</summary>
 internal static class PostgresSurvey
 {
-    // The start time identifies a server, since a promoted standby keeps its former primary's system identifier.
     // Archivers and backups also have WAL senders, but never replay. An ordinary user sees only a sender's name.
-    private const string Query = """
-        SELECT current_setting('transaction_read_only'), extract(epoch FROM pg_postmaster_start_time())::text,
-          current_setting('fsync'), current_setting('synchronous_commit'), current_setting('synchronous_standby_names'),
-          count(*), coalesce(bool_and(sync_state = 'async'), false), current_setting('default_transaction_isolation')
+    public const string FromStandbys = """
         FROM pg_stat_replication
         WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE active_pid = pid AND slot_type = 'logical')
           AND CASE WHEN state IS NULL THEN application_name !~ '^(pg_receive|pg_basebackup|barman_|wal-g|pghoard)'
             ELSE replay_lsn IS NOT NULL END
+        """;
+
+    // The start time identifies a server, since a promoted standby keeps its former primary's system identifier.
+    private const string Query = $"""
+        SELECT current_setting('transaction_read_only'), extract(epoch FROM pg_postmaster_start_time())::text,
+          current_setting('fsync'), current_setting('synchronous_commit'), current_setting('synchronous_standby_names'),
+          count(*), coalesce(bool_and(sync_state = 'async'), false), current_setting('default_transaction_isolation')
+        {FromStandbys}
         """;
 
     public static async Task<NodeSurvey> ReadAsync(SqlSession session, CancellationToken cancel)

@@ -12,6 +12,11 @@ internal sealed class RespInfo(string text)
 
     public bool IsCluster => Number("cluster_enabled") == 1;
 
+    /// <summary>The addresses of the server's replicas. Null if it does not count them.</summary>
+    public string[]? Replicas => Number("connected_slaves") is null ? null
+        : [.. _fields.Values.Select(value => value.Split(',', '='))
+            .Where(parts => parts is ["ip", _, "port", _, ..]).Select(parts => $"{parts[1]}:{parts[3]}")];
+
     /// <summary>Omits replicas that are still copying the data. Null in a Redis Cluster.</summary>
     private int? OnlineReplicas => IsCluster || Number("connected_slaves") is null ? null
         : _fields.Values.Count(value => value.Contains("state=online", StringComparison.Ordinal));

@@ -12,24 +12,12 @@ internal static partial class RespKind
         OpenQueries = options => new RespQueries(options), LoginText = RespLogin.TextOf,
         Server = new()
         {
-            Scheme = RespUrls.Scheme, YcsbBindings = ["redis"], Primary = null,
-            Greeting = new(null, @"^(\+PONG|-NOAUTH)", Send: "*1\r\n$4\r\nPING\r\n*1\r\n$4\r\nQUIT\r\n"),
+            Scheme = RespUrls.Scheme, YcsbBindings = ["redis"], DescribeAsync = RespDescriber.DescribeAsync,
             PlaceOf = setting => $"database {setting(RoutingClient.DatabaseSetting) ?? "0"}",
-            Programs = ["redis-server", "valkey-server", "keydb-server"], Self = new("INFO server", @"run_id:(\w+)"),
+            Programs = ["redis-server", "valkey-server", "keydb-server"], SendsPasswordFirst = true,
 
-            // Each shard of a Redis Cluster has its own replication id, so the owner of slot 0 stands for the cluster.
-            Groups =
-            [
-                new("CLUSTER NODES", @"^(\w+) .*connected 0\b") { Writers = WriterLayout.Sharded },
-                new("INFO replication", @"master_replid:(\w+)"),
-            ],
-            DataDirectory = new("CONFIG GET dir", "^(/.*)"),
-            Writer =
-            [
-                new("CLUSTER NODES", @"^(?<id>\w+) (?<name>[^@ ]+)\S* (myself,)?master - .*connected \d"),
-                new("INFO", @"^run_id:(?<process>(?<name>\w\w\w\w\w\w)\w*)[\s\S]*^tcp_port:(?<name>\d+)[\s\S]*"
-                    + @"^uptime_in_seconds:(?<uptime>\d+)[\s\S]*^role:master"),
-            ],
+            // Redis has no term. Its leader probe ranks two primaries by their number of replicas instead.
+            PollsDescription = false,
             ReadLoginsAsync = ReadLoginsAsync,
             DirectoryPrefix = " --dir[ =]", HasSentinels = true, CommitsAlone = true,
             IsCache = arguments => !arguments.Contains("appendonly yes", StringComparison.Ordinal),
@@ -46,6 +34,12 @@ internal static partial class RespKind
             ? await logins.VariableAsync("REDIS_SENTINEL_PASSWORD", "VALKEY_SENTINEL_PASSWORD")
             : await logins.VariableAsync("REDIS_PASSWORD", "VALKEY_PASSWORD", "KEYDB_PASSWORD");
         logins.Add(null, await logins.ArgumentAsync("--requirepass") ?? file?.Part(RequirePass().Match(file.Text)));
+        logins.Add(null, await logins.VariableAsync("REDIS_REQUIREPASS"));
+        if (!logins.Container.IsSentinel && await logins.VariableAsync("REDIS_USER") is { } user)
+        {
+            logins.Add(user.Text, variable);
+        }
+
         logins.Add(null, variable);
         logins.AddWithoutPassword();
     }

@@ -30,6 +30,31 @@ internal sealed class RespQueries : INodeQueries
         return await AskAsync(connection, isNew: true, query);
     }
 
+    public async Task<Fact<string>> AnswerAsync(string question, CancellationToken cancel)
+    {
+        using var connection = new RespConnection(_address, _login, cancel);
+        var refusal = await _login.SendAsync(connection);
+        if ((refusal ?? await connection.AskAsync(long.MaxValue, question.Split(' '))) is not { } reply)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return new Unknown(Gap.Unreachable, "no connection");
+        }
+
+        if (!reply.IsError)
+        {
+            return TextOf(reply);
+        }
+
+        var gap = reply.Error switch
+        {
+            "NOAUTH" or "WRONGPASS" or "DENIED" => Gap.LoginRefused,
+            "NOPERM" => Gap.Denied,
+            "LOADING" => Gap.Starting,
+            _ => Gap.NotReported,
+        };
+        return new Unknown(gap, reply.Text.Split(". ")[0].TrimEnd('.'));
+    }
+
     public async Task<string> PollAsync(string query, CancellationToken cancel)
     {
         var isNew = _polling is null;

@@ -95,6 +95,9 @@ internal abstract class SqlDialect
 
     public abstract StoreFault FaultOf(Exception exception);
 
+    /// <summary>Returns what an error says about the fact that a query asked for.</summary>
+    public abstract Gap GapOf(DbException error);
+
     /// <summary>Returns the reason for an abort, or null if the error is not a transaction conflict.</summary>
     public abstract string? WhyAborted(DbException error);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Data.Common;
 using System.Globalization;
 using Testbed.Clients.Connections;
@@ -27,6 +28,7 @@ internal sealed class SqlQueries : INodeQueries
     private readonly string _address;
     private readonly bool _hasChosenPool;
     private readonly ProbePool<SqlSession> _pool;
+    private readonly ConcurrentDictionary<string, Unknown> _denials = new();
     private bool? _splitsReads;
 
     public SqlQueries(SqlDialect dialect, ExternalClientOptions options)
@@ -43,6 +45,37 @@ internal sealed class SqlQueries : INodeQueries
     {
         var result = await _pool.UseAsync(session => session.RunAsync(query, [], cancel), cancel);
         return string.Join('\n', result.Rows.Select(LineOf));
+    }
+
+    public async Task<Fact<string>> AnswerAsync(string question, CancellationToken cancel)
+    {
+        if (_denials.TryGetValue(question, out var denial))
+        {
+            return denial;
+        }
+
+        try
+        {
+            var result = await _pool.UseAsync(session => session.RunAsync(question, [], cancel), cancel);
+            return SqlAnswers.TextOf(result.Rows);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            var why = Unknown.Of((e as StoreFaultException)?.Fault ?? FaultOf(e));
+            if (e is DbException error)
+            {
+                why = why with { Gap = _dialect.GapOf(error) };
+            }
+
+            // A poll would fill the server's log with the same error.
+            if (why.Gap == Gap.Denied)
+            {
+                _denials[question] = why;
+            }
+
+            return why;
+        }
     }
 
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)

@@ -94,6 +94,7 @@ internal sealed record CliContext
         Os = Os,
         Platforms = Platforms.Of,
         UserContainers = UserContainers,
+        Say = Error.WriteLine,
     };
 
     /// <summary>Executes a command that starts runs, or prints its plan if <c>--dry-run</c> is set.</summary>

@@ -10,7 +10,8 @@ namespace Testbed.Harness.Planning;
 
 /// <summary>
 /// Completes the options from the containers of <c>--compose</c> or <c>--containers</c>: the database and its entrance
-/// if <c>--nodes</c> is missing, and the login if <c>--nodes</c> names containers but no password.
+/// if <c>--nodes</c> is missing, and the login if <c>--nodes</c> names containers but no password. It first waits
+/// for containers that are still starting.
 /// </summary>
 internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer> all, RunContext context)
 {
@@ -29,19 +30,41 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         var given = spec.Has(Flags.Nodes) || spec.Get(Flags.Cluster) == ClusterKind.Attach
             ? ConnectionResolver.Resolve(spec, context.DirectoryPath) : spec;
         var needsStore = !given.Has(Flags.Nodes) && (spec.IsMeant(Flags.Compose) || spec.IsMeant(Flags.Containers));
-        var mayNeedLogin = given.Get(Flags.Nodes) is { Addresses.Count: > 0 }
-            && given.Get(Flags.Strategy).Client.Kind?.Server is not null && LoginIn(given).Password is null;
-        if (!needsStore && !mayNeedLogin)
+        var hasServers = given.Get(Flags.Nodes) is { Addresses.Count: > 0 }
+            && given.Get(Flags.Strategy).Client.Kind?.Server is not null;
+        if (!needsStore && !hasServers)
         {
             return spec;
         }
 
-        var all = await platform.ListAsync(choice, spec.Get(Flags.NodeAccess), cancel);
-        var resolver = new ProjectResolver(spec, all, context);
-        return needsStore ? await resolver.WithStoreAsync(cancel) : await resolver.WithLoginAsync(given, cancel);
+        var wait = new StartWait(context.Time, context.Say);
+        while (true)
+        {
+            var all = await platform.ListAsync(choice, spec.Get(Flags.NodeAccess), cancel);
+            var resolver = new ProjectResolver(spec, all, context);
+            var found = await (needsStore ? resolver.SearchAllAsync(cancel) : resolver.SearchNamedAsync(given, cancel));
+            if (!await wait.PausesAsync(resolver.LatecomersAmong(found, needsStore), cancel))
+            {
+                return needsStore ? resolver.WithStore(found) : resolver.WithLogin(given, found);
+            }
+        }
     }
 
-    private async Task<RunSpec> WithStoreAsync(CancellationToken cancel)
+    private IEnumerable<Latecomer> LatecomersAmong(List<ProjectDatabase> found, bool needsStore)
+    {
+        var servers = found.SelectMany(database => database.Members.Concat(database.Routers))
+            .Where(each => each.Failure is { Gap: not Gap.LoginRefused })
+            .Select(each => new Latecomer(all.First(container => container.Id == each.Node.Id), each.Trouble!));
+
+        // A proxy beside a single server is likely one for the web.
+        var proxies = found.Where(database => needsStore && database is { Members.Count: > 1, Proxies.Count: 0 })
+            .SelectMany(database => database.SilentProxies).Select(each => new Latecomer(each, "leads to no server yet"));
+        var areChosen = all.Any(each => each.IsChosen);
+        var absent = StartWait.WithoutServer(all).Where(each => each.Container.IsChosen || !areChosen);
+        return [.. servers, .. proxies, .. absent.Where(each => each.Container.GivenPort is null)];
+    }
+
+    private async Task<List<ProjectDatabase>> SearchAllAsync(CancellationToken cancel)
     {
         var areChosen = all.Any(each => each.IsChosen);
         var kinds = ClientKind.BuiltIn.Where(kind => kind.Server is { } server
@@ -54,54 +77,88 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
 
         // A setting that only some of the clients have chooses among them.
         var settings = spec.Get(Flags.ClientSetting).Keys;
-        kinds = kinds.FindAll(kind => settings.All(kind.Settings.Contains)) is [_, ..] fitting ? fitting : kinds;
-        UsageException.ThrowIf(kinds.Count == 0,
-            "none of the containers runs a database that the harness knows; give its URL in --nodes", Flags.Compose);
+        var fitting = kinds.FindAll(kind => settings.All(kind.Settings.Contains));
+        var byKind = await Task.WhenAll((fitting.Count > 0 ? fitting : kinds)
+            .Select(kind => SearchAsync(Trial(kind), [], needsEntrances: true, cancel)));
+        return [.. byKind.SelectMany(each => each)];
+    }
 
-        var byKind = await Task.WhenAll(kinds.Select(kind => SearchAsync(Trial(kind), cancel)));
-        var found = byKind.SelectMany(each => each).ToList();
+    /// <summary>Asks the kind of server that <c>--nodes</c> names, if they may lack a login or be starting.</summary>
+    private async Task<List<ProjectDatabase>> SearchNamedAsync(RunSpec given, CancellationToken cancel)
+    {
+        if (MayNeedLogin(given))
+        {
+            return await SearchAsync(given, [], needsEntrances: true, cancel);
+        }
+
+        var mayBeStarting = all.Any(each => each.Age < StartWait.Limit);
+        var addresses = given.Get(Flags.Nodes)!.Addresses;
+        return mayBeStarting ? await SearchAsync(given, addresses, needsEntrances: false, cancel) : [];
+    }
+
+    private bool MayNeedLogin(RunSpec given) => LoginIn(given).Password is null
+        && given.Get(Flags.Nodes)!.Addresses.All(address => new ContainerNames(all).At(address).Count > 0);
+
+    private RunSpec WithStore(List<ProjectDatabase> found)
+    {
+        var absent = StartWait.WithoutServer(all).Select(each => $"{each.Container.ShortName} {each.Why}").ToList();
+        var remedy = absent.Count == 0 ? "give its URL in --nodes, and its containers in --containers NAME:PORT,..."
+            : TableLayout.Printable($"{absent[0]}, so repeat the command when it is ready");
+        UsageException.ThrowIf(found.Count == 0,
+            $"none of the containers runs a database that the harness knows; {remedy}", Flags.Compose);
+
+        var advice = new ProjectAdvice(spec.Said, found, all.Any(each => each.IsProxy || each.IsSentinel));
         var meant = ProjectDatabase.WithoutCaches(found);
+        if (meant is [{ IsSettled: false } open])
+        {
+            throw new UsageException("found " + advice.Explain(open));
+        }
+
         if (meant is not [{ Entrances: [var entrance] } database])
         {
             var what = meant.Count > 1 ? "several databases" : "several ways into the database";
-            throw new UsageException(string.Join('\n',
-                found.SelectMany(each => Offers(each, found)).Prepend($"the containers have {what}; choose one:")));
+            throw new UsageException(string.Join('\n', advice.Offers().Prepend($"the containers have {what}; choose one:")));
         }
 
         List<string> notes = [$"found {database.Title}; the load goes {entrance.Words}"];
-        if (database.Fronts.Count == 0 && all.FirstOrDefault(each => each.IsProxy) is { } proxy)
+        if (database is { Proxies.Count: 0, Routers.Count: 0 } && all.FirstOrDefault(each => each.IsProxy) is { } proxy)
         {
-            notes.Add($"{proxy.ShortName} does not lead to the primary with this login; to test through it, give its URL in --nodes");
+            notes.Add($"no port of {proxy.ShortName} was seen to lead to the primary with this login; to test through it, "
+                + "give its URL in --nodes");
         }
 
+        if (database is { Proxies.Count: > 0, Sentinels: { } sentinels })
+        {
+            notes.Add($"to follow the Sentinels instead: {advice.CommandFor(database, sentinels)}");
+        }
+
+        notes.AddRange(absent.Select(line => $"WARNING: {line}, and is left out"));
         notes.AddRange(found.Except(meant).Select(cache =>
-            $"{cache.Title} seems to be a cache; to test it instead: {CommandFor(cache, cache.Entrances[0], found)}"));
+            $"{cache.Title} seems to be a cache; to test it instead: {advice.CommandFor(cache, cache.Entrances[0])}"));
         var nodes = NodeChoice.Parse(database.UrlOf(entrance));
         return Completed(spec, database, nodes, entrance, notes);
     }
 
-    private async Task<RunSpec> WithLoginAsync(RunSpec given, CancellationToken cancel)
+    private RunSpec WithLogin(RunSpec given, List<ProjectDatabase> found)
     {
-        var names = new ContainerNames(all);
-        var addresses = given.Get(Flags.Nodes)!.Addresses;
-        if (addresses.Any(address => names.At(address).Count == 0))
+        if (!MayNeedLogin(given))
         {
             return spec;
         }
 
-        var found = await SearchAsync(given, cancel);
-        var named = names.At(addresses[0])[0];
-        var database = Array.Find(found, each => each.Members.Any(member => member.Node.Id == named.Id)
+        var names = new ContainerNames(all);
+        var named = names.At(given.Get(Flags.Nodes)!.Addresses[0])[0];
+        var database = found.Find(each => each.Members.Concat(each.Routers).Any(member => member.Node.Id == named.Id)
             || each.Fronts.Any(front => names.At(front.Addresses[0]).Contains(named)));
         database ??= found is [var only] ? only : null;
 
         // The run itself reports a login that is missing or refused.
-        if (database is not { Failure: null, Login: { } login } || login is { User: null, Password: null })
+        if (database is not { Refusal: null, Login: { } login } || login is { User: null, Password: null })
         {
             return spec;
         }
 
-        var entrance = named.IsSentinel ? database.Fronts.FirstOrDefault(each => each.SentinelLogin is not null) : null;
+        var entrance = named.IsSentinel ? database.Sentinels : null;
         var isComplete = login.Password is null && LoginIn(given).User is not null;
         return isComplete ? spec : Completed(given, database, null, entrance, []);
     }
@@ -114,22 +171,21 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         return ConnectionResolver.Resolve(trial, context.DirectoryPath);
     }
 
-    private Task<ProjectDatabase[]> SearchAsync(RunSpec resolved, CancellationToken cancel)
+    private async Task<List<ProjectDatabase>> SearchAsync(
+        RunSpec resolved, IReadOnlyList<string> addresses, bool needsEntrances, CancellationToken cancel)
     {
         // Without --nodes, libpq's variables are probably meant for another server.
         var (user, password) = LoginIn(resolved.Found is null ? resolved : spec);
         var system = StoreSetup.Of(resolved).WithTime(context.Time).System;
-        return new DatabaseSearch(system, all, context.Time).FindAsync(user, password is not null, cancel);
+        var search = new DatabaseSearch(system, all, context.Time);
+        var databases = await search.FindAsync(addresses, user, password is not null, cancel);
+        return needsEntrances ? [.. await search.WithEntrancesAsync(databases, cancel)] : databases;
     }
 
     /// <param name="given">The options with all client settings that the user gave.</param>
     private RunSpec Completed(
         RunSpec given, ProjectDatabase database, NodeChoice? nodes, Entrance? entrance, List<string> notes)
     {
-        var url = $"{database.Server.Scheme.Name}://USER:PASSWORD@{database.Members[0].Node.ShortName}";
-        UsageException.ThrowIf(database.Failure is not null, TableLayout.Printable(
-            $"found {database.Title}, but could not log in ({database.Failure}); give the login with --nodes {url}"));
-
         var login = database.Login;
         var settings = login?.SettingsIn(login.Database).Where(each => each.Value.Length > 0).ToDictionary() ?? [];
         var hasDatabase = settings.Concat(given.Get(Flags.ClientSetting))
@@ -152,28 +208,6 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         {
             Found = new FoundStore(nodes, settings, inference),
         };
-    }
-
-    private IEnumerable<string> Offers(ProjectDatabase database, List<ProjectDatabase> found)
-    {
-        foreach (var entrance in database.Entrances)
-        {
-            var remark = database.Failure is null ? "" : $" (add a login to the URL: {database.Failure})";
-            yield return TableLayout.Printable($"  {database.Title}, {entrance.Words}{remark}:");
-            yield return "    " + CommandFor(database, entrance, found);
-        }
-    }
-
-    private string CommandFor(ProjectDatabase database, Entrance entrance, List<ProjectDatabase> found)
-    {
-        var command = spec.Said.With(Flags.Nodes, NodeChoice.Parse(database.UrlOf(entrance)));
-        if (found.Count(each => each.Server == database.Server) > 1)
-        {
-            var members = database.Members.Select(each => each.Node.ShortName);
-            command = command.With(Flags.Containers, string.Join(',', members));
-        }
-
-        return $"harness run {command}";
     }
 
     private static (string? User, string? Password) LoginIn(RunSpec options)

@@ -33,6 +33,9 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
 
     public IUserContainers? UserContainers { get; init; }
 
+    /// <summary>Tells the user about a wait that comes before the run has a view.</summary>
+    public Action<string> Say { get; init; } = _ => { };
+
     /// <summary>True if this process is the harness itself rather than a program that uses the library.</summary>
     public bool OwnsProcess { get; init; }
 

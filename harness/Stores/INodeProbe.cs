@@ -40,4 +40,7 @@ internal sealed record ProbeFailure(string Why, bool IsFinal = false)
 
     /// <summary>True if the node responded, but rejected the client's credentials or other settings.</summary>
     public bool IsDenied { get; init; }
+
+    /// <summary>True if the node responded without an error, but not as the probe requires.</summary>
+    public bool HasResponded { get; init; }
 }

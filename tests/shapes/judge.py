@@ -31,6 +31,8 @@ class Trial:
         self.errors = []
         self.text = ""
         self.services = {}
+        # The names that the harness uses for the services.
+        self.shown = {}
 
     def expect(self, condition, error):
         if not condition:
@@ -47,7 +49,9 @@ class Trial:
         summary = json.loads(summaries[-1].read_text())
         manifest = json.loads((run / "manifest.json").read_text())
         self.text = (run / "summary.txt").read_text()
-        self.services = {each["node"]: each["service"] for each in manifest.get("containers") or []}
+        services = {each["Name"].lstrip("/"): service for service, each in self.project.containers().items()}
+        self.shown = {services[each["container"]]: each["service"] for each in manifest.get("containers") or []}
+        self.services = {each["node"]: services[each["container"]] for each in manifest.get("containers") or []}
         self.expect(last.returncode == 0 or not self.shape.fails_over, f"exit code {last.returncode}: {summary['verdict_reason']}")
 
         kills = [(time, service) for time, action, service in self.events if action == "kill"]
@@ -97,7 +101,7 @@ class Trial:
         if outage.before in self.shape.nodes:
             truth = (outage.before, outage.after if outage.after != outage.before else None)
             self.expect((primary, successor) == truth, f"failover {attempt['fault_id']} names other nodes than the application")
-            self.expect(victim is None or victim in self.text, f"the summary does not name {victim}")
+            self.expect(victim is None or self.shown.get(victim, victim) in self.text, f"the summary does not name {victim}")
         # The application reports its longest gap, and the harness adds up all pieces.
         lengths = [seconds] + [run_outages[index]["write_ns"] / 1e9 for index in attempt["outages"][:1]]
         is_close = min(abs(each - outage.seconds) for each in lengths) <= max(TOLERANCE_SECONDS, RELATIVE_TOLERANCE * outage.seconds)

@@ -28,6 +28,12 @@ def free_ports(count):
     return ports
 
 
+def service_in(labels):
+    """Returns a container's service. The further containers of a scaled service get their number, as in redis-2."""
+    service, number = (labels.get("com.docker.compose." + key) for key in ("service", "container-number"))
+    return service if number in (None, "1") else f"{service}-{number}"
+
+
 class Project:
     def __init__(self, name):
         self.name = name
@@ -58,7 +64,7 @@ class Project:
         """Returns the engine's description of each service's container."""
         ids = output_of("docker", "ps", "-aq", self.filter).split()
         described = json.loads(output_of("docker", "inspect", *ids))
-        return {each["Config"]["Labels"]["com.docker.compose.service"]: each for each in described}
+        return {service_in(each["Config"]["Labels"]): each for each in described}
 
     @contextlib.contextmanager
     def watched(self):
@@ -71,7 +77,7 @@ class Project:
             finally:
                 watcher.terminate()
             for event in map(json.loads, watcher.stdout):
-                if service := event["Actor"]["Attributes"].get("com.docker.compose.service"):
+                if service := service_in(event["Actor"]["Attributes"]):
                     events.append((event["timeNano"] / 1e9, event["Action"], service))
 
     def down(self):

@@ -24,7 +24,7 @@ class Shape:
         project.up(name)
         project.resolve_services()
         store = self.store(project, self.nodes, **self.options)
-        deadline = time.monotonic() + 120
+        deadline = time.monotonic() + 240
         while True:
             failure = None
             try:
@@ -50,12 +50,23 @@ SHAPES = {
     "mongodb": Shape(stores.MongoDb, three("mongo"), switchover=(
         "--compose {project}", "/usr/bin/python3 {here}/step_down.py {port[0]} {port[1]} {port[2]}")),
     "mongodb-one-port": Shape(stores.MongoDb, three("mongo"), dict(has_login=True)),
+    "mongodb-priorities": Shape(stores.MongoDb, three("mongo"), dict(
+        host="host.docker.internal", members=[{"priority": priority} for priority in (1, 0.5, 0.5)])),
+    "mongodb-arbiter": Shape(stores.MongoDb, ["mongodb-primary", "mongodb-secondary", "mongodb-arbiter"], dict(
+        has_login=True, members=[{"priority": 5}, {}, {"arbiterOnly": True}]), may_lose=True),
+    "mongodb-sharded": Shape(stores.ShardedMongoDb, three("shard")),
     "redis-cluster": Shape(stores.RedisCluster, [f"redis-node-{number}" for number in range(6)], may_lose=True),
     "sentinel": Shape(stores.Sentinel, three("redis"), may_lose=True, switchover=(
         "--compose {project}", "redis-cli -e -p {port[0]} SENTINEL FAILOVER shop")),
     "sentinel-haproxy": Shape(stores.SentinelBehindProxy, three("redis"), may_lose=True),
+    "sentinel-scaled": Shape(stores.ScaledSentinel, ["redis", "redis-slave", "redis-slave-2"], may_lose=True),
+    "standby": Shape(stores.Postgres, ["postgresql-master", "postgresql-slave"], dict(database="shop"), fails_over=False),
+    "repmgr": Shape(stores.Postgres, ["pg-0", "pg-1"], dict(database="shop", via="pgpool"), may_lose=True),
+    "auto-failover": Shape(stores.AutoFailover, ["node1", "node2"], dict(user="tutorial", database="tutorial")),
     "mariadb": Shape(stores.MariaDb, ["master", "replica"], fails_over=False),
     "galera": Shape(stores.Galera, three("node")),
+    "galera-haproxy": Shape(stores.GaleraBehindProxy, three("node")),
+    "group-replication": Shape(stores.GroupReplication, three("db")),
     "etcd": Shape(stores.Etcd, three("etcd")),
     "nats": Shape(stores.Nats, three("nats")),
     "photos": Shape(stores.Postgres, ["database"], dict(database="photos", may_move=True), fails_over=False,

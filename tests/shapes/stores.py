@@ -5,6 +5,7 @@ Each class describes one shape's store. `connect` opens it as an application wou
 the service that is primary; it returns None or raises if the write was not acknowledged. `keys` reads them all back.
 """
 import base64
+import contextlib
 import http.client
 import json
 import logging
@@ -74,10 +75,26 @@ class Postgres(SqlStore):
         return self.service_at(cursor.fetchone()[0])
 
 
+class AutoFailover(Postgres):
+    def connect(self):
+        import psycopg2
+        hosts = ",".join(self.project.addresses[node] for node in self.nodes)
+        connection = psycopg2.connect(host=hosts, target_session_attrs="read-write", connect_timeout=2, **self.login)
+        connection.autocommit = True
+        return connection.cursor()
+
+    def prepare(self):
+        import psycopg2
+        monitor = psycopg2.connect(host=self.project.addresses["monitor"], user="autoctl_node", dbname="pg_auto_failover")
+        with contextlib.closing(monitor), monitor.cursor() as cursor:
+            cursor.execute("SELECT reportedstate FROM pgautofailover.node")
+            return {state for state, in cursor} == {"primary", "secondary"} and super().prepare()
+
+
 class MariaDb(SqlStore):
-    def connect(self, node=None):
+    def connect(self, node=None, database="shop"):
         import pymysql
-        return pymysql.connect(host=node or self.nodes[0], user="root", password=PASSWORD, database="shop",
+        return pymysql.connect(host=node or self.nodes[0], user="root", password=PASSWORD, database=database,
                                autocommit=True).cursor()
 
     def prepare(self):
@@ -104,6 +121,48 @@ class Galera(MariaDb):
         return super().keys(cursor)
 
 
+class GaleraBehindProxy(Galera):
+    def connect(self, node=None):
+        return super().connect(node or "haproxy")
+
+    def prepare(self):
+        MariaDb.connect(self, database=None).execute("CREATE DATABASE IF NOT EXISTS shop")
+        return super().prepare()
+
+
+class GroupReplication(MariaDb):
+    """Without a router, the application tries any member. A secondary refuses its write."""
+
+    def connect(self, node=None):
+        if node:
+            return super().connect(node)
+        for each in random.sample(self.nodes, len(self.nodes)):
+            with contextlib.suppress(Exception):
+                cursor = super().connect(each)
+                if cursor.execute("SELECT 1 FROM DUAL WHERE NOT @@super_read_only"):
+                    return cursor
+                self.close(cursor)
+        raise ConnectionError("no member is the primary")
+
+    def prepare(self):
+        members = "SELECT 1 FROM performance_schema.replication_group_members WHERE member_state "
+        for node in self.nodes:
+            cursor = self.connect(node)
+            if cursor.execute(members + "IN ('ONLINE', 'RECOVERING')"):
+                continue
+            cursor.execute("CHANGE REPLICATION SOURCE TO source_user = 'root', source_password = %s "
+                           "FOR CHANNEL 'group_replication_recovery'", [PASSWORD])
+            cursor.execute("SET GLOBAL group_replication_bootstrap_group = %s", [int(node == self.nodes[0])])
+            cursor.execute("START GROUP_REPLICATION")
+            cursor.execute("SET GLOBAL group_replication_bootstrap_group = 0")
+            cursor.execute("SET PERSIST group_replication_start_on_boot = 1")
+        return cursor.execute(members + "= 'ONLINE'") == len(self.nodes) and super().prepare()
+
+    def write(self, cursor, shard, key):
+        super().write(cursor, shard, key)
+        return cursor.connection.host
+
+
 class Redis(Store):
     has_pool = True
     login = dict(password=PASSWORD, decode_responses=True)
@@ -112,7 +171,7 @@ class Redis(Store):
 class Sentinel(Redis):
     def sentinels(self):
         import redis
-        return redis.Sentinel([(f"sentinel{number}", 26379) for number in (1, 2, 3)])
+        return redis.Sentinel([(service, 26379) for service in self.project.addresses if "sentinel" in service])
 
     def connect(self):
         return self.sentinels().master_for("shop", **self.login)
@@ -130,6 +189,14 @@ class Sentinel(Redis):
 
     def keys(self, client):
         return {key.removeprefix("order:") for key in client.keys("order:*")}
+
+
+class ScaledSentinel(Sentinel):
+    """The servers announce no names, but each connection shows its address."""
+
+    def write(self, client, shard, key):
+        _, connection = client.pipeline(transaction=False).set("order:" + key, 1).client_info().execute()
+        return self.service_at(connection["laddr"].split(":")[0])
 
 
 class SentinelBehindProxy(Sentinel):
@@ -168,25 +235,29 @@ class RedisCluster(Redis):
 class MongoDb(Store):
     has_pool = True
 
-    def __init__(self, project, nodes, has_login=False):
+    def __init__(self, project, nodes, has_login=False, publishes=None, host=None, members=({}, {}, {})):
+        """host is a name that all members announce, and members holds each one's options in the set."""
         super().__init__(project, nodes)
-        self.ports = dict(zip(nodes, [27017] * 3 if has_login else project.ports))
+        self.ports = dict(zip(nodes, [27017] * 3 if has_login or publishes is False else project.ports))
+        self.announced = {(host or node, port): node for node, port in self.ports.items()}
+        self.members = [{"_id": n, "host": "%s:%d" % address} | members[n] for n, address in enumerate(self.announced)]
         self.login = dict(username="__system", password="membersonly", authSource="local") if has_login else {}
+        if host:
+            project.addresses[host] = project.addresses["host"]
 
     def connect(self):
         import pymongo
-        return pymongo.MongoClient([f"{node}:{port}" for node, port in self.ports.items()], replicaSet="shop", **self.login)
+        return pymongo.MongoClient([member["host"] for member in self.members], replicaSet="shop", **self.login)
 
     def prepare(self):
         import pymongo
         first = self.nodes[0]
         with pymongo.MongoClient(first, self.ports[first], directConnection=True, **self.login) as client:
             if "setName" not in client.admin.command("isMaster"):
-                members = [{"_id": n, "host": f"{node}:{self.ports[node]}"} for n, node in enumerate(self.nodes)]
                 settings = {"electionTimeoutMillis": 3000, "heartbeatIntervalMillis": 500}
-                client.admin.command("replSetInitiate", {"_id": "shop", "members": members, "settings": settings})
-            members = client.admin.command("replSetGetStatus")["members"]
-            if [member["stateStr"] for member in members] != ["PRIMARY", "SECONDARY", "SECONDARY"]:
+                client.admin.command("replSetInitiate", {"_id": "shop", "members": self.members, "settings": settings})
+            states = [member["stateStr"] for member in client.admin.command("replSetGetStatus")["members"]]
+            if states != ["PRIMARY"] + ["ARBITER" if "arbiterOnly" in each else "SECONDARY" for each in self.members[1:]]:
                 return False
             # New members get their votes a little later.
             if not client.admin.command("replSetGetConfig", commitmentStatus=True)["commitmentStatus"]:
@@ -199,10 +270,39 @@ class MongoDb(Store):
 
     def write(self, client, shard, key):
         client.shop.orders.insert_one({"_id": key})
-        return client.primary[0]
+        return self.announced[client.primary]
 
     def keys(self, client):
         return {document["_id"] for document in client.shop.orders.find()}
+
+
+class ShardedMongoDb(MongoDb):
+    def __init__(self, project, nodes):
+        super().__init__(project, nodes, publishes=False)
+        self.shard = None
+
+    def connect(self):
+        import pymongo
+        return pymongo.MongoClient("router")
+
+    def prepare(self):
+        import pymongo
+        with pymongo.MongoClient("config", directConnection=True) as client:
+            if "setName" not in client.admin.command("isMaster"):
+                members = [{"_id": 0, "host": "config:27017"}]
+                client.admin.command("replSetInitiate", {"_id": "config", "configsvr": True, "members": members})
+        if not super().prepare():
+            return False
+        with self.connect() as router:
+            router.admin.command("addShard", "shop/" + self.members[0]["host"])
+            router.shop.orders.insert_one({})
+        self.shard = super().connect()
+        return True
+
+    def write(self, client, shard, key):
+        """The router does not say who took the write, so the shard is asked right afterwards."""
+        client.shop.orders.insert_one({"_id": key})
+        return self.shard.admin.command("isMaster")["me"].split(":")[0]
 
 
 class HttpStore(Store):

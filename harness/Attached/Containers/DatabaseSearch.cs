@@ -6,6 +6,9 @@ namespace Testbed.Harness.Attached.Containers;
 /// <summary>Finds the databases of one kind among the user's containers, with their logins and entrances.</summary>
 internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<NamedContainer> all, TimeProvider time)
 {
+    /// <summary>A port for reads may lead to the primary too, but hardly this often in a row.</summary>
+    private const int ProxySamples = 8;
+
     /// <summary>The ports of Patroni's HAProxy, PgBouncer, ProxySQL and MySQL Router, even if not exposed.</summary>
     private static readonly int[] UsualProxyPorts = [5000, 6432, 6033, 6446];
 
@@ -28,36 +31,53 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
         return false;
     }
 
+    /// <summary>Asks the servers and routers, and groups them. The result has no proxies or Sentinels yet.</summary>
+    /// <param name="addresses">The addresses that the options name.</param>
     /// <param name="user">The user that the options name, or null.</param>
     /// <param name="hasPassword">True if the options have a password, so that no other is tried.</param>
-    public async Task<ProjectDatabase[]> FindAsync(string? user, bool hasPassword, CancellationToken cancel)
+    public async Task<List<ProjectDatabase>> FindAsync(
+        IReadOnlyList<string> addresses, string? user, bool hasPassword, CancellationToken cancel)
     {
-        var servers = new NodeSearch(system, [], time).ServersAmong(all)
-            .FindAll(each => each.Container.Runs(_server.Programs));
+        var search = new NodeSearch(system, addresses, time);
+        var servers = search.ServersAmong(all).FindAll(each => each.Container.Runs(_server.Programs));
         var candidates = await _inquiry.AskAsync(
-            servers, triesClient: hasPassword, login => !hasPassword && (user is null || login.User == user), cancel);
-        var databases = ProjectDatabase.Among(_server, candidates);
+            [.. servers, .. search.RoutersAmong(all)], triesClient: hasPassword,
+            login => !hasPassword && (user is null || login.User == user), cancel);
+        return ProjectDatabase.Among(
+            _server, candidates[..servers.Count], candidates[servers.Count..], all.Any(each => each.IsChosen));
+    }
+
+    public async Task<ProjectDatabase[]> WithEntrancesAsync(List<ProjectDatabase> databases, CancellationToken cancel)
+    {
+        // With several replicated groups, only the user can say which Sentinel watches which.
+        var replicated = databases.FindAll(each => each.Members.Count > 1);
         return await Task.WhenAll(databases.Select(async database =>
         {
-            var fronts = await ProxiesOfAsync(database, cancel);
-
-            // With several replicated groups, only the user can say which Sentinel watches which.
-            var replicated = databases.FindAll(each => each.Members.Count > 1);
             var isWatched = databases.Count == 1 || (replicated is [var only] && only == database);
-            var container = all.First(each => each.Id == database.Members[0].Node.Id);
-            return database with
+            return await WithProxiesAsync(database, cancel) with
             {
-                Fronts = isWatched && _server.HasSentinels ? [.. fronts, .. await SentinelsAsync()] : fronts,
-                LacksLog = _server.IsCache?.Invoke(string.Join(' ', container.Arguments)) ?? false,
+                Sentinels = isWatched && _server.HasSentinels ? await SentinelsAsync() : null,
+                LacksLog = LacksLog(database.Members[0]),
             };
         }));
     }
 
-    private async Task<List<Entrance>> ProxiesOfAsync(ProjectDatabase database, CancellationToken cancel)
+    private bool LacksLog(Candidate member)
     {
-        if (_server.ClientsFollowMembers || database.Failure is not null)
+        if (member.Server.KeepsLog.IsKnown)
         {
-            return [];
+            return !member.Server.KeepsLog.Value;
+        }
+
+        var container = all.First(each => each.Id == member.Node.Id);
+        return _server.IsCache?.Invoke(string.Join(' ', container.Arguments)) ?? false;
+    }
+
+    private async Task<ProjectDatabase> WithProxiesAsync(ProjectDatabase database, CancellationToken cancel)
+    {
+        if (_server.ClientsFollowMembers || !database.IsSettled)
+        {
+            return database;
         }
 
         var ports = (
@@ -66,24 +86,30 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
             from port in proxy.Ports.Union([system.Client.DefaultPort ?? 0, .. UsualProxyPorts]).Order()
             where port > 0
             select (Proxy: proxy, Port: port)).ToList();
-        var behind = await Task.WhenAll(
-            ports.Select(each => _inquiry.ServerBehindAsync(each.Proxy, each.Port, database.Login, cancel)));
+        var samples = database.Members.All(each => each.Leads) ? 1 : ProxySamples;
+        var behind = await Task.WhenAll(ports.Select(each =>
+            _inquiry.SampleAsync(each.Proxy, each.Port, database.Login, samples, database.TakesWritesAt, cancel)));
         var addresses = ports.Where((_, index) => database.TakesWritesAt(behind[index]))
             .Select(each => $"{each.Proxy.ShortName}:{each.Port}");
-        return [.. addresses.Select(address => new Entrance([address], "through " + address))];
+        var responding = ports.Where((_, index) => behind[index].Silence is not { Gap: Gap.Unreachable });
+        return database with
+        {
+            Proxies = [.. addresses.Select(address => new Entrance([address], "through " + address))],
+            SilentProxies = [.. ports.Select(each => each.Proxy).Except(responding.Select(each => each.Proxy))],
+        };
     }
 
-    private async Task<List<Entrance>> SentinelsAsync()
+    private async Task<Entrance?> SentinelsAsync()
     {
         var sentinels = all.Where(each => each.IsSentinel).ToList();
         if (sentinels.Count == 0)
         {
-            return [];
+            return null;
         }
 
         var logins = await ContainerLogins.ReadAsync(sentinels[0], _server);
         var entrance = new Entrance(
             [.. sentinels.Select(each => $"{each.ShortName}:{each.SentinelPort}")], "where the Sentinels direct it");
-        return [entrance with { SentinelLogin = logins.Find(login => login.Password is not null) }];
+        return entrance with { SentinelLogin = logins.Find(login => login.Password is not null) };
     }
 }

@@ -1,6 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Testbed.Clients;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
+using static Testbed.Harness.Attached.Containers.CommandLines;
 
 namespace Testbed.Harness.Attached.Containers;
 
@@ -10,6 +13,10 @@ internal interface INodeTunnel : IAsyncDisposable
     string Address { get; }
 
     Task PrepareAsync();
+
+    /// <summary>Lets the system's client describe the server at the other end.</summary>
+    Task<ServerDescription> DescribeAsync(SystemDescription system, Detail detail, CancellationToken cancel) =>
+        system.DescribeServerAsync(Address, detail, cancel);
 }
 
 /// <summary>The platform's ways into one of the user's containers. None of them changes the container.</summary>
@@ -40,8 +47,16 @@ internal interface IContainerDoor
 /// <param name="Commands">The command lines of its processes. They may hold passwords, so never show them.</param>
 internal sealed partial record NamedContainer(string Id, string Name, IReadOnlyList<string> Commands) : IServerContainer
 {
-    private static readonly Regex PortSetting = After(server => server.PortPrefix, @"\d+");
-    private static readonly Regex DirectorySetting = After(server => server.DirectoryPrefix, @"/\S*");
+    /// <summary>The balancers and poolers that are common in front of databases.</summary>
+    public static readonly string[] Proxies =
+        ["haproxy", "pgbouncer", "pgpool", "pgcat", "odyssey", "proxysql", "maxscale", "mysqlrouter"];
+
+    public IReadOnlyList<string> Commands { get; } = [.. Commands.Select(WithoutEmulator)];
+
+    public string? Image { get; init; }
+
+    /// <summary>The time since it was started.</summary>
+    public TimeSpan Age { get; init; } = TimeSpan.MaxValue;
 
     /// <summary>The name of its service if no other container has that, and otherwise its own name.</summary>
     public string ShortName { get => field ?? Name; init; }
@@ -76,25 +91,26 @@ internal sealed partial record NamedContainer(string Id, string Name, IReadOnlyL
 
     public bool IsPatroni => Commands.Any(command => Patroni().IsMatch(command));
 
-    public bool IsCoordinator => IsSentinel || Commands.Any(command =>
+    /// <summary>True for the monitor of pg_auto_failover, which keeps its state in a PostgreSQL of its own.</summary>
+    public bool IsMonitor => Commands.Append(string.Join(' ', Arguments)).Any(command => Monitor().IsMatch(command));
+
+    public bool IsCoordinator => IsSentinel || IsMonitor || Commands.Any(command =>
         ProgramOf(command) is "etcd" or "consul" or "garbd"
         || command.Contains("org.apache.zookeeper.server", StringComparison.Ordinal));
 
-    /// <summary>True if it runs a balancer or a pooler that is common in front of databases.</summary>
     public bool IsProxy => Commands.Any(command =>
-        ProgramOf(command) is "haproxy" or "pgbouncer" or "pgpool" or "pgcat" or "odyssey" or "proxysql" or "maxscale"
-            or "mysqlrouter"
-        || command.Contains("supavisor", StringComparison.Ordinal));
+        Proxies.Contains(ProgramOf(command)) || command.Contains("supavisor", StringComparison.Ordinal));
 
-    public int SentinelPort => PortIn(Commands.Where(RunsSentinel)) ?? 26379;
+    public int SentinelPort =>
+        PortOf(SettingIn(Commands.Where(RunsSentinel), ClientKind.Resp.Server!.PortPrefix, @"\d+")) ?? 26379;
 
     /// <summary>The server's data directory, if its command line or environment gives one.</summary>
     public string? ConfiguredDirectory(KnownServer server)
     {
         var commands = CommandsOf(server.Programs).ToList();
-        var match = commands.Concat(Variables)
-            .Select(text => DirectorySetting.Match(text)).FirstOrDefault(each => each.Success);
-        return match?.Groups[1].Value ?? commands.Select(server.DefaultDirectoryOf).OfType<string>().FirstOrDefault();
+        var variable = server.DirectoryVariable is { } name && Variable(name) is ['/', ..] path ? path : null;
+        return SettingIn(commands, server.DirectoryPrefix, @"/\S*") ?? variable
+            ?? commands.Select(server.DefaultDirectoryOf).OfType<string>().FirstOrDefault();
     }
 
     public bool Runs(IReadOnlyList<string> programs) => CommandsOf(programs).Any();
@@ -107,26 +123,28 @@ internal sealed partial record NamedContainer(string Id, string Name, IReadOnlyL
         Variables.LastOrDefault(each => each.StartsWith(name + "=", StringComparison.Ordinal))?[(name.Length + 1)..]
             is [_, ..] value ? value : null;
 
-    /// <summary>Returns the port in the server's command line or environment, or null if they have none.</summary>
-    public int? ConfiguredPort(IReadOnlyList<string> programs) => PortIn(CommandsOf(programs).Concat(Variables));
+    /// <summary>Returns the port in the server's command line or in its own variables, or null.</summary>
+    public int? ConfiguredPort(KnownServer server) =>
+        PortOf(SettingIn(CommandsOf([.. server.Programs, .. server.Routers]), server.PortPrefix, @"\d+"))
+        ?? server.PortVariables.Select(name => PortOf(Variable(name)?.Split(':')[^1].TrimEnd('/')))
+            .FirstOrDefault(port => port is not null);
 
     private IEnumerable<string> CommandsOf(IReadOnlyList<string> programs) =>
         Commands.Where(command => programs.Contains(ProgramOf(command)) && !RunsSentinel(command));
 
-    private static int? PortIn(IEnumerable<string> texts)
-    {
-        var match = texts.Select(text => PortSetting.Match(text)).FirstOrDefault(each => each.Success);
-        return ushort.TryParse(match?.Groups[1].Value, CultureInfo.InvariantCulture, out var port) ? port : null;
-    }
+    private static int? PortOf(string? text) =>
+        ushort.TryParse(text, CultureInfo.InvariantCulture, out var port) ? port : null;
 
-    private static string ProgramOf(string command) => command.Split(' ')[0].Split('/')[^1];
+    private static string? SettingIn(IEnumerable<string> commands, string prefix, string value) => commands
+        .Select(command => Regex.Match(command, $"(?:{prefix})({value})"))
+        .FirstOrDefault(match => match.Success)?.Groups[1].Value;
 
     private static bool RunsSentinel(string command) =>
         command.Split(' ').Any(word => word is "[sentinel]" or "--sentinel")
         || ProgramOf(command) is "redis-sentinel" or "valkey-sentinel";
 
-    private static Regex After(Func<KnownServer, string> prefix, string value) =>
-        new($"(?:{string.Join('|', KnownServer.All.Select(prefix))})({value})");
+    [GeneratedRegex(@"pg_autoctl(?: create monitor|: monitor listener)")]
+    private static partial Regex Monitor();
 
     [GeneratedRegex(@"(?:^|[ /])patroni(?:\.py)?(?: |$)")]
     private static partial Regex Patroni();

@@ -11,7 +11,9 @@ namespace Testbed.Harness.Attached.Containers;
 /// <param name="addresses">The client's addresses.</param>
 internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string> addresses, TimeProvider time)
 {
-    private IReadOnlyList<string> Programs => system.Client.Kind?.Server?.Programs ?? [];
+    private KnownServer? Server => system.Client.Kind?.Server;
+
+    private IReadOnlyList<string> Programs => Server?.Programs ?? [];
 
     public async Task<FoundContainers> FindAsync(IReadOnlyList<NamedContainer> all, CancellationToken cancel)
     {
@@ -20,10 +22,10 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
         UsageException.ThrowIf(servers.Count == 0,
             $"none of the containers runs a known server of {system.Facts.Title}; name the nodes with --containers NAME:PORT,...");
 
-        Dictionary<string, ServerIdentity> entries = [];
+        Dictionary<string, ServerDescription> entries = [];
         foreach (var address in addresses)
         {
-            entries[address] = await ServerIdentity.AskAsync(system, address, cancel);
+            entries[address] = await system.DescribeServerAsync(address, Detail.Full, cancel);
         }
 
         var inquiry = new ServerInquiry(system, new ContainerNames(all), addresses[0], time);
@@ -32,7 +34,8 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
 
         // Separate servers that began as copies of one data directory may still share their group.
         var leaders = members.FindAll(each => each.Leads);
-        var writers = members.Max(each => each.Identity.Writers);
+        var isRouted = entries.Values.Any(entry => entry.Role.Is(ServerRole.Router));
+        var writers = isRouted && leaders.Count > 1 ? WriterLayout.Sharded : members.Max(each => each.Server.Writers);
         var hasTooManyWriters = writers == WriterLayout.One && leaders.Count > 1;
         UsageException.ThrowIf(!areChosen && hasTooManyWriters && leaders.Exists(each => each.Node.Address is null),
             $"{Membership.Names(leaders)} each accept writes, and may be separate stores; name the nodes with --containers");
@@ -42,9 +45,10 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
             .OrderBy(node => node.IsArbiter)
             .ThenBy(node => addresses.TakeWhile(address => address != node.Address).Count()).ToList();
         var others = all.Where(each => !nodes.Exists(node => node.Id == each.Id)).ToList();
+        var directories = candidates.Where(each => each.Server.IsCoordinator).Select(each => each.Node.Id);
         return new FoundContainers(
             nodes, leaders is [var only] ? nodes.FindIndex(node => node.Id == only.Node.Id) : null,
-            [.. others.Where(each => each.IsCoordinator).Select(each => each.Id)],
+            [.. others.Where(each => each.IsCoordinator || directories.Contains(each.Id)).Select(each => each.Id)],
             [.. others.Select(each => new Neighbour(each.Id, each.Name, each.ShortName))])
         {
             Writers = writers,
@@ -59,12 +63,19 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
         return [.. servers.Select(each => (each, NodeOf(each)))];
     }
 
+    /// <summary>Returns the containers of the store's own routers. Like proxies, they need not be chosen.</summary>
+    public List<(NamedContainer Container, FoundNode Node)> RoutersAmong(IReadOnlyList<NamedContainer> all) =>
+        [.. all.Where(each => each.Runs(Server?.Routers ?? []) && !each.Runs(Programs))
+            .Select(each => (each, NodeOf(each)))];
+
     private bool MayBeNode(NamedContainer named) =>
-        named.Runs(Programs) || named.GivenPort is not null || (named.IsChosen && Programs.Count == 0);
+        (named.Runs(Programs) && (named.IsChosen || !named.IsMonitor))
+        || named.GivenPort is not null || (named.IsChosen && Programs.Count == 0);
 
     private FoundNode NodeOf(NamedContainer named)
     {
-        var port = named.GivenPort ?? named.ConfiguredPort(Programs) ?? addresses.Min(named.Door.PortBehind)
+        var configured = Server is null ? null : named.ConfiguredPort(Server);
+        var port = named.GivenPort ?? configured ?? addresses.Min(named.Door.PortBehind)
             ?? system.Client.DefaultPort
             ?? throw new UsageException($"the port of {named.Name} is unknown; use --containers {named.Name}:PORT");
         var own = addresses.FirstOrDefault(address => named.Door.PortBehind(address) == port);

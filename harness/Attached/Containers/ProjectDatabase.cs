@@ -14,41 +14,115 @@ internal sealed record Entrance(IReadOnlyList<string> Addresses, string Words)
 /// <summary>One database among the user's containers, and the rules for choosing between several.</summary>
 internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candidate> Members)
 {
-    /// <summary>The proxies and Sentinels that lead to the primary.</summary>
-    public IReadOnlyList<Entrance> Fronts { get; init; } = [];
+    /// <summary>The routers of a sharded cluster. Clients must not bypass them.</summary>
+    public IReadOnlyList<Candidate> Routers { get; init; } = [];
 
-    /// <summary>True for a Redis server that was not told to log its writes.</summary>
+    /// <summary>The ports of proxies that lead to the primary.</summary>
+    public IReadOnlyList<Entrance> Proxies { get; init; } = [];
+
+    public Entrance? Sentinels { get; init; }
+
+    /// <summary>The proxies at whose ports no server responded.</summary>
+    public IReadOnlyList<NamedContainer> SilentProxies { get; init; } = [];
+
+    /// <summary>True for a Redis server that does not log its writes.</summary>
     public bool LacksLog { get; init; }
 
-    /// <summary>The ways in. An application uses a proxy or the Sentinels if there are any.</summary>
-    public IReadOnlyList<Entrance> Entrances => Fronts.Count > 0 ? Fronts : [Direct];
+    /// <summary>The reason why the members may be no single database, or null if they are one.</summary>
+    public Unknown? Doubt { get; private init; }
 
-    /// <summary>The reason why the server could not be asked, or null.</summary>
-    public string? Failure => Members[0].Failure;
+    public IReadOnlyList<Entrance> Fronts => Sentinels is null ? Proxies : [.. Proxies, Sentinels];
+
+    /// <summary>The ways in that an application would use. A project has a proxy only for that purpose.</summary>
+    public IReadOnlyList<Entrance> Entrances
+    {
+        get
+        {
+            if (Routers.Count > 0)
+            {
+                var addresses = AddressesOf(Routers);
+                return [new Entrance(addresses, "through " + string.Join(" and ", addresses))];
+            }
+
+            return Proxies.Count > 0 ? Proxies : [Sentinels ?? Direct];
+        }
+    }
+
+    /// <summary>A server that is not ready for the client, or null.</summary>
+    public Candidate? Unready => Members.Concat(Routers).FirstOrDefault(each => each.Failure is not null);
+
+    /// <summary>The error of the logins that were tried, or null if the load has one.</summary>
+    public Unknown? Refusal
+    {
+        get
+        {
+            var refusals = Entries.Select(each => each.Server.Refusal).ToList();
+            return Unready?.Failure is { Gap: Gap.LoginRefused } failure ? failure
+                : refusals.TrueForAll(each => each is not null) ? refusals.FirstOrDefault() : null;
+        }
+    }
+
+    public bool IsSettled => Unready is null && Refusal is null && Doubt is null;
 
     /// <summary>
     /// The login for the load, or null for the client's own. A member without a password may only answer questions.
     /// </summary>
-    public FoundLogin? Login => Members
+    public FoundLogin? Login => Entries
         .OrderBy(each => (each.Node.Login?.Password is null, each.Node.Login?.Database is null, !each.Leads))
-        .First().Node.Login;
+        .FirstOrDefault()?.Node.Login;
 
     public string Title => $"{Server.Scheme.Title} in {string.Join(", ", Members.Select(each => each.Node.ShortName))}";
 
-    // A replica that accepts writes would look like a second primary to the client, and an arbiter has no users.
-    private Entrance Direct => new(
-        [
-            .. Members.Where(each => !each.IsWritableReplica && !each.Node.IsArbiter)
-                .Select(each => $"{each.Node.ShortName}:{each.Node.Port}"),
-        ],
-        "directly");
+    /// <summary>The servers to which the load logs in. An arbiter has no users.</summary>
+    private IEnumerable<Candidate> Entries => Routers.Count > 0 ? Routers : Members.Where(each => !each.Node.IsArbiter);
 
-    /// <summary>Groups the servers of one kind into databases. A server without a group is one by itself.</summary>
-    public static List<ProjectDatabase> Among(KnownServer server, IEnumerable<Candidate> candidates) =>
-    [
-        .. candidates.GroupBy(each => each.Identity.Group ?? each.Node.Id)
-            .Select(group => new ProjectDatabase(server, [.. group])),
-    ];
+    // A replica that accepts writes would look like a second primary to the client.
+    private Entrance Direct => new(AddressesOf(Entries.Where(each => !each.IsWritableReplica)), "directly");
+
+    /// <summary>
+    /// Groups the servers of one kind into databases. A missing answer never separates servers: those that it may
+    /// concern form one database that is not <see cref="IsSettled"/>.
+    /// </summary>
+    /// <param name="areChosen">True if the user named the servers, which settles what their answers leave open.</param>
+    public static List<ProjectDatabase> Among(
+        KnownServer server, List<Candidate> candidates, List<Candidate> routers, bool areChosen)
+    {
+        var rest = candidates.FindAll(each => !each.Server.IsCoordinator);
+        var vague = routers.Find(each => each.Failure is not null || !each.Server.Members.IsKnown);
+        var mayMissShard = routers.Count > 0 && rest.Exists(each => each.Failure is not null);
+        if (rest.Count > 0 && (vague is not null || mayMissShard))
+        {
+            return [new ProjectDatabase(server, rest) { Routers = routers, Doubt = vague?.Server.Members.Why }];
+        }
+
+        List<ProjectDatabase> databases = [];
+        foreach (var same in routers.GroupBy(each => string.Join(',', (each.Server.Members.Value ?? []).Order())))
+        {
+            if (Grouping.Behind(same.First().Server, rest) is [_, ..] shards)
+            {
+                databases.Add(new ProjectDatabase(server, shards) { Routers = [.. same] });
+                rest.RemoveAll(shards.Contains);
+            }
+        }
+
+        var unplaced = rest.FindAll(each => each.WhyUnplaced() is not null);
+        var groups = rest.Except(unplaced).GroupBy(each => each.Group ?? each.Node.Id).Select(group => group.ToList());
+        if (unplaced.Count == 0)
+        {
+            return [.. databases, .. groups.Select(members => new ProjectDatabase(server, members))];
+        }
+
+        // No server knows a member that has yet to join it.
+        var mayJoin = unplaced.Exists(each => each.Failure is { Gap: not Gap.LoginRefused });
+        var complete = groups.Where(members => !mayJoin && !areChosen && Grouping.IsComplete(members)).ToList();
+        var open = rest.Except(complete.SelectMany(members => members)).ToList();
+        var doubt = open.Count > 1 && !areChosen ? unplaced[0].WhyUnplaced() : null;
+        return
+        [
+            .. databases, .. complete.Select(members => new ProjectDatabase(server, members)),
+            new ProjectDatabase(server, open) { Doubt = doubt },
+        ];
+    }
 
     /// <summary>Leaves out a lone Redis without a log, if there is a database of another kind.</summary>
     public static List<ProjectDatabase> WithoutCaches(List<ProjectDatabase> all)
@@ -58,8 +132,12 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
     }
 
     /// <summary>Returns true if a proxy's port that leads to this server is a way to write.</summary>
-    public bool TakesWritesAt(string? self) =>
-        self is not null && Members.Any(each => each.Leads && each.Identity.Self == self);
+    public bool TakesWritesAt(ServerDescription behind) =>
+        behind.Process.IsKnown && Members.Any(each => each.Leads && each.Server.Process.Is(behind.Process.Value));
 
-    public string UrlOf(Entrance entrance) => $"{Server.Scheme.Name}://{string.Join(',', entrance.Addresses)}";
+    public string UrlOf(Entrance entrance, string login = "") =>
+        $"{Server.Scheme.Name}://{login}{string.Join(',', entrance.Addresses)}";
+
+    private static string[] AddressesOf(IEnumerable<Candidate> servers) =>
+        [.. servers.Select(each => FormattableString.Invariant($"{each.Node.ShortName}:{each.Node.Port}"))];
 }

@@ -2,7 +2,6 @@ using Testbed.Clients;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores;
-using Testbed.Harness.Stores.External;
 using Testbed.Harness.Stores.Redaction;
 
 namespace Testbed.Harness.Attached.Containers;
@@ -39,8 +38,8 @@ internal sealed class ServerInquiry(
         {
             await using var tunnel = server.Container.Door.TunnelTo(server.Node, clientAddress);
             await tunnel.PrepareAsync();
-            var best = triesClient ? await AskAsync(server.Container, server.Node, tunnel.Address, cancel) : null;
-            if (best is { Identity.Self: not null })
+            var best = triesClient ? await AskAsync(server.Container, server.Node, tunnel, cancel) : null;
+            if (best is not null && !NeedsOtherLogin(best.Server))
             {
                 return best;
             }
@@ -49,8 +48,8 @@ internal sealed class ServerInquiry(
             var ordered = all[index].Concat(all.SelectMany(each => each)).Where(admits);
             foreach (var login in ordered.DistinctBy(each => (each.User, each.Password, each.Database)))
             {
-                var next = await AskAsync(server.Container, server.Node with { Login = login }, tunnel.Address, cancel);
-                if (next.Identity.Self is not null)
+                var next = await AskAsync(server.Container, server.Node with { Login = login }, tunnel, cancel);
+                if (!NeedsOtherLogin(next.Server))
                 {
                     return next;
                 }
@@ -58,27 +57,44 @@ internal sealed class ServerInquiry(
                 best = best is null || (best.Failure is not null && next.Failure is null) ? next : best;
             }
 
-            return best ?? Silent(server.Node, "its container has no login of that user");
+            var none = new Unknown(Gap.LoginRefused, "its container has no login of that user");
+            return best ?? new Candidate(server.Node, ServerDescription.Of(none), Leads: false, none);
         }));
-        return Membership.WithReplicas([.. candidates]);
+        return Grouping.WithReplicas([.. candidates]);
     }
 
-    /// <summary>Returns the identity of the server behind a port of a proxy, or null if none responds.</summary>
-    public async Task<string?> ServerBehindAsync(
-        NamedContainer proxy, int port, FoundLogin? login, CancellationToken cancel)
+    /// <summary>Asks the server behind a port of a proxy for its role, on a new connection each time.</summary>
+    /// <param name="samples">The number of answers, unless one is not <paramref name="expected"/> before that.</param>
+    /// <returns>The last answer.</returns>
+    public async Task<ServerDescription> SampleAsync(
+        NamedContainer proxy, int port, FoundLogin? login, int samples, Func<ServerDescription, bool> expected,
+        CancellationToken cancel)
     {
         await using var tunnel = proxy.Door.TunnelTo(new FoundNode(proxy.Id, proxy.Name, port, null), clientAddress);
         await tunnel.PrepareAsync();
 
         // The port may lead to a web server, which would log a password as a bad request.
-        if (Server!.Greeting is { } greeting
-            && await ServerIdentity.ReadAsync(system, tunnel.Address, greeting, cancel) is null)
+        if (Server!.SendsPasswordFirst)
         {
-            return null;
+            var nobody = new FoundLogin(null, null, proxy.ShortName);
+            var greeting = await tunnel.DescribeAsync(LoggedIn(system, nobody), Detail.Role, cancel);
+            if (greeting.Silence is { Gap: Gap.Unreachable })
+            {
+                return greeting;
+            }
         }
 
-        return await ServerIdentity.ReadAsync(LoggedIn(system, login), tunnel.Address, Server.Self, cancel);
+        ServerDescription behind;
+        do
+        {
+            behind = await tunnel.DescribeAsync(LoggedIn(system, login), Detail.Role, cancel);
+        }
+        while (--samples > 0 && expected(behind));
+        return behind;
     }
+
+    private static bool NeedsOtherLogin(ServerDescription server) =>
+        server.Refusal is not null || server.Process.Why is { Gap: not (Gap.Unreachable or Gap.Starting) };
 
     private async Task<List<FoundLogin>> LoginsOfAsync(NamedContainer container)
     {
@@ -89,50 +105,43 @@ internal sealed class ServerInquiry(
     }
 
     private async Task<Candidate> AskAsync(
-        NamedContainer container, FoundNode node, string address, CancellationToken cancel)
+        NamedContainer container, FoundNode node, INodeTunnel tunnel, CancellationToken cancel)
     {
         var asking = LoggedIn(system, node.Login);
+        var server = await tunnel.DescribeAsync(asking, Detail.Full, cancel);
+        node = node with { IsArbiter = server.Role.Is(ServerRole.Arbiter) };
+        if (container.HasTemporaryTmpfs && Server is not null)
+        {
+            node = node with { DataDirectory = server.DataDirectory.Value ?? container.ConfiguredDirectory(Server) };
+        }
+
+        var variables = (Server?.SourceVariables ?? []).Select(container.Variable).OfType<string>();
+        var source = server.Cluster.IsKnown ? null : server.Source.Value ?? variables.FirstOrDefault();
+        var failure = server.Pending is { } pending ? new Unknown(Gap.Starting, pending) : server.Silence;
+        var candidate = new Candidate(node, server, server.Role.Is(ServerRole.Primary), Shown(failure))
+        {
+            SourceId = source is not null && names.Called(source) is [var only] ? only.Id : null,
+        };
+        var hasOwnProbes = Server is null || system.Source.Path is not null;
+        return hasOwnProbes ? await ProbeAsync(candidate, asking, tunnel.Address, cancel) : candidate;
+
+        Unknown? Shown(Unknown? why) => why is null ? null : why with { Words = asking.Redact(why.Words) };
+    }
+
+    /// <summary>Lets the probes of a user's description decide whether the node is ready and leads.</summary>
+    private async Task<Candidate> ProbeAsync(
+        Candidate candidate, SystemDescription asking, string address, CancellationToken cancel)
+    {
         var probe = asking.CreateProbe(NodePlace.Of([address]));
         using var connections = probe as IDisposable;
         if (!await time.WithinAsync(Timeout, token => probe.IsServingAsync(address, token), cancel))
         {
-            return Silent(node, (probe.FailureAt(address) ?? ProbeFailure.Late).Why);
+            var failure = probe.FailureAt(address) ?? ProbeFailure.Late;
+            var gap = failure.IsDenied ? Gap.LoginRefused : Gap.Unreachable;
+            return candidate with { Leads = false, Failure = new Unknown(gap, failure.Why) };
         }
 
-        var identity = await ServerIdentity.AskAsync(asking, address, cancel);
         var status = await NodeStatus.AskAsync(probe, address, Timeout, time, cancel);
-        var arbiter = await ServerIdentity.ReadAsync(asking, address, Server?.Arbiter, cancel);
-        node = node with { IsArbiter = arbiter is not null };
-        if (container.HasTemporaryTmpfs && Server is not null)
-        {
-            var directory = await ServerIdentity.ReadAsync(asking, address, Server.DataDirectory, cancel);
-            node = node with { DataDirectory = directory ?? container.ConfiguredDirectory(Server) };
-        }
-
-        var source = identity.Group is not null || Server?.Source is null ? null
-            : await ServerIdentity.ReadAsync(asking, address, Server.Source, cancel)
-                ?? Server.SourceVariables.Select(container.Variable).OfType<string>().FirstOrDefault();
-        return new Candidate(node, identity, status is { IsLeader: true })
-        {
-            SourceId = source is not null && names.Called(source) is [var only] ? only.Id : null,
-            AcceptsWrites = source is not null && await AcceptsWritesAsync((ExternalProbe)probe, address, cancel),
-        };
+        return candidate with { Leads = status is { IsLeader: true }, Failure = null };
     }
-
-    private async Task<bool> AcceptsWritesAsync(ExternalProbe probe, string address, CancellationToken cancel)
-    {
-        try
-        {
-            var survey = await time.WithinAsync(Timeout, token => probe.SurveyAsync(address, token), cancel);
-            return survey is not { WriteGroup: null };
-        }
-        catch (Exception e) when (e is not OutOfMemoryException && !cancel.IsCancellationRequested)
-        {
-            // In doubt, the load stays away from the replica.
-            return true;
-        }
-    }
-
-    private static Candidate Silent(FoundNode node, string why) =>
-        new(node, new ServerIdentity(null, null), Leads: false, why);
 }

@@ -127,6 +127,12 @@ internal static class ContainerSurvey
                 + "a partition does not separate them from the others";
         }
 
+        if (found.Writers == WriterLayout.Sharded && store.System.Client.Kind?.Server is { Routers.Length: > 0 })
+        {
+            yield return "WARNING: unless you shard the run's collection, it is on one shard, and a fault in another "
+                + "causes no outage";
+        }
+
         if (found.OnlyEntrance(store.AttachTo) is { } only)
         {
             yield return $"WARNING: the load goes only to {found.Nodes[only].ShortName}, so a fault there is an outage "

@@ -1,3 +1,4 @@
+using Testbed.Clients;
 using Testbed.Clients.Connections;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Stores;
@@ -41,6 +42,12 @@ internal static class NodeReadiness
                         && await external.AlarmAtAsync(address, limit.Token) is { } alarm)
                     {
                         throw new AttachException($"cannot attach to {store}: {address} {alarm}");
+                    }
+
+                    if (probe is ExternalProbe described
+                        && await described.PendingAtAsync(address, limit.Token) is { } pending)
+                    {
+                        return $"the {store} node at {address} is not ready: it {ErrorPhrases.Printable(pending)}";
                     }
 
                     return NotReady(FailureTimeout);

@@ -58,7 +58,7 @@ internal static class ContainerListing
             {
                 var container = await UserContainer.InspectAsync(engine, id);
                 var top = await Engine.CallAsync(c => engine.Client.Containers.ListProcessesAsync(id, new(), c));
-                List<string> commands = [.. (top.Processes ?? []).Select(columns => columns[^1])];
+                var commands = (top.Processes ?? []).Select(row => CommandLines.In(top.Titles ?? [], row)).ToList();
                 var service = choice.Project is null ? null : container.Label(ServiceLabel);
                 var isAlone = project.Count(each => Label(each, ServiceLabel) == service) == 1;
                 var mounts = (container.Details.Mounts ?? []).Select(mount => mount.Destination);
@@ -67,6 +67,8 @@ internal static class ContainerListing
                     ShortName = service is not null && isAlone ? service : container.Name,
                     Hosts = [.. container.Hosts.Append(service ?? container.Name).Distinct()],
                     Arguments = [container.Details.Path, .. container.Details.Args ?? []],
+                    Image = container.Details.Image,
+                    Age = AgeOf(container),
                     Ports = [.. container.Ports],
                     HasTemporaryTmpfs = mounts.Concat(container.Host.Tmpfs?.Keys ?? []).Any(HarmRules.IsTemporary),
                     Variables = [.. container.Details.Config?.Env ?? []],
@@ -84,6 +86,18 @@ internal static class ContainerListing
                 return null;
             }
         }
+    }
+
+    private static TimeSpan AgeOf(UserContainer container)
+    {
+        if (!DateTimeOffset.TryParse(container.State.StartedAt, CultureInfo.InvariantCulture, out var started))
+        {
+            return TimeSpan.MaxValue;
+        }
+
+        // The engine's clock may be ahead of ours.
+        var now = DateTimeOffset.UtcNow;
+        return started < now ? now - started : TimeSpan.Zero;
     }
 
     // A prefix of an id counts only at the length that "docker ps" prints: "db" is also a hexadecimal number.

@@ -89,9 +89,29 @@ internal sealed class ExternalProbe(
     public async Task<IReadOnlyDictionary<string, string>?> StatusAsync(
         string address, CancellationToken cancel)
     {
-        var result = await (leader ?? Liveness).AskAsync(_transport, nodes[address], cancel);
+        var asking = leader ?? Liveness;
+        if (leader is { AsksClient: true })
+        {
+            var server = await DescribeAsync(address, Detail.Role, cancel);
+            var why = server.Role.Why?.Words ?? "the server is no primary";
+            _leaderFailures[address] = server.Role.Is(ServerRole.Primary) ? null : new(nodes[address].Redact(why));
+            if (server.Silence is not null && !(await Connects.AskAsync(_transport, nodes[address], cancel)).IsYes)
+            {
+                return null;
+            }
+
+            // Another database that speaks the same protocol may answer only the bundled probe.
+            if (server.Role.IsKnown || server.Silence is not null || leader.Fallback is null)
+            {
+                return server.ToStatus();
+            }
+
+            asking = leader.Fallback;
+        }
+
+        var result = await asking.AskAsync(_transport, nodes[address], cancel);
         _leaderFailures[address] = result.Failure;
-        if (result.Text is null && leader?.Fallback is { } fallback)
+        if (result.Text is null && asking is LeaderProbe { Fallback: { } fallback })
         {
             result = await fallback.AskAsync(_transport, nodes[address], cancel);
         }
@@ -113,6 +133,11 @@ internal sealed class ExternalProbe(
 
         return status;
     }
+
+    /// <summary>Returns what a bundled store's node waits for if it responds but is not ready, or null.</summary>
+    public async Task<string?> PendingAtAsync(string address, CancellationToken cancel) =>
+        nodes[address].IsBundled && FailureAt(address) is { HasResponded: true }
+            ? (await DescribeAsync(address, Detail.Full, cancel)).Pending : null;
 
     /// <summary>Reads a node's role and configuration. Throws the driver's exceptions.</summary>
     public Task<NodeSurvey?> SurveyAsync(string address, CancellationToken cancel) =>
@@ -139,6 +164,19 @@ internal sealed class ExternalProbe(
     public void Forget(string address) => _reached[address] = false;
 
     public void Dispose() => _transport.Dispose();
+
+    private async Task<ServerDescription> DescribeAsync(string address, Detail detail, CancellationToken cancel)
+    {
+        try
+        {
+            return nodes[address].Server is { } server ? await DriverAt(address).DescribeAsync(server, detail, cancel)
+                : ServerDescription.Of(Unknown.NotReported);
+        }
+        catch (ExternalClientException e)
+        {
+            return ServerDescription.Of(new Unknown(Gap.LoginRefused, e.Message));
+        }
+    }
 
     /// <summary>
     /// Returns true if a connection stays open or receives data. A port forwarder accepts every connection, and closes

@@ -102,15 +102,25 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     public override SystemDescription WithImage(string image) =>
         new ExternalSystem(File with { Image = image, PullsImage = true });
 
-    public override SystemDescription WithRoles() => File is { Leader: null, Client.Kind.Server.Primary: { } primary }
-        ? new ExternalSystem(File with { Leader = Probe.Of<LeaderProbe>(primary) }) { RoundTrip = RoundTrip } : this;
+    public override SystemDescription WithRoles()
+    {
+        // A user's description keeps its probes. But a description of MySQL has none to inherit.
+        var isOpen = File.Path is null || (File.Leader is null && File.Client.Kind == ClientKind.MySql);
+        if (!isOpen || File.Client.Kind.Server is not { PollsDescription: true } || File.Leader is { AsksClient: true })
+        {
+            return this;
+        }
+
+        var leader = new LeaderProbe { AsksClient = true, Fallback = File.Leader };
+        return new ExternalSystem(File with { Leader = leader }) { RoundTrip = RoundTrip };
+    }
 
     public override SystemDescription WithWriters(WriterLayout writers, IReadOnlyList<string> addresses)
     {
         var found = File with { Sharded = File.Sharded || writers == WriterLayout.Sharded };
-        if (writers == WriterLayout.Forwarded && !CanAskRoles(addresses) && Client.Kind?.Server?.Leader is { } leader)
+        if (writers == WriterLayout.Forwarded && !CanAskRoles(addresses))
         {
-            found = found with { Leader = Probe.Of<LeaderProbe>(leader) };
+            found = found with { Leader = new LeaderProbe { AsksClient = true } };
         }
 
         return new ExternalSystem(found) { RoundTrip = RoundTrip };

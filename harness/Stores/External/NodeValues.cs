@@ -83,6 +83,12 @@ internal sealed class NodeValues
 
     public string Redact(string text) => _file.Secrets.Redact(text);
 
+    /// <summary>True if the store's description comes with the harness.</summary>
+    public bool IsBundled => _file.Path is null;
+
+    /// <summary>What the client knows about the store's servers, or null.</summary>
+    public KnownServer? Server => _file.Client.Kind.Server;
+
     /// <summary>Connects to this node with the client's driver and settings.</summary>
     public INodeQueries OpenQueries()
     {

@@ -59,13 +59,6 @@ internal record Probe : JsonSection
     /// </summary>
     protected virtual bool MayAskAnyNode => false;
 
-    public static T Of<T>(ServerRequest request)
-        where T : Probe, new() => new()
-        {
-            Query = request.Query, Http = request.Http, Post = request.Post, Send = request.Send,
-            Matches = new Regex(request.Matches, RegexOptions.Multiline, TimeSpan.FromSeconds(10)),
-        };
-
     public IEnumerable<string> Texts => [Http ?? "", Post ?? "", Send ?? "", Query ?? "", Matches.ToString(), .. Command];
 
     /// <summary>True if the probe only checks that the node accepts connections.</summary>
@@ -86,8 +79,8 @@ internal record Probe : JsonSection
             var (text, failure) = await SendAsync(transport, node, cancel);
             if (failure is not null)
             {
-                var why = string.IsNullOrWhiteSpace(text) ? failure : $"{failure}: {Quote(text)}";
-                return Failed(why) with { Refusal = text };
+                var error = string.IsNullOrWhiteSpace(text) ? failure : $"{failure}: {Quote(text)}";
+                return Failed(error) with { Refusal = text };
             }
 
             var pattern = node.Expand(Matches);
@@ -96,7 +89,10 @@ internal record Probe : JsonSection
                 return new(text, match, null);
             }
 
-            return Failed($"the response {Quote(text)} does not match '{pattern}'") with { Text = text };
+            // Only the author of a description can make use of its pattern.
+            var complaint = node.IsBundled ? "is not the expected one" : $"does not match '{pattern}'";
+            var why = node.Redact($"the response {Quote(text)} {complaint}");
+            return new(text, null, new ProbeFailure(why) { HasResponded = true });
         }
         catch (RegexMatchTimeoutException)
         {

@@ -1,3 +1,4 @@
+using Testbed.Clients;
 using Testbed.Harness.Stores.External;
 using Testbed.Tests.EndToEnd.Clients;
 using Testbed.Tests.EndToEnd.Nodes;
@@ -39,9 +40,9 @@ public sealed class RedisTests
     }
 
     [Theory]
-    [InlineData("", "+PONG")]
-    [InlineData("secret", "-NOAUTH")]
-    public async Task A_server_is_recognized_without_its_password(string password, string greeting)
+    [InlineData("", true)]
+    [InlineData("secret", false)]
+    public async Task A_server_is_recognized_without_its_password(string password, bool isOpen)
     {
         RealStore.Require("redis-server", "redis-server");
         var address = StartedNode.FreeAddresses(1)[0];
@@ -50,14 +51,16 @@ public sealed class RedisTests
         var redis = ExternalSystems.Find("redis")!;
         var cancel = TestContext.Current.CancellationToken;
 
-        string? response = null;
+        var described = ServerDescription.Of(new Unknown(Gap.Unreachable, "not asked"));
         using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        for (var poll = 0; poll < 600 && response is null && await polls.WaitForNextTickAsync(cancel); poll++)
+        for (var poll = 0; poll < 600 && described.Silence is { Gap: Gap.Unreachable }; poll++)
         {
-            response = await ServerIdentity.ReadAsync(redis, address, redis.Client.Kind!.Server!.Greeting, cancel);
+            await polls.WaitForNextTickAsync(cancel);
+            described = await redis.DescribeServerAsync(address, Detail.Role, cancel);
         }
 
-        Assert.Equal(greeting, response);
+        Assert.Equal(isOpen, described.Role.Is(ServerRole.Primary));
+        Assert.Equal(isOpen ? null : Gap.LoginRefused, described.Silence?.Gap);
     }
 
     [Fact]

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds a stand-in for a store's official image from the installed programs, and prints its name. It has the users,
 # paths, volumes and variables of the official Dockerfile. Exits with 3 if a program is not installed.
-#   build.sh postgres|patroni|pgbouncer|mariadb|mongo|redis|valkey|etcd|nats|haproxy|app
+#   build.sh postgres|patroni|repmgr|autofailover|pgbouncer|mariadb|mysql|mongo|mongos|redis|valkey|etcd|nats|haproxy|app
 set -euo pipefail
 umask 022
 store=$1
@@ -74,6 +74,15 @@ postgresql() {
   declares "ENV PG_MAJOR=$major PGDATA=/var/lib/postgresql/data LANG=en_US.utf8"
 }
 
+# extensions NAME...: PostgreSQL's extensions.
+extensions() {
+  local name file
+  for name; do
+    copy "/usr/lib/postgresql/$major/lib/$name.so"
+    for file in "/usr/share/postgresql/$major/extension/$name"*; do copy "$file"; done
+  done
+}
+
 # python PACKAGE...: Debian's Python, with these packages.
 python() {
   local library file name
@@ -100,6 +109,16 @@ case $store in
     programs /usr/bin patroni patronictl etcd haproxy
     python patroni cdiff click dateutil dns etcd prettytable psutil psycopg2 six urllib3 wcwidth yaml
     declares 'USER postgres' ;;
+  repmgr)
+    postgresql repmgr repmgrd
+    extensions repmgr
+    programs /usr/sbin pgpool
+    declares 'USER postgres' ;;
+  autofailover)
+    postgresql pg_controldata pg_rewind
+    extensions pgautofailover btree_gist pg_stat_statements
+    programs /usr/bin pg_autoctl
+    declares 'USER postgres' 'ENV PGDATA=/var/lib/postgresql/data/node' ;;
   pgbouncer)
     distribution pgbouncer 70 /etc/pgbouncer
     programs /usr/bin pgbouncer
@@ -118,6 +137,21 @@ case $store in
     copy /usr/lib/galera/libgalera_smm.so
     binaries+=(/usr/lib/galera/libgalera_smm.so)
     declares 'ENV LANG=C.UTF-8' 'VOLUME /var/lib/mysql' 'EXPOSE 3306' 'CMD ["mariadbd"]' ;;
+  # The name is the one under which .ci/install links conda-forge's build.
+  mysql)
+    distribution mysql 999 /var/lib/mysql
+    home=$(dirname "$(realpath "$(type -P mysqld-8.4)")") || missing mysqld-8.4
+    PATH=$home:$PATH programs /usr/bin mysqld
+    copy "${home%/*}/lib/plugin/group_replication.so" /usr/lib/plugin/group_replication.so
+    copy "${home%/*}/share/mysql/english" /usr/share/mysql/english
+    binaries+=("${home%/*}/lib/plugin/group_replication.so")
+    prefix=/usr
+    declares 'USER mysql' 'VOLUME /var/lib/mysql' 'EXPOSE 3306' ;;
+  mongos)
+    distribution mongodb 999 /data/db
+    PATH=$(dirname "$(realpath "$(type -P mongod)")"):$PATH programs /usr/bin mongos
+    prefix=/usr
+    declares 'USER mongodb' 'EXPOSE 27017' ;;
   mongo)
     distribution mongodb 999 /data/db /data/configdb
     programs /usr/bin mongod

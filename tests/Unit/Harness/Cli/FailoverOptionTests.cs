@@ -1,6 +1,5 @@
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
-using Testbed.Harness.Stores.External;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
@@ -123,17 +122,5 @@ public sealed class FailoverOptionTests : IDisposable
         var run = _cli.Captured!;
         Assert.Equal((command, saved, saved), (run.Faults.Trigger, run.Output.Argv[^1], run.Spec.Arguments.Last()));
         Assert.Equal(saved, ShellPasswords.Hide(saved));
-    }
-
-    [Theory]
-    [InlineData("a", "1", 99, false)]
-    [InlineData("a", "2", 3, false)]
-    [InlineData("a", "2", 99, true)]
-    [InlineData("b", "2", 3, true)]
-    public void A_restarted_primary_is_not_its_own_successor(string id, string process, int uptime, bool isSuccessor)
-    {
-        var server = new WritingServer("name", id, process, uptime);
-
-        Assert.Equal(isSuccessor, server.Succeeds(new WritingServer("name", "a", "1", 50), TimeSpan.FromSeconds(5)));
     }
 }

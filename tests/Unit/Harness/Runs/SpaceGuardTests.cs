@@ -177,6 +177,9 @@ public sealed class SpaceGuardTests
 
         public Task<string> QueryAsync(string query, CancellationToken cancel) => throw new NotSupportedException();
 
+        public Task<Fact<string>> AnswerAsync(string question, CancellationToken cancel) =>
+            throw new NotSupportedException();
+
         public Task<TimeSpan> RoundTripAsync(CancellationToken cancel) => throw new NotSupportedException();
 
         public StoreFault FaultOf(Exception exception) => StoreFault.Broken;

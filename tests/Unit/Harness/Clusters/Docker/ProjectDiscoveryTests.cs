@@ -37,6 +37,11 @@ public sealed class ProjectDiscoveryTests
     [InlineData("postgres", "POSTGRESQL_PASSWORD=p|POSTGRESQL_POSTGRES_PASSWORD=q|POSTGRESQL_DATABASE=d", "postgres:q/d from POSTGRESQL_POSTGRES_PASSWORD of db")]
     [InlineData("postgres", "PATRONI_SUPERUSER_USERNAME=u|PATRONI_SUPERUSER_PASSWORD=p", "u:p/postgres from PATRONI_SUPERUSER_PASSWORD of db")]
     [InlineData("postgres", "PGPASSWORD_SUPERUSER=p", "postgres:p/postgres from PGPASSWORD_SUPERUSER of db")]
+    [InlineData("postgres", "PGUSER=u|PGDATABASE=d", "u:/d from db")]
+    [InlineData("postgres", "PGUSER=u|PGPASSWORD=p|POSTGRES_DB=d", "u:p/d from PGPASSWORD of db")]
+    [InlineData("nats", "NATS_PASSWORD=p", "nats:p/ from NATS_PASSWORD of db")]
+    [InlineData("redis", "REDIS_REQUIREPASS=p", ":p/ from REDIS_REQUIREPASS of db")]
+    [InlineData("redis", "REDIS_USER=u|REDIS_PASSWORD=p", "u:p/ from REDIS_PASSWORD of db")]
     [InlineData("mysql", "MYSQL_ROOT_PASSWORD=old|MARIADB_ROOT_PASSWORD=p|MYSQL_DATABASE=d", "root:p/d from MARIADB_ROOT_PASSWORD of db")]
     [InlineData("mysql", "MYSQL_RANDOM_ROOT_PASSWORD=1|MYSQL_USER=u|MYSQL_PASSWORD=p", "u:p/ from MYSQL_PASSWORD of db")]
     [InlineData("mongodb", "MONGO_INITDB_ROOT_USERNAME=u|MONGO_INITDB_ROOT_PASSWORD=p", "u:p/ from MONGO_INITDB_ROOT_PASSWORD of db")]
@@ -123,7 +128,7 @@ public sealed class ProjectDiscoveryTests
         string servers, string entrances)
     {
         var databases = ProjectDatabase.Among(ClientKind.MySql.Server!,
-            Membership.WithReplicas([.. servers.Split(' ').Select(ServerOf)]));
+            Grouping.WithReplicas([.. servers.Split(' ').Select(ServerOf)]), [], areChosen: false);
         Assert.Equal(entrances, string.Join(" | ", databases.Select(each => string.Join(',', each.Entrances.Single().Addresses))));
     }
 
@@ -211,10 +216,13 @@ public sealed class ProjectDiscoveryTests
     {
         var parts = text.TrimEnd('!').Split('=', '<');
         var group = text.Contains('=', StringComparison.Ordinal) ? parts[1] : null;
-        return new Candidate(new FoundNode(parts[0], parts[0], 1, null), new(parts[0], group), !text.EndsWith('!'))
+        var server = new ServerDescription
+        {
+            Process = parts[0], Cluster = group, Primaries = text.EndsWith('!') ? [] : [new(parts[0], parts[0])],
+        };
+        return new Candidate(new FoundNode(parts[0], parts[0], 1, null), server, !text.EndsWith('!'))
         {
             SourceId = text.Contains('<', StringComparison.Ordinal) ? parts[1] : null,
-            AcceptsWrites = !text.EndsWith('!'),
         };
     }
 

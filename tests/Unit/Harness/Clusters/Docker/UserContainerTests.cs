@@ -1,9 +1,9 @@
 using Docker.DotNet.Models;
+using Testbed.Clients;
 using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Docker.Attached;
-using Testbed.Harness.Stores.External;
 
 namespace Testbed.Tests.Unit.Clusters;
 
@@ -35,12 +35,35 @@ public sealed class UserContainerTests
     [InlineData("postgres", true, null)]
     [InlineData("redis-server *:26379 [sentinel]", false, null)]
     [InlineData("node app.js --database postgres --port 80", false, null)]
+    [InlineData("postgres -c primary_conninfo=host=a port=5433", true, null)]
+    [InlineData("/usr/bin/qemu-x86_64 -L /x86 /usr/bin/redis-server --port 6380", true, 6380)]
+    [InlineData("/usr/libexec/qemu-binfmt/x86_64-binfmt-P /usr/bin/redis-server redis-server *:6380", true, 6380)]
+    [InlineData("/run/rosetta/rosetta /usr/lib/postgresql/17/bin/postgres postgres", true, null)]
+    [InlineData("/run/rosetta/rosetta /usr/bin/node node postgres", false, null)]
     public void Only_a_server_process_makes_a_container_a_candidate(string command, bool isServer, int? port)
     {
         var named = new NamedContainer("id", "db", [command]) { Door = null! };
-        string[] programs = ["postgres", "redis-server"];
-        Assert.Equal((isServer, port), (named.Runs(programs), named.ConfiguredPort(programs)));
+        var server = (command.Contains("redis", StringComparison.Ordinal) ? ClientKind.Resp : ClientKind.Postgres).Server!;
+        Assert.Equal((isServer, port), (named.Runs(server.Programs), named.ConfiguredPort(server)));
     }
+
+    [Theory]
+    [InlineData("postgres", "PGPORT=5433", 5433)]
+    [InlineData("postgres", "DB_SOURCE=host=localhost port=23463 user=postgres", null)]
+    [InlineData("postgres", "MYSQL_TCP_PORT=3307", null)]
+    [InlineData("mysqld", "APP_FLAGS=--verbose --port 8080", null)]
+    [InlineData("etcd", "ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:12379", 12379)]
+    public void Only_a_variable_of_the_server_itself_sets_its_port(string program, string variable, int? port)
+    {
+        var named = new NamedContainer("id", "db", [program]) { Door = null!, Variables = [variable] };
+        Assert.Equal(port, named.ConfiguredPort(KnownServer.All.Single(each => each.Programs.Contains(program))));
+    }
+
+    [Theory]
+    [InlineData("UID|PID|PPID|C|STIME|TTY|TIME|CMD", "999|1|0|0|09:00|?|00:00:01|redis-server *:6379")]
+    [InlineData("UID  PID  PPID  C STIME TTY   TIME CMD", "999    1     0  0 09:00 ?   00:00:01 redis-server *:6379")]
+    public void A_process_is_read_whether_or_not_the_engine_splits_its_columns(string titles, string row) =>
+        Assert.Equal("redis-server *:6379", CommandLines.In(titles.Split('|'), row.Split('|')));
 
     [Fact]
     public void A_container_is_not_ended_if_it_would_not_come_back_as_it_was()
@@ -83,6 +106,8 @@ public sealed class UserContainerTests
     /// <summary>Each server is NAME or NAME:GROUP. The client's address leads to the server "a".</summary>
     private static List<Candidate> MembersOf(string servers, bool areChosen) => Membership.Of(
         [.. servers.Split(' ').Select(server => server.Split(':')).Select(parts =>
-            new Candidate(Node with { Name = parts[0] }, new(parts[0], parts.ElementAtOrDefault(1)), Leads: false))],
-        new Dictionary<string, ServerIdentity> { ["proxy:1"] = new("a", "1") }, areChosen);
+            new Candidate(
+                Node with { Name = parts[0] }, new() { Process = parts[0], Cluster = parts.ElementAtOrDefault(1) },
+                Leads: false))],
+        new Dictionary<string, ServerDescription> { ["proxy:1"] = new() { Process = "a", Cluster = "1" } }, areChosen);
 }

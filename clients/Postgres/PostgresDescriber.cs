@@ -1,0 +1,81 @@
+using System.Globalization;
+using Testbed.Clients.Sql;
+
+namespace Testbed.Clients.Postgres;
+
+/// <summary>Describes a PostgreSQL server. Facts that a user may be denied have their own questions.</summary>
+internal static class PostgresDescriber
+{
+    /// <summary>Pgpool-II would send some queries to a standby. This comment sends them where writes go.</summary>
+    private const string Select = "/*NO LOAD BALANCE*/ SELECT ";
+
+    public const string Self = Select + "pg_is_in_recovery()::text, coalesce(host(inet_server_addr()), 'local'), "
+        + "current_setting('port'), extract(epoch FROM pg_postmaster_start_time())::text, "
+        + "extract(epoch FROM clock_timestamp() - pg_postmaster_start_time())::text";
+
+    /// <summary>A WAL file's name begins with the timeline. Aurora has no such files, and would log an error.</summary>
+    public const string Timeline = Select + "left(pg_walfile_name(pg_current_wal_lsn()), 8) "
+        + "WHERE NOT pg_is_in_recovery() AND to_regproc('aurora_version') IS NULL";
+
+    public const string Cluster = Select + "system_identifier::text FROM pg_control_system()";
+
+    public const string Standbys = Select + "pid, host(client_addr) " + PostgresSurvey.FromStandbys;
+
+    /// <summary>An ordinary user sees only the first column.</summary>
+    public const string Receiver = Select + "pid, to_hex(received_tli), sender_host FROM pg_stat_wal_receiver";
+
+    public const string Directory = Select + "setting FROM pg_settings WHERE name = 'data_directory'";
+
+    public static async Task<ServerDescription> DescribeAsync(AskServer ask, Detail detail)
+    {
+        var self = await ask(Self);
+        if (SqlAnswers.RowsOf(self.Value) is not [[var recovers, var host, var port, var started, var uptime]])
+        {
+            return ServerDescription.Of(self.Why ?? Unknown.NotReported);
+        }
+
+        var address = $"{host}:{port}";
+        var server = new ServerDescription
+        {
+            Identity = address, Process = started, Role = ServerRole.Replica, KeepsLog = true,
+        };
+        if (recovers == "false")
+        {
+            var timeline = (await ask(Timeline)).Column(0).Then(Hexadecimal);
+            var primary = new WritingServer(address, address, started, SqlAnswers.Number(uptime))
+            {
+                Timeline = timeline.IsKnown ? timeline.Value : null,
+            };
+            server = server with { Role = ServerRole.Primary, Term = timeline, Primaries = [primary] };
+        }
+
+        if (detail == Detail.Role)
+        {
+            return server;
+        }
+
+        server = server with
+        {
+            Cluster = (await ask(Cluster)).Column(0),
+            Members = (await ask(Standbys)).Then<string[]>(
+                text => Array.ConvertAll(SqlAnswers.RowsOf(text), row => row[^1])),
+            DataDirectory = (await ask(Directory)).Column(0),
+        };
+        if (server.Role.Is(ServerRole.Primary))
+        {
+            return server;
+        }
+
+        var receiver = await ask(Receiver);
+        return server with
+        {
+            Term = receiver.Column(1).Then(Hexadecimal),
+            Source = receiver.Column(2),
+            Pending = receiver.Is("") ? "is a standby that is not connected to a primary" : null,
+        };
+    }
+
+    private static Fact<long> Hexadecimal(string text) =>
+        long.TryParse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var number)
+            ? number : default(Fact<long>);
+}
