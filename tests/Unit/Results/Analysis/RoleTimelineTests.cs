@@ -103,7 +103,8 @@ public sealed class RoleTimelineTests
     [InlineData("P- d- P-", true, "Normal")]
     [InlineData("rr dr rr", true, "Unknown")]
     [InlineData("PPr dPP PPP", true, "Unknown")]
-    public void The_final_state_says_only_what_the_last_answers_prove(string sketch, bool hasContainers, string expected)
+    public void The_final_state_says_only_what_the_last_answers_prove(
+        string sketch, bool hasContainers, string expected)
     {
         var samples = Rows(sketch).GroupBy(row => row.TNs).ToList();
         var rules = Unfenced with { SeesNodes = hasContainers, KnowsAllMembers = hasContainers };
