@@ -102,7 +102,8 @@ public sealed class StoreKnowledgeTests
     {
         var end = (1 + seconds) * 1000 * Milli;
         var kill = new FaultRow(1, "kill", "n0", 1000 * Milli, 1000 * Milli, null, end, end + (250 * Milli), "", "");
-        return Run($"kill:leader@1s for {seconds}s", kill) with { Nodes = [Leader("n0", 900), Leader("n1", 1000 + millis)] };
+        NodeRow[] samples = [Leader("n0", 900), Leader("n1", 900) with { Role = "follower" }, Leader("n1", 1000 + millis)];
+        return Run($"kill:leader@1s for {seconds}s", kill) with { Nodes = samples };
 
         static NodeRow Leader(string node, long at) =>
             NodeStatus.Row(node, "up", default, null) with { TNs = at * Milli, Role = "leader" };
