@@ -121,26 +121,26 @@ internal static class FailoverPlan
     public static string Harm(FaultSettings faults, StoreFacts store)
     {
         var times = faults.Failovers == 1 ? "once" : Units.Count(faults.Failovers, "time");
-        return $"{Action(faults, store)} {times}";
+        return Action(faults, store, " " + times);
     }
 
-    private static string Action(FaultSettings faults, StoreFacts store)
+    private static string Action(FaultSettings faults, StoreFacts store, string times = "")
     {
         if (faults.Trigger is { } command)
         {
-            return $"runs `{ShellPasswords.Hide(command)}`";
+            return $"runs `{ShellPasswords.Hide(command)}`{times}";
         }
 
         var victim = store.Nodes == 1 ? "the only node" : "the next node (no primary is known)";
         victim = HasRoles(store) ? "the primary" : victim;
         if (faults.FailoverBy != FaultKinds.Partition)
         {
-            return $"{faults.FailoverBy}s {victim}";
+            return $"{faults.FailoverBy}s {victim}{times}";
         }
 
         var managers = store.Containers?.Others.Where(each => store.Containers.Coordinators.Contains(each.Id)) ?? [];
         var names = string.Join(", ", managers.Select(each => each.ShortName));
-        return $"cuts {victim} off from the other nodes" + (names.Length == 0 ? "" : " and from " + names);
+        return $"cuts {victim} off{times} from the other nodes" + (names.Length == 0 ? "" : " and from " + names);
     }
 
     private static IEnumerable<StepWait> WaitsOf(FaultSettings faults, StoreFacts store, bool isFirst)

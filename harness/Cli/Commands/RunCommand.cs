@@ -61,7 +61,7 @@ internal static class RunCommand
         }
 
         var plan = await RunPlanner.PlanAsync(run, cancel);
-        var harm = run.Faults.Failovers > 0 ? "the run " + FailoverPlan.Harm(run.Faults, plan.Store) : "the faults are real";
+        var harm = run.Faults.Failovers > 0 ? FailoverPlan.Harm(run.Faults, plan.Store) : "the faults are real";
         await Confirmation.RequireAsync(
             context, run.Spec, $"{found.Inference}, and {harm}", DryRun.Lines(PlanText.Of(plan)), cancel);
     }

@@ -48,7 +48,7 @@ public sealed class FailoverOptionTests : IDisposable
     [Theory]
     [InlineData("kill", "kills the primary 2 times")]
     [InlineData("pause", "pauses the primary 2 times")]
-    [InlineData("partition", "cuts the primary off from the other nodes 2 times")]
+    [InlineData("partition", "cuts the primary off 2 times from the other nodes")]
     public async Task The_schedule_and_the_plan_have_the_chosen_fault(string fault, string harm)
     {
         Assert.Equal(0, await _cli.Run("run", "--system", "raft", "--failovers", "2", "--failover-by", fault));

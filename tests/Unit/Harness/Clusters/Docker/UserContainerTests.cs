@@ -88,6 +88,18 @@ public sealed class UserContainerTests
         }
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("32768", false)]
+    public void Only_a_port_that_Docker_chose_needs_the_tunnel_after_a_restart(string asked, bool isRandom)
+    {
+        var container = AtRandomPort(32768);
+        container.Host.PortBindings = new Dictionary<string, IList<PortBinding>> { ["5432/tcp"] = [new() { HostPort = asked }] };
+
+        Assert.Equal(isRandom, container.IsPublishedAtRandom(5432));
+        Assert.False(container.IsPublishedAtRandom(6379));
+    }
+
     [Fact]
     public void The_routes_of_the_host_are_never_changed() =>
         Assert.NotNull(HarmRules.WhyNot(FaultKinds.Partition, Container(new() { NetworkMode = "host" }), Node, null, []));
