@@ -6,7 +6,7 @@ using Testbed.Tests.EndToEnd.Clients;
 
 namespace Testbed.Tests.EndToEnd.Harness;
 
-/// <summary>Planned switchovers of a Redis primary and its replica, which the harness sees at one address.</summary>
+/// <summary>Failovers of real stores, mostly of a Redis primary and its replica behind one address.</summary>
 [Concurrent]
 public sealed class FailoverTests : IDisposable
 {
@@ -65,6 +65,20 @@ public sealed class FailoverTests : IDisposable
 
         Assert.InRange(summary.LostWrites, 1, summary.FreshWrites!.Acknowledged - 1);
         Assert.Equal(summary.LostWrites, summary.FreshWrites.Lost);
+    }
+
+    [Fact]
+    public async Task A_Raft_leader_that_is_cut_off_is_replaced_without_a_split_brain()
+    {
+        var (exitCode, output, error) = await HarnessProcess.RunAsync(
+            "run", "--system", "raft", "--nodes", "3", "--failovers", "1", "--failover-by", "partition", "--rate", "100",
+            "--max-lag", "30s", "--no-report", "--results", _results.Root);
+
+        Assert.True(exitCode == 0, output + error);
+        var summary = _results.Run.ReadSummary()!;
+        Assert.Equal("partition", Assert.Single(_results.Run.ReadFaults()).Kind);
+        Assert.NotNull(Assert.Single(summary.Failovers!.Completed).RejoinedNs);
+        Assert.Null(summary.SplitBrains);
     }
 
     private async Task<Summary> RunAsync(params string[] options)
