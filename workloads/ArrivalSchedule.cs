@@ -14,6 +14,9 @@ public enum ArrivalKind : byte
 /// </summary>
 public sealed class ArrivalSchedule
 {
+    /// <summary>The time of arrivals after a load has ended at the rate 0. Adding a start cannot overflow it.</summary>
+    private const double NeverNanos = long.MaxValue / 2;
+
     private readonly SeededRandom? _random;
     private readonly double _gap;
     private readonly LoadShape? _varying;
@@ -48,6 +51,6 @@ public sealed class ArrivalSchedule
     {
         // At a constant rate, compute the time from the count so that rounding errors do not accumulate.
         _now = _random is null ? _count++ * _gap : _now + (-StableMath.Log(1 - _random.NextUnit()) * _gap);
-        return (long)(_varying is null ? _now : _varying.NanosFor(_now));
+        return (long)(_varying is null ? _now : Math.Min(NeverNanos, _varying.NanosFor(_now)));
     }
 }

@@ -161,7 +161,8 @@ public abstract record LoadShape
                 start += stage.DurationNs;
             }
 
-            return start + (left / Stages[^1].ToPerSecond * 1e9);
+            var last = Stages[^1].ToPerSecond;
+            return last > 0 ? start + (left / last * 1e9) : double.PositiveInfinity;
         }
 
         public override double? RateAt(long nanos)

@@ -23,6 +23,12 @@ public sealed record LoadStage(double FromPerSecond, double ToPerSecond, long Du
     /// <summary>The inverse of <see cref="OperationsIn"/>.</summary>
     public double NanosFor(double operations)
     {
+        // A ramp from 0 would divide 0 by 0.
+        if (operations == 0)
+        {
+            return 0;
+        }
+
         // This form of the quadratic formula stays accurate if the slope is small or zero.
         var slope = (ToPerSecond - FromPerSecond) / (DurationNs / 1e9);
         var rate = Math.Sqrt(Math.Max(0, (FromPerSecond * FromPerSecond) + (2 * slope * operations)));

@@ -24,7 +24,7 @@ public static partial class Quantity
         ["T"] = 1L << 40, ["TiB"] = 1L << 40, ["TB"] = 1_000_000_000_000,
     };
 
-    private static readonly string[] PerSecond = ["ops/s", "op/s", "/s", "ops"];
+    private static readonly string[] PerSecond = ["ops/s", "op/s", "/s", "ops/sec", "/sec", "ops"];
 
     /// <summary>Parses an integer with an optional sign. The caller checks the range.</summary>
     public static bool TryCount(string text, out long count)
@@ -112,7 +112,7 @@ public static partial class Quantity
     /// <summary>Returns true for a unitless number such as 2.000, which means two thousand in much of Europe.</summary>
     private static bool IsAmbiguous(string text) => PointThousands().IsMatch(text);
 
-    [GeneratedRegex(@"^(?<number>[0-9]{1,3}([,_' \u00A0\u202F\u2019][0-9]{3})+(\.[0-9]+)?|[0-9]+\.?[0-9]*|\.[0-9]+)"
+    [GeneratedRegex(@"^(?<number>[1-9][0-9]{0,2}([,_' \u00A0\u202F\u2019][0-9]{3})+(\.[0-9]+)?|[0-9]+\.?[0-9]*|\.[0-9]+)"
         + @"[ \u00A0\u202F]*(?<unit>[A-Za-z]*)$", RegexOptions.ExplicitCapture)]
     private static partial Regex Form();
 

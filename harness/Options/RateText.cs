@@ -25,7 +25,7 @@ internal static partial class RateText
 
         if (!SignOfStages().IsMatch(text))
         {
-            return new LoadShape.Constant(Rate(text, ", or 'max'"));
+            return new LoadShape.Constant(Rate(text, ", 'max', or a ramp such as 1000..8000"));
         }
 
         LoadStage[] stages = [.. Then().Split(text.Trim()).Select(Stage)];
@@ -37,6 +37,11 @@ internal static partial class RateText
         if (stages[..^1].Any(stage => stage.DurationNs == 0))
         {
             throw Forms.Wrong(text, "has a stage without a length; add 'for TIME' to each stage but the last");
+        }
+
+        if (stages.All(stage => stage.Peak == 0))
+        {
+            throw Forms.Wrong(text, "offers no operations; give a stage a rate above 0");
         }
 
         return new LoadShape.Staged(stages);
@@ -61,12 +66,15 @@ internal static partial class RateText
             throw Forms.Wrong(text, $"is not a stage; expected stages such as {Example}");
         }
 
-        var from = Rate(parts.Groups["from"].Value);
-        var to = parts.Groups["to"].Success ? Rate(parts.Groups["to"].Value) : from;
+        var from = RateOrZero(parts.Groups["from"].Value);
+        var to = parts.Groups["to"].Success ? RateOrZero(parts.Groups["to"].Value) : from;
         return new LoadStage(from, to, parts.Groups["time"].Success ? Nanos(parts.Groups["time"].Value) : 0);
     }
 
-    private static double Rate(string text, string alternative = "") =>
+    private static double RateOrZero(string text) =>
+        Quantity.TryRate(text, out var rate) && rate == 0 ? 0 : Rate(text, ", or 0");
+
+    private static double Rate(string text, string alternative) =>
         Quantity.TryRate(text, out var rate) && rate is >= 0.1 and <= 10_000_000 ? rate : throw Forms.Wrong(
             text, $"is not a valid rate; expected 0.1 to 10000000 operations per second{alternative}{Quantity.Doubt(text)}");
 
@@ -82,12 +90,13 @@ internal static partial class RateText
 
     private static string Number(double rate) => rate.ToString(CultureInfo.InvariantCulture);
 
-    [GeneratedRegex(@"\.\.|\b(for|then)\b", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"\.\.|…|\b(for|then)\b", RegexOptions.IgnoreCase)]
     private static partial Regex SignOfStages();
 
-    [GeneratedRegex(@",?\s+then\s+", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@",?\s+then(?:\s+|$)", RegexOptions.IgnoreCase)]
     private static partial Regex Then();
 
-    [GeneratedRegex(@"^(?<from>\S+?)(\s*\.\.\s*(?<to>\S+))?(\s+for\s+(?<time>\S+))?$", RegexOptions.IgnoreCase)]
+    // A ramp takes all of its dots, so that none of them becomes a decimal point.
+    [GeneratedRegex(@"^(?<from>.+?)(\s*((?<!\.)\.{2,3}(?!\.)|…)\s*(?<to>.+?))?(\s+for\s+(?<time>.+))?$", RegexOptions.IgnoreCase)]
     private static partial Regex StageForm();
 }

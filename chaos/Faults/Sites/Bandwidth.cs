@@ -15,7 +15,7 @@ public static partial class Bandwidth
 
     private static readonly (string Prefix, double Factor)[] Prefixes = [("G", 1e9), ("M", 1e6), ("k", 1e3)];
 
-    /// <summary>Parses <c>200Mbit</c>, <c>1Gbps</c> or <c>25MB/s</c>. Throws <see cref="FormatException"/>.</summary>
+    /// <summary>Parses <c>200Mbit</c>, <c>1Gbps</c> or <c>25MBps</c>. Throws <see cref="FormatException"/>.</summary>
     public static double Parse(string text) => Read(text.Trim()) is >= Min and <= Max and var bytes ? bytes
         : throw new FormatException(
             $"'{text}' is not a valid bandwidth; expected at least 80kbit, in bits or bytes, such as 200Mbit or 25MB");
@@ -31,18 +31,20 @@ public static partial class Bandwidth
     {
         if (InBits().Match(text) is not { Success: true } bits)
         {
-            return InBytes().IsMatch(text) ? FaultAmounts.BytesPerSecond(text) : null;
+            return InBytes().Match(text) is { Success: true } bytes
+                ? FaultAmounts.BytesPerSecond(bytes.Groups["size"].Value) : null;
         }
 
         var unit = Array.Find(
             Prefixes, each => each.Prefix.Equals(bits.Groups["prefix"].Value, StringComparison.OrdinalIgnoreCase));
-        return FaultAmounts.Number(bits.Groups["number"].Value) * unit.Factor / BitsPerByte;
+        return FaultAmounts.Number(bits.Groups["number"].Value.Replace(",", "", StringComparison.Ordinal))
+            * unit.Factor / BitsPerByte;
     }
 
     // The B of "MBps" means bytes, so its case matters.
-    [GeneratedRegex(@"^(?<number>[0-9.]+) ?(?<prefix>[kKmMgG])((?i:bits?(/s)?)|bps|b/s)$", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"^(?<number>[0-9.]+|[1-9][0-9]{0,2}(,[0-9]{3})+) ?(?<prefix>[kKmMgG])((?i:bits?(/s)?)|bps|b/s)$", RegexOptions.ExplicitCapture)]
     private static partial Regex InBits();
 
-    [GeneratedRegex("B(/s)?$", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex("^(?<size>.*B)(/s|ps)?$", RegexOptions.ExplicitCapture)]
     private static partial Regex InBytes();
 }

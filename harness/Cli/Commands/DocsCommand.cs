@@ -32,8 +32,8 @@ internal static class DocsCommand
 
             TESTBED_RATE=500 harness run --options nightly.options
 
-        An options file has one option per line (`rate=500` or `rate: 500`, `#` for comments), or is one JSON object. The command
-        line overrides [environment variables](environment.md), which override the file. A value also overrides conflicting
+        An options file has one option per line (`rate=500` or `rate: 500`, `#` for comments), or is one JSON object. Quotes are
+        removed only if they enclose the whole value. The command line overrides [environment variables](environment.md), which override the file. A value also overrides conflicting
         options from those sources. Thresholds, `--fail-on`, `--allow` and workload properties accumulate. `--dry-run` and `manifest.json` say
         where each value came from. With an external store, every option takes effect or is refused.
         """;

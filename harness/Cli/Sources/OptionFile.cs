@@ -10,7 +10,7 @@ internal sealed record OptionLine(string Place, string Name, string Value);
 
 /// <summary>
 /// Reads options files. Like workload files, they have one entry per line: <c>rate=500</c>, <c>rate: 500</c> or
-/// <c>--rate 500</c>. Quotes around a value are stripped, and <c># </c> starts a comment.
+/// <c>--rate 500</c>. Quotes around a whole value are stripped, and <c># </c> outside quotes starts a comment.
 /// </summary>
 internal static partial class OptionFile
 {
@@ -52,7 +52,7 @@ internal static partial class OptionFile
     /// <summary>Strips surrounding quotes and a trailing comment from a value.</summary>
     private static string Plain(string value) =>
         Quoted().Match(value) is { Success: true } quoted ? quoted.Groups["inner"].Value
-            : Remark().Replace(value, "").Trim();
+            : BeforeComment().Match(value).Value.Trim();
 
     private static string Shorten(string line) => line.Length <= 60 ? line : line[..57] + "...";
 
@@ -63,9 +63,11 @@ internal static partial class OptionFile
     [GeneratedRegex(@"^(?<name>[^\s=:]*)\s*[=:]?\s*(?<value>.*)$", RegexOptions.ExplicitCapture)]
     private static partial Regex Form();
 
-    [GeneratedRegex("""^(?<mark>["'])(?<inner>.*?)\k<mark>(\s*|\s+#.*)$""", RegexOptions.ExplicitCapture)]
+    // The first quote that is not escaped must be the last, unlike in: "$BIN/pg_ctl" -D "$DATA"
+    [GeneratedRegex("""^(?<mark>["'])(?<inner>((?!\k<mark>).|(?<=\\)\k<mark>)*?)\k<mark>(\s*|\s+#.*)$""", RegexOptions.ExplicitCapture)]
     private static partial Regex Quoted();
 
-    [GeneratedRegex(@"(^|\s)#(\s.*)?$", RegexOptions.ExplicitCapture)]
-    private static partial Regex Remark();
+    // Skips quoted parts. An apostrophe within a word opens none.
+    [GeneratedRegex("""^(?>\\["']|"(\\.|[^"\\])*"|(?<!\w)'[^']*'|.)*?(?=(^|\s)#(\s|$)|$)""", RegexOptions.ExplicitCapture)]
+    private static partial Regex BeforeComment();
 }

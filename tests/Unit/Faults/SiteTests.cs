@@ -26,7 +26,9 @@ public sealed class SiteTests
     [InlineData("200Mbps", 25e6)]
     [InlineData("200Mb/s", 25e6)]
     [InlineData("1.5Gbit", 187.5e6)]
+    [InlineData("1,000Mbit", 125e6)]
     [InlineData("25MB", 25e6)]
+    [InlineData("100MBps", 100e6)]
     [InlineData("1MiB/s", 1 << 20)]
     public void A_bandwidth_is_read_in_bits_or_bytes_and_stored_without_loss(string text, double bytes)
     {
@@ -39,7 +41,7 @@ public sealed class SiteTests
     [InlineData("200M")]
     [InlineData("200Mb")]
     [InlineData("200mb")]
-    [InlineData("200MBps")]
+    [InlineData("0,500Mbit")]
     [InlineData("1,5Gbit")]
     public void A_bandwidth_that_may_mean_bits_or_bytes_is_refused(string text) =>
         Assert.Throws<FormatException>(() => Bandwidth.Parse(text));

@@ -32,6 +32,25 @@ public sealed class StagedLoadTests
         Assert.All(rates.Zip(counts), each => Assert.Equal(1, each.Second / 5.0 / each.First, tolerance));
     }
 
+    [Theory]
+    [InlineData(ArrivalKind.Constant, 0.001)]
+    [InlineData(ArrivalKind.Poisson, 0.1)]
+    public void No_operation_is_due_while_the_rate_is_zero(ArrivalKind arrival, double tolerance)
+    {
+        LoadStage[] stages = [new(0, 4000, Second), new(0, 0, Second), new(4000, 0, Second)];
+        var schedule = new LoadShape.Staged(stages, WarmupNanos: Second).CreateSchedule(arrival, seed: 3);
+
+        long[] times = [.. Enumerable.Range(0, 5000).Select(_ => schedule.NextNanos())];
+
+        var counts = times.CountBy(nanos => nanos / Second).ToArray();
+        Assert.Equal(times.Order(), times);
+        Assert.Equal([1, 3], counts[..^1].Select(count => count.Key));
+        Assert.All(counts[..^1], count => Assert.Equal(1, count.Value / 2000.0, tolerance));
+
+        // The rest never come, and a run's start can still be added to their time.
+        Assert.InRange(times[^1], 1_000_000 * Second, long.MaxValue - (1_000_000 * Second));
+    }
+
     [Fact]
     public void Times_counts_and_rates_agree()
     {

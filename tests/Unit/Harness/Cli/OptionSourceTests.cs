@@ -1,5 +1,6 @@
 using System.Text;
 using Testbed.Faults;
+using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Planning;
 
 namespace Testbed.Tests.Unit.Cli;
@@ -137,6 +138,21 @@ public sealed class OptionSourceTests
         await File.WriteAllBytesAsync(Path.Combine(cli.DirectoryPath, "my.options"), bytes, Cancel);
         var options = await RunAsync(cli, "run", "--options", "my.options");
         Assert.True((500, 2) == (options.RatePerSecond, options.Faults.Request.Kill), name);
+    }
+
+    [Theory]
+    [InlineData("\"$BIN/pg_ctl\" promote -D \"$DATA\"")]
+    [InlineData("'/my bin/a' && '/my bin/b'")]
+    [InlineData("./notify \"run # 3\" && ./switch")]
+    [InlineData("./notify 'run # 3' \"it's \\\" # 4\"")]
+    [InlineData("echo it's $#")]
+    [InlineData("dir C:\\data\\")]
+    public void A_command_keeps_its_quotes_and_loses_only_its_comment(string command)
+    {
+        string[] comments = ["", " # a comment", " # Bob's \"comment\""];
+
+        Assert.All(comments, comment =>
+            Assert.Equal(command, Assert.Single(OptionFile.Lines("file", $"trigger={command}{comment}")).Value));
     }
 
     [Theory]

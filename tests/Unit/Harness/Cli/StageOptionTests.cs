@@ -18,6 +18,12 @@ public sealed class StageOptionTests
     [InlineData(Spike, Spike)]
     [InlineData("1000..20000", "1000..20000")]
     [InlineData("0.5 .. 2.5 FOR 2, then 7", "0.5..2.5 for 2s then 7")]
+    [InlineData("0..1000", "0..1000")]
+    [InlineData("100 for 10s then 0 for 5s then 100", "100 for 10s then 0 for 5s then 100")]
+    [InlineData("1000 ops/s for 20 s then 2 000 for 2 minutes", "1000 for 20s then 2000 for 2m")]
+    [InlineData("1k...20k", "1000..20000")]
+    [InlineData("1000 ops/s … 20000 ops/s for 1m 30s", "1000..20000 for 90s")]
+    [InlineData("9 .. .5", "9..0.5")]
     public void Stages_are_stored_as_they_were_meant(string text, string stored) =>
         Assert.Equal(stored, RateText.Write(RateText.Read(text)));
 
@@ -64,7 +70,9 @@ public sealed class StageOptionTests
     [Theory]
     [InlineData("has a stage without a length", "run", "--rate", "5 then 9 for 1s")]
     [InlineData("is not a stage", "run", "--rate", "5 for 1s then")]
-    [InlineData("'0' is not a valid rate", "run", "--rate", "0..9")]
+    [InlineData("offers no operations", "run", "--rate", "0 for 5s then 0")]
+    [InlineData("is not a valid rate", "run", "--rate", "1k....20k")]
+    [InlineData("or a ramp such as", "run", "--rate", "1000 to 20000")]
     [InlineData("'max' is not a valid rate", "run", "--rate", "max for 5s")]
     [InlineData("is not the length of a stage", "run", "--rate", "5 for 0s")]
     [InlineData("omit --duration", "run", "--rate", Spike, "--duration", "9s")]
