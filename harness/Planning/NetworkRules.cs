@@ -45,11 +45,24 @@ internal static class NetworkRules
         }
 
         var tolerates = $"it tolerates {Units.Count(tolerance, "failed node")}";
-        var vital = Enumerable.Range(0, sites.Count).Where(site => sites.NodesAt(site).Count > tolerance).ToList();
-        yield return vital.Count == 0 ? $"{store.Name} should survive the loss of any one site, since {tolerates}"
-            : $"{store.Name} cannot survive the loss of {string.Join(" or ", vital.Select(sites.NameOf))}, since {tolerates}";
+        var beyond = Enumerable.Range(0, sites.Count).Where(site => sites.NodesAt(site).Count > tolerance).ToList();
+        var vital = beyond.FindAll(site => !store.System.RolesSurvive(sites.NodesAt(site), sites.Nodes));
+        var names = string.Join(" or ", vital.Select(sites.NameOf));
+        if (vital.Count < beyond.Count)
+        {
+            var others = string.Join(" or ", Enumerable.Range(0, sites.Count).Except(vital).Select(sites.NameOf));
+            yield return $"because of its nodes' roles, {store.Name} should survive the loss of {others}"
+                + (vital.Count == 0 ? "" : $", but not of {names}");
+        }
+        else
+        {
+            yield return vital.Count == 0 ? $"{store.Name} should survive the loss of any one site, since {tolerates}"
+                : $"{store.Name} cannot survive the loss of {names}, since {tolerates}";
+        }
+
         var near = sites.NodesAt(sites.OfClients).Count;
-        if (sites.Nodes - near > tolerance)
+        var far = Enumerable.Range(0, sites.Nodes).Except(sites.NodesAt(sites.OfClients)).ToList();
+        if (far.Count > tolerance && !store.System.RolesSurvive(far, sites.Nodes))
         {
             yield return $"if {sites.NameOf(sites.OfClients)} is cut off, its clients reach {near} of "
                 + $"{Units.Count(sites.Nodes, "node")}, which is too few";

@@ -153,6 +153,9 @@ internal abstract class SystemDescription
     /// <summary>Returns how many nodes can be down while reads and writes continue.</summary>
     public virtual int Tolerates(ClusterLayout cluster) => Survives(cluster.Nodes, cluster.DataElements);
 
+    /// <summary>Returns true if the roles of these nodes let the store work without them.</summary>
+    public virtual bool RolesSurvive(IReadOnlyCollection<int> lost, int nodes) => false;
+
     /// <summary>Returns a cluster's name for messages, such as <c>raft (5 nodes)</c>.</summary>
     public virtual string NameOf(ClusterLayout cluster) => cluster.Nodes == 0 ? Name + " (no nodes started)"
         : $"{Name} ({Units.Count(cluster.Nodes, "node")})";

@@ -65,6 +65,8 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     public override int Survives(int nodes, int dataElements) =>
         Math.Max(0, File.Tolerates.LastOrDefault(rule => nodes >= rule.MinNodes)?.Of(nodes) ?? 0);
 
+    public override bool RolesSurvive(IReadOnlyCollection<int> lost, int nodes) => File.Start.RolesSurvive(lost, nodes);
+
     public override async Task<(SystemDescription System, string Version)?> IdentifyAsync(
         IReadOnlyList<string> addresses, string? printed, CancellationToken cancel)
     {

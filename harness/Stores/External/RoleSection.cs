@@ -45,6 +45,9 @@ internal sealed record RoleSection : NodeSection
     [Key("An earlier role whose nodes must be ready before this role's nodes are prepared and started.")]
     public string? After { get; init; }
 
+    [Key("How many nodes of this role must be up for the store to work. Default: unknown, so only 'tolerates' counts.", Min = 0, Max = NodesSection.Limit)]
+    public int? Needed { get; init; }
+
     [Key("The minimum cluster size that uses this role.", Min = 1, Max = NodesSection.Limit)]
     public int MinNodes { get; init; }
 

@@ -52,6 +52,11 @@ internal sealed record StartSection : NodeSection
         .Where(role => nodes >= role.Value.MinNodes && nodes <= role.Value.MaxNodes)
         .SelectMany(role => Enumerable.Repeat(role.Key, role.Value.Count)).ElementAtOrDefault(node) ?? "";
 
+    /// <summary>Returns true if each role that loses nodes says how many it needs, and keeps that many.</summary>
+    public bool RolesSurvive(IReadOnlyCollection<int> lost, int nodes) =>
+        Enumerable.Range(0, nodes).GroupBy(node => RoleOf(node, nodes)).Where(role => role.Any(lost.Contains))
+            .All(role => role.Except(lost).Count() >= Roles.GetValueOrDefault(role.Key)?.Needed);
+
     /// <summary>
     /// Returns a role's startup stage, which is the length of its chain of <c>after</c> dependencies.
     /// </summary>

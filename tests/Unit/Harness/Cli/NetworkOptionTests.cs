@@ -27,6 +27,23 @@ public sealed class NetworkOptionTests
     }
 
     [Theory]
+    [InlineData("n0,clients|n1|n2", "should survive the loss of site2 or site3, but not of site1", true)]
+    [InlineData("n0,n1,clients|n2", "should survive the loss of site2, but not of site1", false)]
+    [InlineData("n1,clients|n0|n2", "should survive the loss of site1 or site3, but not of site2", true)]
+    [InlineData("n0,clients|n1,n2", "cannot survive the loss of site1 or site2,", true)]
+    public async Task PostgreSQL_needs_its_primary_and_any_one_standby(string sites, string phrase, bool needsOthers)
+    {
+        using var cli = new CliRun();
+        Assert.Equal(0, await cli.Run("run", "--system", "postgres", "--sites", sites));
+        var request = cli.Captured!;
+
+        string[] lines = [.. NetworkRules.Survival(request.Network!.Sites, request.Plan().Store)];
+
+        Assert.Contains(phrase, lines[0], StringComparison.Ordinal);
+        Assert.Equal(needsOthers ? 2 : 1, lines.Length);
+    }
+
+    [Theory]
     [InlineData("kill:site2@1s", true)]
     [InlineData("pause:n1@1s", true)]
     [InlineData("partition:site2@1s", false)]
