@@ -54,6 +54,15 @@ internal sealed record Metric(
     /// <summary>True if the metric measures the impact of faults.</summary>
     public bool IsOfFaults { get; init; }
 
+    /// <summary>True for the metrics of <see cref="StageFigures"/>.</summary>
+    public bool IsOfStages { get; init; }
+
+    /// <summary>The number of the stage that the metric covers, or null if it is not limited to one.</summary>
+    public int? Stage { get; init; }
+
+    /// <summary>True if the metric depends on the rate, so that its mean over several stages says little.</summary>
+    public bool FollowsRate => Latency is not null || Key is Metrics.Goodput or Metrics.NotOk;
+
     /// <summary>The operation and percentile, or null if this is not a latency metric.</summary>
     public OperationLatency? Latency { get; init; }
 

@@ -137,7 +137,7 @@ internal static class Metrics
     public static Metric Get(string key) => All.First(metric => metric.Key == key);
 
     /// <summary>
-    /// Returns the metrics for which at least one run has a value: primary metrics first, then exact counts.
+    /// Returns the metrics for which at least one run has a value: those of stages, primary metrics, then exact counts.
     /// </summary>
     /// <param name="rules">Adds the metrics that these rules name, if comparisons do not show them anyway.</param>
     public static IReadOnlyList<Metric> For(IReadOnlyList<Findings> runs, params IReadOnlyList<FailRule> rules)
@@ -152,6 +152,7 @@ internal static class Metrics
         Metric?[] named = [.. rules.Select(rule => rule.Metric).Except(Deciding).Select(Find)];
         return
         [
+            .. StageFigures.For(runs).Where(metric => runs.Any(run => metric.Value(run) is not null)),
             .. from metric in All
                where metric.Check is null && (metric.IsCompared || named.Contains(metric))
                where runs.Any(run => metric.Value(run) is not null)

@@ -22,6 +22,9 @@ internal sealed record Chart(
     /// </summary>
     public bool IsForPrint { get; init; }
 
+    /// <summary>True if the page's banner or the panels' titles already say what the title says.</summary>
+    public bool OmitsTitleOnPage { get; init; }
+
     /// <summary>True if the chart is also written as an SVG file, which supports only lines and texts.</summary>
     public bool HasSvgFile { get => field || IsForPrint; init; }
 }

@@ -36,7 +36,10 @@ internal static class LatencySpectrumChart
                 .Where(p => PhaseNames.IsMeasured(p))
                 .Where(p => findings.Run.Latencies.Any(r => r.Phase == p && r.IsLatency)),
         ];
-        return phases.Length == 0 ? [PhaseNames.Measured] : phases;
+
+        // A load with stages is not steady, although its only phase has that name.
+        bool isWhole = phases.Length == 0 || (phases is [PhaseNames.Steady] && findings.Run.Manifest.Load.HasStages);
+        return isWhole ? [PhaseNames.Measured] : phases;
     }
 
     private static void AddPanels(

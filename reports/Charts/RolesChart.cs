@@ -39,7 +39,7 @@ internal static class RolesChart
             Panel writes = TimelineChart.Goodput(frame, findings, findings.Writes, "writes", Tone.Orange);
             yield return new Chart(
                 "roles", "Who was the primary", "As each node answered the probes",
-                [bands, .. frame.WithFaultNames([writes with { Height = 90 }])]);
+                [bands, .. frame.WithFaultNames([writes with { Height = 90 }])]) { OmitsTitleOnPage = true };
         }
     }
 
@@ -65,11 +65,13 @@ internal static class RolesChart
             ticks.Add(new Tick(-ticks.Count, doNamesFit ? name : node));
         }
 
+        List<Mark> labels = [];
         List<Outage> outages = [.. findings.Outages.Where(outage => outage.WriteNs > 0)];
         if (outages.Count > 0)
         {
-            bands.AddRange(outages.Select(outage => new Band(
-                -ticks.Count, new Period(outage.StartNs, outage.EndNs), WritesDown, Units.Nanos(outage.WriteNs))));
+            bands.AddRange(outages.Select(outage =>
+                new Band(-ticks.Count, new Period(outage.StartNs, outage.EndNs), WritesDown, Label: "")));
+            labels.AddRange(OutageLabels(outages, findings, -ticks.Count, frame.X));
             ticks.Add(new Tick(-ticks.Count, "outages"));
         }
 
@@ -83,9 +85,33 @@ internal static class RolesChart
             X = frame.X,
             Y = new Axis("", 0.5 - ticks.Count, 0.5, ticks) { Grid = false },
             Height = RowHeight * ticks.Count,
-            Marks = [.. marks.OrderBy(mark => mark is TextMark)],
+            Marks = [.. marks.OrderBy(mark => mark is TextMark), .. labels],
             Legend = [.. fills.OrderBy(fill => (fill != Primary, fill != Replica, fill == WritesDown)).Select(KeyOf)],
         };
+    }
+
+    /// <summary>An outage is often too short for its label, which therefore may reach until the next one.</summary>
+    private static IEnumerable<Mark> OutageLabels(List<Outage> outages, Findings findings, int row, Axis x)
+    {
+        // In a series only each failover's longest outage has a label, so that a brief one cannot crowd it out.
+        List<(Outage Outage, long? Lost)> labelled = findings.Series is null
+            ? [.. outages.Select(outage => (outage, (long?)null))]
+            : [.. findings.Series.Attempts.Where(each => each.Outages.Count > 0)
+                .Select(each => (findings.Outages[each.Outages[0]], each.LostWrites))];
+        foreach ((int i, (Outage outage, long? lost)) in labelled.Index())
+        {
+            double start = Math.Max(x.Min, findings.Clock.Seconds(outage.StartNs));
+            double until = i + 1 < labelled.Count ? findings.Clock.Seconds(labelled[i + 1].Outage.StartNs) : x.Max;
+            string bound = findings.Run.Summary.Check.IsLossExact ? "" : "at least ";
+            string text = Units.Nanos(outage.WriteNs) + (lost > 0 ? $", {bound}{Units.Count(lost.Value, "write")} lost" : "");
+            if (until - start >= MinLabelledShare * (x.Max - x.Min))
+            {
+                yield return new TextMark(start, row, text, Tone.Ink, Anchor.Left)
+                {
+                    Until = until, NeedsRoom = true, Bold = true,
+                };
+            }
+        }
     }
 
     /// <summary>A role lasts until a probe finds another. A split brain replaces a part of the band.</summary>
@@ -149,7 +175,7 @@ internal static class RolesChart
         {
             Opacity = band.Fill.Opacity, Name = band.Fill.Name,
         };
-        if (end - start >= MinLabelledShare * (x.Max - x.Min))
+        if (band.Label.Length > 0 && end - start >= MinLabelledShare * (x.Max - x.Min))
         {
             yield return new TextMark(start, band.Row, band.Label, Tone.Ink, Anchor.Left)
             {

@@ -3,10 +3,11 @@ using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
-/// <summary>Draws a load with stages: its rate over time, and for a ramp, latency over goodput.</summary>
+/// <summary>Draws the rate of a load with stages, and for a ramp, goodput and latency over that rate.</summary>
 internal static class StageCharts
 {
     private const double DotRadius = 2.6;
+    private const int RampHeight = 200;
 
     private static readonly LegendEntry Offered = new("offered", Tone.Ink, LegendShape.Dashed);
     private static readonly LegendEntry Attempts = new("attempts (mean of the stage)", Tone.Vermilion);
@@ -55,11 +56,11 @@ internal static class StageCharts
         };
     }
 
-    /// <summary>Returns the chart of the steps up to the highest rate, or nothing if the load has no ramp.</summary>
+    /// <summary>Returns the chart of the steps up to the highest rate, if they can show a capacity.</summary>
     public static IEnumerable<Chart> Ramp(Findings findings)
     {
         StageSteps steps = new(findings.Run.Summary);
-        if (!steps.HasRamp)
+        if (!steps.HasRamp && findings.Question != RunQuestion.Capacity)
         {
             yield break;
         }
@@ -67,43 +68,66 @@ internal static class StageCharts
         // After its peak a store may still be working off a backlog, so those steps count only if nothing rises.
         List<StageRow> rising = steps.Within(0, steps.Peak!.EndNs);
         IReadOnlyList<StageRow> shown = rising.Count > 2 ? rising : steps.All;
-        yield return new Chart(
-            "ramp", StageText.Limit(steps)!, RunWords.Line(findings.Run.Manifest),
-            [Latency(shown), Throughput(shown)], Columns: 2);
+        Axis rate = AxisScales.FromZero("offered per second", Math.Max(1, shown.Max(step => step.PlannedPerSecond)));
+        Panel goodput = Throughput(shown, rate);
+        Panel latency = Latency(shown, rate);
+        if (StageFigures.CapacityOf(findings) is double capacity)
+        {
+            goodput = WithCapacity(goodput, capacity);
+            latency = WithCapacity(latency, capacity);
+        }
+
+        string subtitle = RunWords.Line(findings.Run.Manifest);
+        yield return new Chart("ramp", StageText.Limit(steps)!, subtitle, [goodput, latency], Columns: 2)
+        {
+            OmitsTitleOnPage = true,
+        };
     }
 
-    private static Panel Latency(IReadOnlyList<StageRow> steps)
+    private static Panel WithCapacity(Panel panel, double capacity)
+    {
+        Anchor side = capacity > panel.X.Max / 2 ? Anchor.Right : Anchor.Left;
+        TextMark label = new(capacity, double.PositiveInfinity, $"capacity {Units.Rate(capacity)}", Tone.Ink, side)
+        {
+            Bold = true, Size = 13,
+        };
+        RuleMark rule = new(false, capacity, Tone.Vermilion) { Width = 1.6 };
+        return panel with { Marks = [rule, .. panel.Marks, label] };
+    }
+
+    private static Panel Latency(IReadOnlyList<StageRow> steps, Axis rate)
     {
         List<StageRow> answered = [.. steps.Where(step => step.LatencyP50Us > 0)];
         return new Panel
         {
             Title = "Latency of the answered operations",
-            X = AxisScales.FromZero("goodput per second", Math.Max(1, steps.Max(step => step.GoodputPerSecond))),
-            Y = AxisScales.Log("latency from intended start",
+            X = rate,
+            Y = AxisScales.Log("latency",
                 answered.SelectMany(step => new[] { step.LatencyP50Us!.Value, step.LatencyP99Us!.Value }),
                 Units.LatencyTick),
-            Height = 240,
+            Height = RampHeight,
             Marks = [Curve(P99, step => step.LatencyP99Us), Curve(P50, step => step.LatencyP50Us)],
             Legend = [P50, P99],
             Empty = answered.Count == 0 ? "no operation succeeded, so there is no latency to show" : null,
         };
 
         LineMark Curve(LegendEntry entry, Func<StageRow, double?> micros) =>
-            Line(entry, [.. answered.Select(step => (step.GoodputPerSecond, Math.Log10(micros(step)!.Value)))])
+            Line(entry, [.. answered.Select(step => (step.PlannedPerSecond, Math.Log10(micros(step)!.Value)))])
                 with { DotRadius = DotRadius };
     }
 
-    private static Panel Throughput(IReadOnlyList<StageRow> steps)
+    private static Panel Throughput(IReadOnlyList<StageRow> steps, Axis rate)
     {
-        double top = Math.Max(1, steps.Max(step => Math.Max(step.OfferedPerSecond, step.GoodputPerSecond)));
-        LineMark goodput = Line(Goodput, [.. steps.Select(step => (step.OfferedPerSecond, step.GoodputPerSecond))]);
+        // The planned rate is on the X axis, since random arrivals would make the offered one go back and forth.
+        LineMark offered = Line(Offered, [.. steps.Select(step => (step.PlannedPerSecond, step.OfferedPerSecond))]);
+        LineMark goodput = Line(Goodput, [.. steps.Select(step => (step.PlannedPerSecond, step.GoodputPerSecond))]);
         return new Panel
         {
             Title = "Goodput",
-            X = AxisScales.FromZero("offered per second", top),
-            Y = AxisScales.FromZero("ok per second", top),
-            Height = 240,
-            Marks = [Line(Offered, [(0, 0), (top, top)]), goodput with { DotRadius = DotRadius }],
+            X = rate,
+            Y = AxisScales.FromZero("per second", offered.Ys.Concat(goodput.Ys).Max()),
+            Height = RampHeight,
+            Marks = [offered, goodput with { DotRadius = DotRadius }],
             Legend = [Offered, Goodput],
         };
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Reports;
 
@@ -67,7 +68,7 @@ internal sealed class TimeFrame
 
         if (findings.Clock.Phases.Count <= MaxRuledPhases)
         {
-            marks.AddRange(findings.Clock.Phases.Where(p => PhaseNames.IsShown(p.Name) && p.Start > X.Min)
+            marks.AddRange(Periods().Where(p => p.Start > X.Min)
                 .Select(phase => new RuleMark(false, phase.Start, Tone.Muted) { Dashed = false, Opacity = 0.5 }));
         }
 
@@ -93,8 +94,7 @@ internal sealed class TimeFrame
         int rows = 1;
         List<LegendEntry> legend = [];
         List<Mark> marks = [.. Background().OfType<RuleMark>()];
-        foreach (ReportPhase phase in findings.Clock.Phases.Where(
-            p => PhaseNames.IsShown(p.Name) && p.End > X.Min))
+        foreach (ReportPhase phase in Periods().Where(p => p.End > X.Min))
         {
             marks.Add(new TextMark(
                 Math.Max(phase.Start, X.Min), 0, phase.Name, Tone.Muted, Anchor.Left)
@@ -147,6 +147,31 @@ internal sealed class TimeFrame
             marks.Add(new TextMark(start, -rows, label, Tone.Ink, Side(start, label)) { Until = end });
             legend.Add(kind);
             rows++;
+        }
+    }
+
+    /// <summary>Returns the phases to label. A load with stages is not steady, so they replace that phase.</summary>
+    private IEnumerable<ReportPhase> Periods()
+    {
+        foreach (ReportPhase phase in findings.Clock.Phases.Where(p => PhaseNames.IsShown(p.Name)))
+        {
+            if (phase.Name != PhaseNames.Steady || findings.Run.Manifest.Load.Stages is not { } stages)
+            {
+                yield return phase;
+                continue;
+            }
+
+            double start = 0;
+            foreach (LoadStage stage in stages)
+            {
+                double end = start + (stage.DurationNs / 1e9);
+                if (start < phase.End && end > phase.Start)
+                {
+                    yield return new(RunWords.Rates(stage), Math.Max(start, phase.Start), Math.Min(end, phase.End));
+                }
+
+                start = end;
+            }
         }
     }
 

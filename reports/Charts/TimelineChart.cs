@@ -64,9 +64,7 @@ internal static class TimelineChart
             return "No operation was measured";
         }
 
-        string rate = $"Goodput {Units.Rate(findings.Goodput)}"
-            + (findings.Run.Manifest.OfferedRate is double offered ? $" of {Units.Rate(offered)} offered"
-                : " (closed loop)")
+        string rate = Rate(findings)
             + (findings.Run.Summary.AbortRate is double aborted ? $", {Units.Percent(aborted)} aborted" : "");
         string disturbed = findings.Disturbed.Count == 0 ? ""
             : $"; the machine was disturbed for {Units.Seconds(findings.Disturbed.Sum(span => span.End - span.Start))}";
@@ -88,6 +86,18 @@ internal static class TimelineChart
         string stalls = findings.AreFaultsDisturbed ? "" : string.Join(", ", FaultSentences.Stalls(findings));
         return stalls.Length == 0 ? $"{rate}, {nodes} for part of the run{lost}{disturbed}"
             : $"{rate}; {nodes} for part of the run; longest time without a response at a fault: {stalls}{lost}{disturbed}";
+    }
+
+    private static string Rate(Findings findings)
+    {
+        if (new StageSteps(findings.Run.Summary) is { Peak: { } peak } steps)
+        {
+            double best = steps.All.Max(step => step.GoodputPerSecond);
+            return $"Goodput up to {Units.Rate(best)}, with up to {Units.Rate(peak.PlannedPerSecond)} offered";
+        }
+
+        return $"Goodput {Units.Rate(findings.Goodput)}"
+            + (findings.Run.Manifest.OfferedRate is double offered ? $" of {Units.Rate(offered)} offered" : " (closed loop)");
     }
 
     internal static Panel Goodput(
@@ -177,7 +187,7 @@ internal static class TimelineChart
         return any;
     }
 
-    private static Panel Latency(TimeFrame frame, Findings findings)
+    internal static Panel Latency(TimeFrame frame, Findings findings)
     {
         List<Mark> marks = [.. frame.Background()];
         List<LegendEntry> legend = [];

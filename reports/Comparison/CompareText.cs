@@ -9,7 +9,7 @@ internal static class CompareText
     public static string Headline(ComparisonModel model)
     {
         int spoiled = model.Runs.Count(r => r.Standing.Look != Look.Good);
-        string[] unanswered = [.. model.FirstSight
+        string[] unanswered = StageComparison.HasStages(model) ? [] : [.. model.FirstSight
             .Where(o => o is { HasNoAnswer: true, Verdict: MetricVerdict.Inconclusive }).Select(NameOf)];
         string clauses =
             (unanswered.Length == 0 ? ""
@@ -17,6 +17,7 @@ internal static class CompareText
             + Rules(model)
             + (spoiled == 0 ? "" : $"; {spoiled} of {model.Runs.Count()} runs had problems, see the cautions");
         string opening = FailoverSummary.Of(model) is { } failover ? failover.Sentences + " " : "";
+        opening += string.Concat(StageComparison.Sentences(model).Select(sentence => sentence + " "));
         return opening + Finding(model)
             + (clauses.Length == 0 && model.Pairs >= PairedComparison.MinPairs ? "." : clauses);
     }
@@ -44,12 +45,11 @@ internal static class CompareText
         if (model.Pairs < PairedComparison.MinPairs)
         {
             string facts = Facts(model);
-            MetricVerdict stored = model.Outcomes
-                .FirstOrDefault(o => o.Metric.Key == "stored_payload_per_logical")?.Verdict
-                ?? MetricVerdict.Inconclusive;
+            MetricVerdict stored = model.Find(Metrics.StoredTotal)?.Verdict ?? MetricVerdict.Inconclusive;
             return (model.HasKillRounds ? "The runs without kills are too few for a verdict" : $"{who}, no verdict")
                 + (facts.Length == 0 ? "" : ": " + facts)
-                + (stored == MetricVerdict.Inconclusive ? "" : $"; stored bytes (an exact count): {Word(stored)}");
+                + (stored == MetricVerdict.Inconclusive ? "" : $"; stored bytes (an exact count): {Word(stored)}"
+                    + PlainAnswer.LargestOpen(model, stored));
         }
 
         return PlainAnswer.Of(model);
@@ -72,10 +72,14 @@ internal static class CompareText
     {
         (string Key, string Name)[] wanted =
         [
-            ("stored_payload_per_logical", "stored bytes"), model.Find(Metrics.TotalCpu) is null
+            (Metrics.StoredTotal, "stored bytes"), model.Find(Metrics.TotalCpu) is null
                 ? (Metrics.NodeCpu, "node CPU per operation") : (Metrics.TotalCpu, "CPU per operation"),
-            ("read_latency_p99_us", "read p99"), ("update_latency_p99_us", "update p99"),
         ];
+        if (!StageComparison.HasStages(model))
+        {
+            wanted = [.. wanted, ("read_latency_p99_us", "read p99"), ("update_latency_p99_us", "update p99")];
+        }
+
         return string.Join(", ",
             wanted.Select(w => (w.Name, model.Outcomes.FirstOrDefault(o => o.Metric.Key == w.Key)?.Ratio))
             .Where(w => w.Ratio is not null).Select(w => $"{Units.Times(w.Ratio)} {w.Name}"));

@@ -28,6 +28,7 @@ internal static class ComparisonDocument
                 .. model.Outcomes.GroupBy(o => model.MetricOf(o).Round)
                     .Select(ofRounds => Metrics(model, ofRounds) with { In = Media.Brief }),
                 new ChartBlock(RatioChart.Of(model)) { HasTitle = false },
+                StageComparison.Table(model),
                 new Section(
                     $"All {model.Outcomes.Count} metrics, and the method",
                     Metrics(model, model.Outcomes) with { In = Media.Page },

@@ -48,8 +48,9 @@ internal sealed class ComparisonTimeline
             .. Slowest("Slowest read", run => run.Reads),
             .. Row("Goodput", run => WindowSeries.Of(run.Run, run.Clock, _ => true), s => scale.Values(s), scale.AxisFor),
         ];
-        string title = PlainAnswer.Stalls(model, model.Stalls)
-            ?? ComparisonCharts.Quote(model, model.Outcomes.Where(o => o.Metric.Key == Metrics.Goodput));
+        IEnumerable<MetricOutcome> quoted = StageComparison.HasStages(model)
+            ? StageComparison.KeyRows(model).Take(1) : model.Outcomes.Where(o => o.Metric.Key == Metrics.Goodput);
+        string title = PlainAnswer.Stalls(model, model.Stalls) ?? ComparisonCharts.Quote(model, quoted);
         return new Chart("compare-timeline", title, ComparisonCharts.Subtitle(model), panels, overlays.Length)
         {
             Note = Note,

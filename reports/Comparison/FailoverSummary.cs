@@ -55,7 +55,7 @@ internal sealed class FailoverSummary
     private string Verdict => stall.Verdict switch
     {
         MetricVerdict.Inconclusive => $"inconclusive after {Units.Count(stall.Pairs, "pair")}",
-        _ => $"{model.CandidateLabel} is {CompareText.Word(stall.Verdict)} ({Units.Times(stall.Ratio)})",
+        _ => $"in this, {model.CandidateLabel} is {CompareText.Word(stall.Verdict)} ({Units.Times(stall.Ratio)})",
     };
 
     /// <summary>Returns null if no stall was measured, or if there were faults other than kills.</summary>

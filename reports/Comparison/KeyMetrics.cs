@@ -10,16 +10,18 @@ internal static class KeyMetrics
     public static IReadOnlyList<MetricOutcome> Of(ComparisonModel model)
     {
         MetricOutcome? stored = model.Find(Metrics.StoredTotal);
-        MetricOutcome[] latencies =
+        bool hasStages = StageComparison.HasStages(model);
+        MetricOutcome[] latencies = hasStages ? [] :
         [
             .. model.Outcomes.Where(o =>
                 model.MetricOf(o) is { IsPrimary: true, IsDegraded: false, Latency: not null }),
         ];
         MetricOutcome?[] wanted =
         [
-            .. model.Stalls.Take(1), model.Find(RoundMetrics.CatchUp),
+            .. StageComparison.KeyRows(model), .. model.Stalls.Take(1), model.Find(RoundMetrics.CatchUp),
+            model.Find(Metrics.CrossSite),
             model.Find(Metrics.Memory), stored, model.Find(Metrics.TotalCpu) ?? model.Find(Metrics.NodeCpu),
-            Goodput(model), model.Find(Metrics.HitRatio), .. latencies,
+            hasStages ? null : Goodput(model), model.Find(Metrics.HitRatio), .. latencies,
         ];
         MetricOutcome[] rows = [.. wanted.OfType<MetricOutcome>()];
         MetricOutcome?[] dispensable = [stored, .. latencies.Where(o => o.Metric.IsTail).Reverse()];

@@ -45,22 +45,49 @@ internal static class PlainAnswer
                 $"; a follower, {Units.Micros(o.BaselineValue)} and {Units.Micros(o.CandidateValue)}{Doubt(o)}"));
     }
 
-    private static string Changes(ComparisonModel model)
+    /// <summary>
+    /// Returns a sentence, with the period before it, about the largest undecided difference that points against the
+    /// given verdict. Returns an empty string if there is none.
+    /// </summary>
+    public static string LargestOpen(ComparisonModel model, MetricVerdict verdict)
     {
-        IEnumerable<MetricOutcome> others = model.FirstSight
-            .Where(o => o.Metric is { Round: RoundKind.Main, Key: not Metrics.StoredPayload })
-            .Where(o => o.Metric.Key != Metrics.NodeCpu || IsNodeCpuDiluted(model));
-        MetricOutcome[] outcomes = [.. KeyMetrics.Of(model).Union(others).Except(model.Stalls)];
-        List<string> clauses = [];
-        Add("better", o => o.Verdict == MetricVerdict.Better);
-        Add("worse", o => o.Verdict == MetricVerdict.Worse);
-        if (clauses.Count > 0)
+        if (verdict is not (MetricVerdict.Better or MetricVerdict.Worse))
         {
-            Add("equivalent", o => o is { Verdict: MetricVerdict.Equivalent, Metric.Key: Metrics.TotalCpu });
-            return $"{model.CandidateLabel} is {string.Join("; ", clauses)}";
+            return "";
         }
 
-        string[] open = [.. outcomes.Where(o => o.PairsNeeded is not null).Select(NameWithRatio)];
+        bool isAgainstCandidate = verdict == MetricVerdict.Better;
+        MetricOutcome? largest = Considered(model).Concat(model.Stalls)
+            .Where(o => o is { Verdict: MetricVerdict.Inconclusive, Ratio: not null })
+            .Where(o => o.LooksWorse == isAgainstCandidate && Size(o) > Math.Log(1 + o.Margin))
+            .MaxBy(Size);
+        string favoured = isAgainstCandidate ? model.BaselineLabel : model.CandidateLabel;
+        return largest is null ? ""
+            : $". The largest undecided difference in favour of {favoured} is in {NameWithRatio(model, largest)}";
+
+        static double Size(MetricOutcome outcome) => Math.Abs(Math.Log(outcome.Ratio!.Value));
+    }
+
+    /// <summary>Returns the outcomes that the summary may name, apart from the stalls.</summary>
+    private static MetricOutcome[] Considered(ComparisonModel model)
+    {
+        bool hasStages = StageComparison.HasStages(model);
+        IEnumerable<MetricOutcome> others = model.FirstSight
+            .Where(o => o.Metric is { Round: RoundKind.Main, Key: not Metrics.StoredPayload })
+            .Where(o => o.Metric.Key != Metrics.NodeCpu || IsNodeCpuDiluted(model))
+            .Where(o => !hasStages || !model.MetricOf(o).FollowsRate);
+        return [.. KeyMetrics.Of(model).Union(others).Except(model.Stalls)];
+    }
+
+    private static string Changes(ComparisonModel model)
+    {
+        MetricOutcome[] outcomes = Considered(model);
+        if (Decided(model, outcomes) is { } decided)
+        {
+            return decided;
+        }
+
+        string[] open = [.. outcomes.Where(o => o.PairsNeeded is not null).Select(o => NameWithRatio(model, o))];
         if (open.Length > 0)
         {
             return $"The comparison of {model.CandidateLabel} with {model.BaselineLabel} is inconclusive in {List(open)}";
@@ -70,15 +97,29 @@ internal static class PlainAnswer
         return areEqual ? $"{model.CandidateLabel} is equivalent to {model.BaselineLabel} in cost and latency"
             : $"No difference in cost or latency between {model.CandidateLabel} and {model.BaselineLabel} was shown, "
                 + "but the runs do not rule one out";
+    }
 
-        void Add(string how, Func<MetricOutcome, bool> wanted)
+    /// <summary>Says in what the candidate is better or worse. Returns null if no change is decided.</summary>
+    private static string? Decided(ComparisonModel model, MetricOutcome[] outcomes)
+    {
+        List<(MetricVerdict Verdict, string Names)> groups =
+        [
+            .. from verdict in new[] { MetricVerdict.Better, MetricVerdict.Worse, MetricVerdict.Equivalent }
+               let own = outcomes.Where(o => o.Verdict == verdict && (IsChanged(o) || o.Metric.Key == Metrics.TotalCpu))
+               where own.Any()
+               select (verdict, List([.. own.Select(o => NameWithRatio(model, o))])),
+        ];
+        if (groups is not [{ Verdict: not MetricVerdict.Equivalent } first, ..])
         {
-            string[] names = [.. outcomes.Where(wanted).Select(NameWithRatio)];
-            if (names.Length > 0)
-            {
-                clauses.Add($"{how}{(clauses.Count == 0 ? " than " + model.BaselineLabel : "")} in {List(names)}");
-            }
+            return null;
         }
+
+        string claim = $"{model.CandidateLabel} is {CompareText.Word(first.Verdict)} than {model.BaselineLabel}";
+        string rest = string.Concat(groups.Skip(1).Select(group => $"; {CompareText.Word(group.Verdict)} in {group.Names}"));
+        string open = LargestOpen(model, first.Verdict);
+
+        // While an undecided metric points the other way, the first words must not sound like an overall result.
+        return open.Length == 0 ? $"{claim} in {first.Names}{rest}" : $"In {first.Names}, {claim}{rest}{open}";
     }
 
     /// <summary>
@@ -89,7 +130,7 @@ internal static class PlainAnswer
         && nodes.Verdict != model.Find(Metrics.TotalCpu)?.Verdict
         && (client.Verdict == MetricVerdict.Equivalent || client.LooksWorse == nodes.LooksWorse);
 
-    private static string NameWithRatio(MetricOutcome outcome)
+    private static string NameWithRatio(ComparisonModel model, MetricOutcome outcome)
     {
         string name = outcome.Metric.Key switch
         {
@@ -99,7 +140,7 @@ internal static class PlainAnswer
         };
         if (outcome.HasNoAnswer)
         {
-            return $"{name} ({Units.NoAnswer})";
+            return $"{name} ({model.MetricOf(outcome).Format(double.PositiveInfinity)})";
         }
 
         return outcome.Ratio is null ? name : $"{name} ({Units.Times(outcome.Ratio)})";

@@ -11,7 +11,8 @@ internal static class ShortComparison
     {
         MetricOutcome[] chosen = [.. model.Outcomes.Where(o => IsChosen(model, o)).OrderBy(o => PlaceOf(model, o))];
         ILookup<bool, MetricOutcome> isOpen =
-            chosen.ToLookup(o => IsUndecided(o) && !model.Stalls.Take(1).Contains(o));
+            chosen.ToLookup(o => IsUndecided(o) && !model.Stalls.Take(1).Contains(o)
+                && !model.MetricOf(o).IsOfStages);
         List<string> notes = [];
         if (isOpen[true].Any())
         {
@@ -43,6 +44,10 @@ internal static class ShortComparison
     private static bool IsChosen(ComparisonModel model, MetricOutcome outcome)
     {
         Metric metric = model.MetricOf(outcome);
+        if (metric.IsOfStages || (metric.FollowsRate && StageComparison.HasStages(model)))
+        {
+            return StageComparison.ScreenRows(model).Contains(outcome);
+        }
 
         // Each side's kill rounds last as long as it takes to recover, so their averages are hard to compare.
         if (metric is { Round: RoundKind.Kill, Parent.Key: Metrics.Goodput or Metrics.NotOk })
@@ -79,10 +84,11 @@ internal static class ShortComparison
         return metric.IsPrimary && (metric.Round == RoundKind.Main || outcome.Verdict == MetricVerdict.Worse);
     }
 
-    /// <summary>Returns the sort key: fault metrics first, then costs, then latency percentiles by operation.</summary>
+    /// <summary>Returns the sort key: stages, faults, costs, then latency percentiles by operation.</summary>
     private static (int Group, bool IsWrite, int PerMille) PlaceOf(ComparisonModel model, MetricOutcome outcome) =>
         model.MetricOf(outcome) switch
         {
+            { IsOfStages: true } => (-2, false, 0),
             { Latency: { } latency, Round: RoundKind.Main } =>
                 (1, OperationNames.IsWrite(latency.Operation), latency.Point.PerMille),
             { IsOfFaults: true } or { Round: not RoundKind.Main } => (-1, false, 0),

@@ -41,7 +41,7 @@ public static class Downtime
     /// measurement.
     /// </summary>
     internal static IReadOnlyList<FaultSpan> Spans(RunData run, ReportClock clock) =>
-        Spans(run.Faults, run.Manifest.Nodes, clock, fault => NodeNames.Of(run, fault));
+        Spans(run.Faults, run.Manifest.Nodes, clock, fault => NodeNames.InChart(run, fault));
 
     /// <summary>
     /// Returns a predicate that tests whether a fault kind makes its node unavailable, according to the given JSON

@@ -63,6 +63,15 @@ internal sealed class Findings
     /// <summary>The results of <c>--failovers</c>, or null if the run did not have that option.</summary>
     public FailoverMetrics? Series => Run.Summary.Failovers is { Planned: > 0 } series ? series : null;
 
+    public RunQuestion Question => Run.Summary switch
+    {
+        _ when Series is not null => RunQuestion.Failovers,
+        { Spikes.Count: > 0 } when !new StageSteps(Run.Summary).HasRamp => RunQuestion.Recovery,
+        { Stages.Count: > 0 } when Faults.All(fault => fault.End <= 0) => RunQuestion.Capacity,
+        { Stages: null, Network: not null } when Outages.Count == 0 && Good > 0 => RunQuestion.Sites,
+        _ => RunQuestion.None,
+    };
+
     /// <summary>The outages that the table of failovers does not show.</summary>
     public IReadOnlyList<Outage> OtherOutages =>
         [.. Outages.Where((_, i) => Series?.Completed.Any(failover => failover.Outages.Contains(i)) != true)];

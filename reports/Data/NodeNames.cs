@@ -26,6 +26,13 @@ internal static class NodeNames
         return RoleAt(run, fault) is { } role ? $"{fault.Node} ({container.Service}, {role})" : Of(run, fault.Node);
     }
 
+    /// <summary>Returns the target of a fault, with its site if it is one node, such as "n2 (site2)".</summary>
+    public static string InChart(RunData run, FaultRow fault)
+    {
+        SiteMembers? site = run.Summary.Network?.Sites.FirstOrDefault(each => each.Members.Contains(fault.Node));
+        return site is null || site.Name == fault.Node ? Of(run, fault) : $"{fault.Node} ({site.Name})";
+    }
+
     /// <summary>Returns the faults with their targets named for a reader.</summary>
     public static IReadOnlyList<FaultRow> Faults(RunData run) =>
         [.. run.Faults.Select(fault => fault with { Node = Of(run, fault) })];

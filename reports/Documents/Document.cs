@@ -10,6 +10,9 @@ internal sealed record Document(string Title, string Answer)
 {
     public string Subtitle { get; init; } = "";
 
+    /// <summary>The beginning of <see cref="Answer"/> that the page shows as its largest text. May be empty.</summary>
+    public string Lead { get; init; } = "";
+
     /// <summary>The uppercase verdict for the page's banner.</summary>
     public string Word { get; init; } = "";
 
@@ -117,7 +120,9 @@ internal sealed record ChartBlock(Chart Chart) : Block
 internal sealed record CycleBlock(AnomalyEntry Anomaly) : Block;
 
 /// <summary>Tiles with key metrics, shown only in HTML.</summary>
-internal sealed record Tiles(IReadOnlyList<(string Name, string Value, string Context)> Items) : Block;
+internal sealed record Tiles(IReadOnlyList<KeyTile> Items) : Block;
+
+internal sealed record KeyTile(string Name, string Value, string Context);
 
 /// <summary>Links to related files, shown only in HTML.</summary>
 internal sealed record LinkList(IReadOnlyList<(string Text, string Path)> Items) : Block

@@ -45,7 +45,9 @@ internal static class HtmlWriter
                 + $"<style>{Css}</style></head><body><main>\n"
             + Element("h1", document.Title) + Element("p", document.Subtitle, "muted")
             + $"<div class=\"verdict{look}\">{Element("b", document.Word)}"
-            + Each(document.Remarks.Prepend(answer), line => Element("p", line)) + $"</div>\n{body}</main>"
+            + Element("p", document.Lead, "lead")
+            + Each(document.Remarks.Prepend(answer[document.Lead.Length..].TrimStart()), line => Element("p", line))
+            + $"</div>\n{body}</main>"
             + (body.Contains(DataTag, StringComparison.Ordinal) ? $"<script>{Script}</script>" : "")
             + "</body></html>\n";
     }

@@ -46,7 +46,9 @@ internal static class OutageBlocks
             yield return "a limit on downtime counts stalls too";
         }
 
-        if (findings.Outages.Any(OutageText.IsUncertain))
+        // An overload has no sharp start or end, whatever the rate and the timeout.
+        bool isOverloaded = findings.Run.Summary.Stages?.Any(stage => !stage.KeptUp) == true;
+        if (!isOverloaded && findings.Outages.Any(OutageText.IsUncertain))
         {
             // More requests would only lengthen the queue of a client that lacks connections.
             string remedy = PoolText.IsLimited(findings.Run.Summary) ? "more connections" : "a higher --rate";
@@ -56,7 +58,8 @@ internal static class OutageBlocks
 
         if (findings.Outages.Any(outage => outage.IsPartial))
         {
-            yield return "\"some\" means that other requests succeeded, as when one shard is down; the metric downtime "
+            string example = isOverloaded ? "as in an overload" : "as when one shard is down";
+            yield return $"\"some\" means that other requests succeeded, {example}; the metric downtime "
                 + "counts only the time in which none did";
         }
 

@@ -36,7 +36,10 @@ internal static class OverloadNews
         {
             yield return news;
         }
+    }
 
+    public static IEnumerable<News> Shedding(Findings findings)
+    {
         if (RequestText.Shedding(findings.Run.Summary) is { } shedding)
         {
             yield return new News(NewsRank.Outage, shedding);

@@ -24,17 +24,20 @@ internal static class RunDocument
         string?[] subtitle = [RunWords.Version(m), RunWords.Conditions(m), $"seed {m.Seed}", m.StartedUtc];
         RunHeadline headline = RunHeadline.Of(findings);
         string?[] remarks = [headline.Reason, findings.Shortened, .. NoiseText.Cautions(summary)];
-        Block[] charts = [.. (withCharts ? Charts(findings) : []).Select(chart => new ChartBlock(chart))];
+        Block[] charts = Draw(DetailCharts);
         Block counterexample = summary.Isolation is { } isolation ? AnomalyBlocks.Of(isolation) : new Section(
             "Counterexample", new Listing("counterexample", summary.Check.Counterexample ?? ""),
             new LinkList(Has(run, "checks/timeline.html")
                 ? [("Counterexamples as timelines", "../checks/timeline.html")] : []));
         Block reactions = Reactions(summary.Reactions ?? []);
         Block newsOfPromises = promises with { In = arePromisesNews ? Media.All : Media.Brief };
+        Block tiles = RunTiles.Of(findings);
+        bool hasQuestion = findings.Question != RunQuestion.None;
+        Block[] answer = hasQuestion ? [tiles, .. Draw(AnswerCharts)] : [];
         Block[] figures =
         [
             new Section("Thresholds", Limits(summary)),
-            new Tiles([.. Tiles(findings)]),
+            tiles with { In = hasQuestion ? Media.None : Media.Page },
             new Paragraphs(SummaryTerms.Counts(findings), ParagraphStyle.Notes) { In = Media.Page },
         ];
 
@@ -50,14 +53,16 @@ internal static class RunDocument
         {
             Subtitle = string.Join(" · ", subtitle.OfType<string>()),
             Word = findings.Standing.Word, Look = findings.Standing.Look, NeedsWord = true,
-            HasReservation = findings.Standing.Look == Look.Good && RunHeadline.FailedShare(findings) is not null,
+            Lead = headline.Lead,
+            HasReservation = findings.Standing.Look == Look.Good && HasReservation(findings),
             Remarks = [.. remarks.OfType<string>()],
             Blocks =
             [
+                .. answer,
                 FailoverBlocks.Of(findings, MaxFaultRows),
-                .. (withCharts ? FailoverChart.Build(findings) : []).Select(chart => new ChartBlock(chart)),
+                StageBlocks.Of(findings) with { In = Media.Page },
                 .. first,
-                StageBlocks.Of(findings),
+                StageBlocks.Of(findings) with { In = Media.Brief },
                 OperationBlocks.Of(findings),
                 PromiseBlocks.Staleness(summary.Staleness),
                 new Section("Cache", new LabelledList(Cache(run, MaxSentences))),
@@ -81,11 +86,31 @@ internal static class RunDocument
                 Provenance.Of(m, "Provenance"),
             ],
         };
+
+        Block[] Draw(Func<Findings, IReadOnlyList<Chart>> build) => !withCharts ? []
+            : [.. build(findings).Select(chart => new ChartBlock(chart) { HasTitle = !chart.OmitsTitleOnPage })];
     }
 
     public static IReadOnlyList<Chart> Charts(Findings findings) =>
+        [.. AnswerCharts(findings), .. DetailCharts(findings)];
+
+    private static bool HasReservation(Findings findings) => RunHeadline.FailedShare(findings) is not null
+        || RoleNews.IsAlarming(findings.Run.Summary)
+        || StageFigures.RecoveryMicros(findings) is double.PositiveInfinity;
+
+    /// <summary>Returns the charts that answer the run's question, and therefore open the page.</summary>
+    private static IReadOnlyList<Chart> AnswerCharts(Findings findings) => findings.Question switch
+    {
+        RunQuestion.Failovers => [.. FailoverChart.Build(findings)],
+        RunQuestion.Capacity => [.. StageCharts.Ramp(findings), .. RecoveryChart.Build(findings)],
+        RunQuestion.Recovery => [.. RecoveryChart.Build(findings)],
+        RunQuestion.Sites => [SiteChart.Build(findings)],
+        _ => [],
+    };
+
+    private static IReadOnlyList<Chart> DetailCharts(Findings findings) =>
     [
-        TimelineChart.Build(findings), .. StageCharts.Ramp(findings),
+        TimelineChart.Build(findings), .. findings.Question == RunQuestion.None ? StageCharts.Ramp(findings) : [],
         .. AnomalyCharts.Staleness(findings), LatencySpectrumChart.Build(findings),
         .. BytesChart.Build(findings),
         .. findings.Run.Manifest.Nodes == 0 ? Array.Empty<Chart>() : [ResourcesChart.Build(findings)],
@@ -142,86 +167,6 @@ internal static class RunDocument
         .Verdict("result", l => l.IsMet switch { true => "met", false => "MISSED", null => "not judged" },
             l => l.IsMet switch { true => Tone.Green, false => Tone.Vermilion, null => Tone.Muted })
         .Text("found", l => l.Found);
-
-    private static IEnumerable<(string, string, string)> Tiles(Findings findings)
-    {
-        (Manifest m, Summary summary) = (findings.Run.Manifest, findings.Run.Summary);
-        yield return ("goodput", Units.Rate(findings.Goodput),
-            m.OfferedRate is double rate ? $"of {Units.Rate(rate)} offered" : "closed loop");
-        if (summary.AbortRate is double aborted)
-        {
-            yield return ("aborted", Units.Percent(aborted), $"of {Units.Count(findings.Attempted, "transaction")}");
-        }
-
-        if (summary.Cache is { } cache)
-        {
-            yield return ("hit ratio", CacheText.Ratio(cache.HitRatio), CacheText.Hits(cache));
-        }
-
-        foreach (OperationSummary o in findings.Total)
-        {
-            double p99 = LatencyPoint.P99.Of(o);
-            double? Calm(string when) =>
-                summary.OutsideOutages?.FirstOrDefault(row => row.Operation == o.Operation && row.When == when)?.P99Us;
-            if (!double.IsFinite(p99) && Calm(CalmLatency.Before) is double before)
-            {
-                yield return ($"p99 of {OperationWords.Plural(o.Operation)}", Units.Micros(before), "before the outage"
-                    + (Calm(CalmLatency.After) is double after ? $"; {Units.Micros(after)} after" : ""));
-                continue;
-            }
-
-            yield return ($"p99 of {OperationWords.Plural(o.Operation)}", Units.Micros(p99),
-                double.IsFinite(p99)
-                ? $"median {Units.Micros(LatencyPoint.P50.Of(o))}"
-                : $"{Units.Count(o.Succeeded)} of {Units.Count(o.Offered)} succeeded");
-        }
-
-        yield return ("lost writes", LossText.Count(findings),
-            $"of {Units.Count(summary.Check.AcknowledgedWrites)} acknowledged"
-            + (summary.Check.UnreadWrites is not > 0 ? ""
-                : $", {Units.Count(summary.Check.UnreadWrites.Value)} never read"));
-        if ((findings.Downs.Count > 0 ? findings.Downs : findings.Stalls).MaxBy(each => each.LengthNs) is { } longest)
-        {
-            yield return ("longest " + OutageText.Noun(longest), Units.Nanos(longest.LengthNs),
-                $"from {OutageText.TimeOfDay(longest)} UTC");
-        }
-        else if (findings.Deepest is not null)
-        {
-            yield return ("no response for", Units.Nanos(new[] { findings.ReadStallNs, findings.WriteStallNs }.Max()),
-                "of the few requests that met a fault: " + string.Join(", ", FaultSentences.Stalls(findings))
-                + FaultSentences.Doubt(findings.AreFaultsDisturbed));
-        }
-
-        if (summary.KeyAvailability is { } keys)
-        {
-            yield return ("keys available", Units.Percent(keys.LowestShare),
-                $"in the worst second; mean {Units.Percent(keys.MeanShare)}");
-        }
-
-        if (!m.SystemFacts.HidesStored)
-        {
-            yield return ("stored per byte of data", Units.Times(summary.Bytes.PayloadPerLogical),
-                $"{Units.Times(summary.Bytes.TheoryStoredPerLogical)} by design");
-        }
-
-        double? nodes = summary.Bytes.CpuMicrosPerOperation;
-        double? client = summary.Instrument?.CpuMicrosPerOperation;
-        if (nodes + client is double total)
-        {
-            yield return ("CPU per operation", Units.Micros(total),
-                $"nodes {Units.Micros(nodes)}, client {Units.Micros(client)}");
-        }
-        else if ((nodes ?? client) is double known)
-        {
-            yield return (nodes is null ? "client CPU" : "node CPU", Units.Micros(known), "per operation");
-        }
-
-        if (summary.Syncs is { PerWrite: double each, Uncounted: null } syncs)
-        {
-            yield return ("syncs per write", Units.Three(each),
-                syncs.Timed == 0 ? "all nodes" : $"all nodes; median {Units.Micros(syncs.LatencyP50Us)}");
-        }
-    }
 
     private static Section Faults(Findings findings)
     {

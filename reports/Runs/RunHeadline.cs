@@ -32,6 +32,9 @@ internal sealed record RunHeadline(string Answer, string? Reason)
     /// <summary>Above this share of failed operations there is no p99, and the banner is no longer green.</summary>
     public const double NotableFailures = 0.01;
 
+    /// <summary>About three lines of the page's largest text.</summary>
+    private const int MaxLeadChars = 220;
+
     /// <summary>The sources of news. Sentences of the same rank keep the order of their sources.</summary>
     private static readonly Func<Findings, IEnumerable<News>>[] Sources =
     [
@@ -40,6 +43,8 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         Causes,
         MissedLimits,
         OverloadNews.Of,
+        OverloadNews.Shedding,
+        SiteNews.Of,
         ContainerNews.Target,
         OutageNews.Of,
         FailoverNews.OfKills,
@@ -47,6 +52,11 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         ContainerNews.Effects,
         Failures,
     ];
+
+    /// <summary>
+    /// The first sentences of <see cref="Answer"/>, up to those that answer the run's question. Empty if it has none.
+    /// </summary>
+    public string Lead { get; private init; } = "";
 
     public static RunHeadline Of(Findings findings)
     {
@@ -61,36 +71,68 @@ internal sealed record RunHeadline(string Answer, string? Reason)
                 && news is [{ Rank: NewsRank.WrongAnswer }, ..];
             if (!areWrongAnswersFirst && news is not [{ Rank: NewsRank.Alarm }, ..])
             {
-                return Leading(reason, further);
+                return Leading(reason, further, findings);
             }
 
             News verdict = new(NewsRank.NotTested, $"The run is {summary.Verdict.Headline()}: {reason}");
             IEnumerable<News> first = (summary.Verdict == VerdictKind.Invalid ? further : news)
                 .Where(each => each.Rank <= NewsRank.WrongAnswer);
             IEnumerable<News> all = first.Append(verdict).Union(further);
-            return new RunHeadline(Join(all.Select(each => each.Text)), null);
+            return From([.. all], null, findings);
         }
 
-        if (further.TrueForAll(each => each.Rank >= NewsRank.Stall))
+        if (further.TrueForAll(each => each.Rank >= NewsRank.Stall) && !Answers(findings).Any())
         {
-            return Leading(reason, further);
+            return Leading(reason, further, findings);
         }
 
         bool isDespiteOutage = summary.ExitCode == 0 && news.Exists(each => each.Rank == NewsRank.Outage);
         string lead = isDespiteOutage ? "The verdict judges the answers, not the downtime" : "The reason for the verdict";
-        return new RunHeadline(Join(news.Select(each => each.Text)), $"{lead}: {reason}");
+        return From(news, $"{lead}: {reason}", findings);
     }
 
     /// <summary>
-    /// Returns text such as "46 % of the operations did not succeed". Returns null if few failed, and for a series of
-    /// failovers, where the share depends only on the pauses in between.
+    /// Returns text such as "46 % of the operations did not succeed". Returns null if few failed, and if the user chose
+    /// the share with the pauses between failovers or the length of an overload.
     /// </summary>
-    public static string? FailedShare(Findings findings) =>
-        findings.Series is null && findings.Attempted - findings.Good > NotableFailures * findings.Attempted
+    public static string? FailedShare(Findings findings)
+    {
+        bool isChosen = findings.Series is not null || findings.Run.Summary.Stages?.Any(stage => !stage.KeptUp) == true;
+        return !isChosen && findings.Attempted - findings.Good > NotableFailures * findings.Attempted
             ? $"{SuccessRule.FailedPercent(findings.Good, findings.Attempted)} of the operations did not succeed" : null;
+    }
 
-    private static RunHeadline Leading(string reason, List<News> further) =>
-        new(further.Count == 0 ? reason : Join([reason, .. further.Select(each => each.Text)]), null);
+    private static RunHeadline Leading(string reason, List<News> further, Findings findings) =>
+        further.Count == 0 ? new(reason, null)
+            : From([new News(NewsRank.NotTested, reason), .. further], null, findings);
+
+    private static RunHeadline From(List<News> news, string? reason, Findings findings)
+    {
+        string[] sentences = [.. news.Select(each => each.Text)];
+        if (findings.Question == RunQuestion.None)
+        {
+            return new RunHeadline(Join(sentences), reason);
+        }
+
+        HashSet<News> answers = [.. Answers(findings)];
+        int last = news.FindLastIndex(each => each.Rank == NewsRank.Alarm || answers.Contains(each));
+        int count = Math.Max(1, last + 1);
+        while (count > 1 && Join(sentences[..count]).Length > MaxLeadChars)
+        {
+            count--;
+        }
+
+        return new RunHeadline(Join(sentences), reason) { Lead = Join(sentences[..count]) };
+    }
+
+    /// <summary>Returns the sentences that answer the run's question.</summary>
+    private static IEnumerable<News> Answers(Findings findings) => findings.Question switch
+    {
+        RunQuestion.Failovers => FailoverNews.OfSeries(findings).Concat(AnswerNews.Of(findings)),
+        RunQuestion.Capacity or RunQuestion.Recovery => OverloadNews.Of(findings),
+        RunQuestion.Sites => SiteNews.Of(findings),
+        _ => [],
+    };
 
     private static string Join(IEnumerable<string> sentences) =>
         string.Join(' ', sentences.Select(sentence => sentence.EndsWith('.') ? sentence : sentence + "."));

@@ -33,6 +33,20 @@ public static class NetworkText
         return [.. lines.OfType<string>()];
     }
 
+    /// <summary>Gives the median latencies and the traffic between sites in one sentence.</summary>
+    internal static string Cost(Findings findings)
+    {
+        string[] medians =
+        [
+            .. from operation in findings.Total
+               let name = OperationWords.Plural(operation.Operation)
+               select $"{Units.Micros(LatencyPoint.P50.Of(operation))} for {name}",
+        ];
+        string latency = $"The median latency was {PlainAnswer.List(medians)}";
+        return findings.Run.Summary.Network?.CrossSiteBytesPerOperation is double bytes
+            ? $"{latency}; {Units.Bytes(bytes)} per operation crossed sites" : latency;
+    }
+
     /// <summary>Says which round trips a comparison's runs measured, and where their first leaders were.</summary>
     internal static IEnumerable<string> OfRuns(IEnumerable<(string Side, Summary Run)> runs)
     {
@@ -88,9 +102,9 @@ public static class NetworkText
         string Name(SiteLeader leader) => AreNamed(network) ? $"{leader.Node} at {Place(network, leader)}" : leader.Node;
     }
 
-    private static bool AreNamed(NetworkMetrics network) => SiteMap.SiteIn(network.Sites[0].Name) is not null;
+    internal static bool AreNamed(NetworkMetrics network) => SiteMap.SiteIn(network.Sites[0].Name) is not null;
 
-    private static string Place(NetworkMetrics network, SiteLeader leader)
+    internal static string Place(NetworkMetrics network, SiteLeader leader)
     {
         bool isNear = network.Sites.Any(site => site.Name == leader.Site && site.Members.Contains(SiteMap.Clients));
         return isNear ? $"{leader.Site} (with the clients)" : leader.Site;

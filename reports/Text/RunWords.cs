@@ -8,6 +8,8 @@ namespace Testbed.Reports;
 /// <summary>Formats a run's store, workload and settings for titles and sentences.</summary>
 internal static class RunWords
 {
+    private const int MaxListedStages = 4;
+
     /// <summary>Formats the store's name and size, such as <c>ECC (5,3)</c> or <c>Raft (5 nodes)</c>.</summary>
     public static string Store(Manifest m, string? label = null) =>
         $"{label ?? m.SystemFacts.Title} ({Size(m)})";
@@ -25,8 +27,16 @@ internal static class RunWords
             : isSaid ? m.Workload : $"{Word} {m.Workload}";
     }
 
-    public static string Load(Manifest m) =>
-        m.Load.IsPaced ? $"open loop {Rates(m.Load)}" : "closed loop";
+    public static string Load(Manifest m) => m.Load switch
+    {
+        { IsPaced: false } => "closed loop",
+        { Stages: { Count: <= MaxListedStages } stages } => "open loop " + string.Join(", then ", stages.Select(Rates)),
+        { Stages: { } stages } => $"open loop {Rates(m.Load)} in {Units.Count(stages.Count, "stage")}",
+        _ => $"open loop {Rates(m.Load)}",
+    };
+
+    public static string Rates(LoadStage stage) =>
+        (stage.IsRamp ? Units.Rate(stage.FromPerSecond) + " to " : "") + Units.Rate(stage.ToPerSecond);
 
     /// <summary>Formats a constant rate, or the range of a load's stages.</summary>
     public static string Rates(LoadShape load) => load.Lowest < load.Peak

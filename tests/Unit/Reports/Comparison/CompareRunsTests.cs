@@ -112,6 +112,32 @@ public sealed class CompareRunsTests : IDisposable
             CompareText.Headline(Model(Side(126, 99), Side(121, 169))), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, false)]
+    [InlineData(3, true)]
+    public void A_decided_difference_is_not_the_whole_answer_while_a_larger_one_is_open(int pairs, bool isEccBaseline)
+    {
+        RunData[] Side(string strategy, double[] traffic) =>
+        [
+            .. from bytes in traffic.Take(pairs).Index()
+               let run = new FakeRun(bytes.Index) { Seconds = 3, Kills = 0, Strategy = strategy }.Build()
+               let network = new NetworkMetrics([new("n1", ["n1"])], [], []) { CrossSiteBytesPerOperation = bytes.Item }
+               let costs = run.Summary.Bytes with { CpuMicrosPerOperation = 50 }
+               select run with { Summary = run.Summary with { Network = network, Bytes = costs } },
+        ];
+
+        RunData[] raft = Side("raft", [1000, 1000, 1000]);
+        RunData[] ecc = Side("ecc", [2000, 1000, 4000]);
+
+        string headline = CompareText.Headline(isEccBaseline ? Model(ecc, raft) : Model(raft, ecc));
+
+        Assert.DoesNotMatch("^(ECC|Raft) is ", headline);
+        Assert.Contains("stored bytes", headline, StringComparison.Ordinal);
+        Assert.Contains("The largest undecided difference in favour of Raft is in bytes between sites per op "
+            + (isEccBaseline ? "(0.50x)" : "(2.00x)"), headline, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Kills_that_hit_the_leader_and_kills_that_spare_it_are_separate_rows()
     {

@@ -1,0 +1,70 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>Draws load, goodput and latency over time, and marks each recovery.</summary>
+internal static class RecoveryChart
+{
+    private static readonly LegendEntry Recovering = new("recovering", Tone.Purple, LegendShape.Band);
+
+    /// <summary>Returns nothing if the load has no spike.</summary>
+    public static IEnumerable<Chart> Build(Findings findings)
+    {
+        if (findings.Run.Summary.Spikes is not [_, ..] || !findings.Run.Manifest.Load.HasStages)
+        {
+            yield break;
+        }
+
+        TimeFrame frame = new(findings);
+        Mark[] bands = [.. RecoveryMetrics.AllOf(findings.Run.Summary).SelectMany(each => Band(each, findings.Clock))];
+        TextMark label = Label(RecoveryMetrics.WorstOf(findings.Run.Summary)!, findings.Clock, frame.X);
+        Panel load = StageCharts.Load(findings, frame).Single();
+        Panel latency = TimelineChart.Latency(frame, findings);
+        Panel[] panels =
+        [
+            load with
+            {
+                Height = 130,
+                Marks = [.. bands, .. load.Marks, label],
+                Legend = bands.Length == 0 ? load.Legend : [.. load.Legend, Recovering],
+            },
+            latency with { Height = 100, Marks = [.. bands, .. latency.Marks] },
+        ];
+        string title = "Time to recover: " + StageFigures.RecoveryText(StageFigures.RecoveryMicros(findings));
+        yield return new Chart("recovery", title, RunWords.Line(findings.Run.Manifest), panels)
+        {
+            OmitsTitleOnPage = true,
+        };
+    }
+
+    /// <summary>Returns the end of the time in which the store was seen not to have recovered.</summary>
+    private static long EndOf(RecoveryMetrics recovery) =>
+        recovery.FromNs + (recovery.TookNs ?? (recovery.HasFailed ? recovery.ObservedNs : 0));
+
+    private static Mark[] Band(RecoveryMetrics recovery, ReportClock clock) => EndOf(recovery) == recovery.FromNs ? [] :
+    [
+        new BoxMark(
+            clock.Seconds(recovery.FromNs), clock.Seconds(EndOf(recovery)),
+            double.NegativeInfinity, double.PositiveInfinity, Recovering.Tone)
+        {
+            Opacity = 0.2, Name = Recovering.Label,
+        },
+    ];
+
+    private static TextMark Label(RecoveryMetrics recovery, ReportClock clock, Axis time)
+    {
+        string text = recovery switch
+        {
+            { State: RecoveryState.Unnoticed } => "nothing to recover from",
+            { TookNs: not null } => $"recovered {FaultSentences.WithinWindow(recovery.TookNs)}",
+            { HasFailed: true } => "not recovered",
+            _ => "recovery not known",
+        };
+        double start = clock.Seconds(recovery.FromNs);
+        Anchor anchor = start > time.Max - ((time.Max - time.Min) / 5) ? Anchor.Right : Anchor.Left;
+        return new TextMark(start, double.PositiveInfinity, text, Tone.Ink, anchor)
+        {
+            Until = clock.Seconds(EndOf(recovery)), Bold = true, Size = 13,
+        };
+    }
+}
