@@ -49,7 +49,8 @@ public sealed partial class TypoTests
             {
                 accepted++;
                 var (number, unit) = Assert.Single(Amounts(text));
-                var isBits = unit.Contains("bit", StringComparison.OrdinalIgnoreCase) || unit.Contains('b');
+                var isBits = unit.Contains("bit", StringComparison.OrdinalIgnoreCase)
+                    || unit.Contains('b', StringComparison.Ordinal);
                 Assert.Equal(number * Prefix(unit) / (isBits ? 8 : 1), bytes, tolerance: 1);
             }
         }, iter: 2000, threads: 1);
