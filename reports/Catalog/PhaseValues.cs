@@ -85,10 +85,7 @@ internal static class PhaseValues
             { State: RecoveryState.Disturbed } => new MetricValue(null, Words, "latency did not return to normal"),
             { TookNs: null } => new MetricValue(null, Words, $"the recovery was not measured: it needs more than {Units.Nanos(RecoveryMetrics.MinBaselineNanos)} "
                 + $"of normal service before a fault or spike, and {Units.Nanos(RecoveryMetrics.MinObservedNanos)} of load after its end"),
-            _ => new MetricValue(worst.TookNs, Words)
-            {
-                AtLeast = all.Any(each => each.MayBeLonger) ? "an overload may have ended earlier" : null,
-            },
+            _ => Recovered(all, worst.TookNs.Value, Words),
         };
         double undisturbed = all.Max(each => each.UndisturbedNs ?? each.TookNs ?? double.PositiveInfinity);
         return value with { Undisturbed = all.Any(each => each.UndisturbedNs is not null) ? undisturbed : null };
@@ -104,6 +101,21 @@ internal static class PhaseValues
 
     public static double? NotOkShare(Findings run) =>
         run.Attempted > 0 ? 1 - ((double)run.Good / run.Attempted) : null;
+
+    private static MetricValue Recovered(IReadOnlyList<RecoveryMetrics> all, long longest, string words)
+    {
+        long least = all.Max(each => each.AtLeastNs ?? each.TookNs ?? 0);
+        if (all.Any(each => each.MayBeLonger))
+        {
+            return new MetricValue(least, words)
+            {
+                AtLeast = "an overload may have ended earlier",
+                Range = (least, double.PositiveInfinity),
+            };
+        }
+
+        return new MetricValue(longest, words) { Range = least < longest ? (least, longest) : null };
+    }
 
     private static List<OperationSummary> Offered(Summary run, string phase, Func<string, bool> isAbout) =>
         [.. run.Operations.Where(o => o.Phase == phase && o.Offered > 0 && isAbout(o.Operation))];

@@ -62,8 +62,19 @@ internal static class StageFigures
     }
 
     /// <summary>Returns the worst recovery: infinity if the store did not recover, and null if it is unknown.</summary>
+    /// <remarks>A mere bound counts as unknown, since it cannot be compared.</remarks>
     public static double? RecoveryMicros(Findings run) =>
-        run.Run.Summary.Spikes is [_, ..] ? PhaseValues.Recovery(run.Run.Summary).Value / 1e3 : null;
+        run.Run.Summary.Spikes is [_, ..] && PhaseValues.Recovery(run.Run.Summary) is { Range: null } exact
+            ? exact.Value / 1e3 : null;
+
+    /// <summary>Gives the worst recovery, or the bound on it that the run found.</summary>
+    public static string RecoveryOrBound(Findings run) => PhaseValues.Recovery(run.Run.Summary).Range switch
+    {
+        null => RecoveryText(RecoveryMicros(run)),
+        { Most: double.PositiveInfinity, Least: 0 } => RecoveryText(null),
+        { Most: double.PositiveInfinity, Least: var least } => "at least " + Units.Nanos((long)least),
+        { Most: var most } => "at most " + Units.Nanos((long)most),
+    };
 
     public static string RecoveryText(double? micros) => micros switch
     {

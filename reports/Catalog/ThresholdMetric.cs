@@ -11,6 +11,9 @@ public readonly record struct MetricValue(double? Value, string Words, string? W
     /// <summary>The reason why the value is only a lower bound, or null if it is exact.</summary>
     public string? AtLeast { get; init; }
 
+    /// <summary>The bounds of the true value, if the run cannot tell it. Only a limit outside them is judged.</summary>
+    public (double Least, double Most)? Range { get; init; }
+
     /// <summary>The value without the time in which the machine was disturbed. Null if that changes nothing.</summary>
     public double? Undisturbed { get; init; }
 

@@ -30,7 +30,7 @@ internal static class RecoveryChart
             },
             latency with { Height = 100, Marks = [.. bands, .. latency.Marks] },
         ];
-        string title = "Time to recover: " + StageFigures.RecoveryText(StageFigures.RecoveryMicros(findings));
+        string title = "Time to recover: " + StageFigures.RecoveryOrBound(findings);
         yield return new Chart("recovery", title, RunWords.Line(findings.Run.Manifest), panels)
         {
             OmitsTitleOnPage = true,
@@ -56,6 +56,7 @@ internal static class RecoveryChart
         string text = recovery switch
         {
             { State: RecoveryState.Unnoticed } => "nothing to recover from",
+            { TookNs: not null, MayBeLonger: true } => "recovered",
             { TookNs: not null } => $"recovered {FaultSentences.WithinWindow(recovery.TookNs)}",
             { HasFailed: true } => "not recovered",
             _ => "recovery not known",

@@ -66,7 +66,7 @@ internal sealed class Findings
     public RunQuestion Question => Run.Summary switch
     {
         _ when Series is not null => RunQuestion.Failovers,
-        { Spikes.Count: > 0 } when !new StageSteps(Run.Summary).HasRamp => RunQuestion.Recovery,
+        { Spikes.Count: > 0 } when !new StageSteps(Run.Summary).RampsToLimit => RunQuestion.Recovery,
         { Stages.Count: > 0 } when Faults.All(fault => fault.End <= 0) => RunQuestion.Capacity,
         { Stages: null, Network: not null } when Outages.Count == 0 && Good > 0 => RunQuestion.Sites,
         _ => RunQuestion.None,

@@ -19,6 +19,8 @@ internal sealed class StageSteps
 
         IsFaulted = FirstBehind is { LimitedBy: StageLimits.Store } behind && summary.Faults
             .Any(fault => fault.AppliedNs < behind.EndNs && (fault.HealedNs ?? long.MaxValue) > behind.StartNs);
+        IsOverloadedWithoutFault = steps.FindLast(step => !step.KeptUp) is { } lastBehind
+            && !summary.Faults.Any(fault => fault.AppliedNs < lastBehind.EndNs);
     }
 
     public IReadOnlyList<StageRow> All { get; }
@@ -35,14 +37,24 @@ internal sealed class StageSteps
     /// <summary>True if the store fell behind during a fault, and so has not shown its capacity.</summary>
     public bool IsFaulted { get; }
 
+    /// <summary>True if some steps were behind, and no fault can have caused any of that.</summary>
+    public bool IsOverloadedWithoutFault { get; }
+
     /// <summary>The highest rate per second that the store kept up with. Null if its limit was not found.</summary>
     public double? Capacity =>
         FirstBehind?.LimitedBy == StageLimits.Store && !IsFaulted ? LastKeptUp?.PlannedPerSecond : null;
 
     public bool HasRamp => All.Any(step => step.Step > 0);
 
+    /// <summary>True if a rising ramp looked for the limit. A spike jumps over it, even between ramps.</summary>
+    public bool RampsToLimit => FirstBehind is { } behind ? IsRising(behind) : All.Any(IsRising);
+
     public List<StageRow> Within(long fromNanos, long untilNanos) =>
         [.. All.Where(step => step.StartNs >= fromNanos && step.StartNs < untilNanos)];
+
+    private bool IsRising(StageRow step) =>
+        All.Last(each => each.Stage == step.Stage).PlannedPerSecond
+        > All.First(each => each.Stage == step.Stage).PlannedPerSecond;
 
     /// <summary>
     /// Places the limit where the fewest steps contradict it, so that neither a brief stall below it nor a lucky step

@@ -19,8 +19,10 @@ internal static class OverloadNews
         RecoveryMetrics? worst = RecoveryMetrics.Worst(all);
         bool isOfSpike = worst is { FaultId: null };
 
-        // The sentence about a spike already says whether the store fell behind in it.
-        bool isSaid = isOfSpike && !steps.HasRamp
+        // The sentence about a spike already says whether the store fell behind in it, but not what happened later.
+        bool isBehindLater = steps.FirstBehind is not null
+            && all.All(each => each.FaultId is not null || each.FromNs <= steps.Peak!.StartNs);
+        bool isSaid = isOfSpike && !steps.RampsToLimit && !isBehindLater
             && (steps.FirstBehind?.LimitedBy is null or StageLimits.Store)
             && (steps.FirstBehind is null || steps.LastKeptUp is not null);
         if (!isSaid && !steps.IsFaulted && StageText.Limit(steps) is { } limit)
@@ -72,7 +74,8 @@ internal static class OverloadNews
         {
             RecoveryState.Recovered => new News(top.KeptUp ? NewsRank.Aftermath : NewsRank.Outage,
                 $"{during}, and {(top.KeptUp ? "latency" : "the store")} recovered {FaultSentences.WithinWindow(spike.TookNs)} after {EndOf(spike, top, steps)}{doubt}"
-                + (spike.MayBeLonger ? ". The overload may have ended earlier, at a higher rate" : "")),
+                + (spike.MayBeLonger ? ". The overload may have ended earlier, at a higher rate" : "")
+                + (spike.AtLeastNs is null ? "" : ". The load paused, so it may have recovered much sooner")),
             RecoveryState.GoodputDown => new News(NewsRank.Outage,
                 $"{during}, and {later}{Retries(last.OfferedPerSecond, last.AttemptsPerSecond)}"),
             RecoveryState.LatencyHigh when top.KeptUp => new News(NewsRank.Outage, $"{during}, but latency {later}"),

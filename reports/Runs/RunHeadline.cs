@@ -97,7 +97,7 @@ internal sealed record RunHeadline(string Answer, string? Reason)
     /// </summary>
     public static string? FailedShare(Findings findings)
     {
-        bool isChosen = findings.Series is not null || findings.Run.Summary.Stages?.Any(stage => !stage.KeptUp) == true;
+        bool isChosen = findings.Series is not null || new StageSteps(findings.Run.Summary).IsOverloadedWithoutFault;
         return !isChosen && findings.Attempted - findings.Good > NotableFailures * findings.Attempted
             ? $"{SuccessRule.FailedPercent(findings.Good, findings.Attempted)} of the operations did not succeed" : null;
     }

@@ -76,7 +76,7 @@ internal static class RunTiles
         if (findings.Run.Summary.Spikes is [_, ..])
         {
             int count = RecoveryMetrics.AllOf(findings.Run.Summary).Count;
-            yield return new KeyTile("recovery", StageFigures.RecoveryText(StageFigures.RecoveryMicros(findings)),
+            yield return new KeyTile("recovery", StageFigures.RecoveryOrBound(findings),
                 count > 1 ? $"the worst of {Units.Count(count)}" : "after the spike");
         }
     }

@@ -61,14 +61,15 @@ public sealed record Threshold(string Text, ThresholdMetric Metric, string Compa
     /// <summary>
     /// Evaluates the threshold against a run. Returns the result for the summary, and a failure message that is null if
     /// the threshold was met. A missing metric fails the threshold unless <see cref="MayLack"/> is set. A threshold that
-    /// only the machine's disturbances may have failed is not judged.
+    /// only the machine's disturbances may have failed is not judged, nor is one within the range of an inexact value.
     /// </summary>
     public (ThresholdFinding Finding, string? Missed) Hold(Summary run)
     {
         MetricValue value = Metric.Of(run, Phase);
         (double? bound, string words) = BoundIn(run);
         bool isKept = value.Value is double has ? bound is double to && Keeps(has, to) : MayLack;
-        bool isExcused = !isKept && value.Undisturbed is double least && bound is double limit && Keeps(least, limit);
+        bool isExcused = IsUndecided(value, bound)
+            || (!isKept && value.Undisturbed is double least && bound is double limit && Keeps(least, limit));
         string? missed = isKept || isExcused ? null : Missed(value, bound, words);
         string found = value.Why is string why ? why + Where
             : Show(value) + (IsRelative ? $" (threshold: {words})" : "");
@@ -78,10 +79,25 @@ public sealed record Threshold(string Text, ThresholdMetric Metric, string Compa
             missed);
     }
 
+    /// <summary>Returns the reason why <see cref="Hold"/> did not judge the threshold, as a clause.</summary>
+    internal string WhyNotJudged(Summary run)
+    {
+        MetricValue value = Metric.Of(run, Phase);
+        return IsUndecided(value, BoundIn(run).Bound)
+            ? $"the run shows only that {value.Words} was {Show(value)}" : "the machine was disturbed";
+    }
+
     private string Where => Phase == PhaseNames.Measured ? "" : " in " + Phase;
 
-    private string Show(MetricValue value) => value.AtLeast is null ? Metric.Unit.Show(value.Value!.Value)
-        : $"at least {Metric.Unit.Show(value.Value!.Value)} ({value.AtLeast})";
+    private string Show(MetricValue value) => value switch
+    {
+        { AtLeast: { } why } => $"at least {Metric.Unit.Show(value.Value!.Value)} ({why})",
+        { Range: { } range } => $"between {Metric.Unit.Show(range.Least)} and {Metric.Unit.Show(range.Most)}",
+        _ => Metric.Unit.Show(value.Value!.Value),
+    };
+
+    private bool IsUndecided(MetricValue value, double? bound) =>
+        value.Range is { } range && bound is double limit && Keeps(range.Least, limit) != Keeps(range.Most, limit);
 
     private bool Keeps(double value, double bound) => Comparison switch
     {

@@ -39,7 +39,7 @@ public static class ThresholdCheck
             }
             else if (counts && finding.IsMet is null)
             {
-                string detail = $"the limit \"{finding.Limit}\" was not judged, because the machine was disturbed";
+                string detail = $"the limit \"{finding.Limit}\" was not judged, because {threshold.WhyNotJudged(run)}";
                 excused.Add(new Cause(CauseKind.PartlyJudged, detail) { Threshold = finding.Limit });
             }
         }

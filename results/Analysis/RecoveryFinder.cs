@@ -134,7 +134,12 @@ internal sealed class RecoveryFinder
         var judged = recovery with { TookNs = took, UndisturbedNs = least >= took ? null : least };
         if (took is not null)
         {
-            return judged with { State = RecoveryState.Recovered };
+            var atLeast = FailedUntilPause(recovery.FromNs + took.Value) - recovery.FromNs;
+            return judged with
+            {
+                State = RecoveryState.Recovered,
+                AtLeastNs = took > 0 && atLeast is { } nanos ? Math.Max(0, nanos) : null,
+            };
         }
 
         if (recovery.ObservedNs < RecoveryMetrics.MinObservedNanos)
@@ -146,7 +151,8 @@ internal sealed class RecoveryFinder
         var until = hadTime ? CalmEnd(backNanos) : _windows.End;
         if (!Baseline.HasGoodput(_windows.Sample(until - Needed, until), ServiceRules.NormalGoodput))
         {
-            return judged with { State = RecoveryState.GoodputDown };
+            // A disturbance can explain a high latency, but not a store that has stopped answering.
+            return recovery with { State = RecoveryState.GoodputDown };
         }
 
         if (least is not null)
@@ -214,15 +220,32 @@ internal sealed class RecoveryFinder
     /// </summary>
     private long IdleSince(long index, long fromNanos)
     {
+        var before = LastLoadedBefore(index);
+        var hasPaused = Baseline.HasStages && before < index - 1 && index * Window > fromNanos;
+        return hasPaused && _windows.At(before) is { Bad: 0 } last
+            ? Math.Min(last.EndedNanos, index * Window) : index * Window;
+    }
+
+    /// <summary>
+    /// Returns the start of a pause of the load that lasted until the given time, if requests failed just before it.
+    /// </summary>
+    private long? FailedUntilPause(long nanos)
+    {
+        var index = nanos / Window;
+        var before = LastLoadedBefore(index);
+        var hasPaused = Baseline.HasStages && index - before > Brief;
+        return hasPaused && _windows.At(before) is { Bad: > 0 } ? (before + 1) * Window : null;
+    }
+
+    private long LastLoadedBefore(long index)
+    {
         var before = index - 1;
         while (before >= _windows.Begin && _windows.At(before) is null)
         {
             before--;
         }
 
-        var hasPaused = Baseline.HasStages && before < index - 1 && index * Window > fromNanos;
-        return hasPaused && _windows.At(before) is { Bad: 0 } last
-            ? Math.Min(last.EndedNanos, index * Window) : index * Window;
+        return before;
     }
 
     /// <summary>

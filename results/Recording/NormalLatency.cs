@@ -7,8 +7,8 @@ namespace Testbed.Results;
 /// Learns how quickly each node answers reads and writes when nothing is queued, so that distance is not mistaken for
 /// a stall or a backlog. Not thread-safe.
 /// </summary>
-/// <remarks>It stops learning early in the measurement. Otherwise a successor whose first answers come from a backlog
-/// would count as distant.</remarks>
+/// <remarks>It stops learning early in the measurement, and at its first fault at the latest. Otherwise a successor
+/// whose first answers come from a backlog would count as distant.</remarks>
 internal sealed class NormalLatency
 {
     private const int FewestAnswers = 100;
@@ -23,6 +23,9 @@ internal sealed class NormalLatency
 
     /// <summary>The start of the measurement, or null until it is known.</summary>
     public long? OriginNanos { get; set; }
+
+    /// <summary>The time of the measurement's first fault, or null until there is one.</summary>
+    public long? FaultNanos { get; set; }
 
     /// <summary>The number of answers that were not held up by a backlog.</summary>
     public long PromptAnswers { get; private set; }
@@ -40,13 +43,15 @@ internal sealed class NormalLatency
         var kind = isRead ? _reads : _writes;
         var isLearning = kind.Count < FewestAnswers
             || !(operation.IntendedNanos >= OriginNanos + RecoveryMetrics.MinBaselineNanos);
-        if (isLearning && operation.Outcome.IsAnswer())
+        var isAfterFault = operation.EndNanos > FaultNanos;
+        if (isLearning && !isAfterFault && operation.Outcome.IsAnswer())
         {
             kind.Add(operation.Node, serviceNanos);
         }
 
         // Loading the records has shown the writes' latency, even if the very first reads meet a stall.
-        var normal = kind.Of(operation.Node) ?? kind.OfAny;
+        var known = kind.Count == 0 && isAfterFault ? _writes : kind;
+        var normal = known.Of(operation.Node) ?? known.OfAny;
         normal = Math.Min(normal, _writes.Of(operation.Node) ?? normal);
         if (operation.Outcome.IsAnswer())
         {

@@ -189,6 +189,11 @@ public sealed class RunRecorder : IDisposable
                 _normal.OriginNanos = startNanos;
                 _stages?.OriginNanos = startNanos;
             }
+
+            if (name is PhaseNames.Fault or PhaseNames.Upgrade)
+            {
+                _normal.FaultNanos ??= startNanos;
+            }
         }
     }
 

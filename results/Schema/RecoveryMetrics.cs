@@ -56,6 +56,13 @@ public sealed record RecoveryMetrics(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool MayBeLonger { get; init; }
 
+    /// <summary>
+    /// The time that the recovery took at least, if the load paused while requests still failed. <see cref="TookNs"/>
+    /// is then only an upper bound. Otherwise null.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? AtLeastNs { get; init; }
+
     [JsonIgnore]
     public bool HasFailed => State is RecoveryState.LatencyHigh or RecoveryState.GoodputDown;
 

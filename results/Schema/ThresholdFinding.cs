@@ -2,7 +2,7 @@ namespace Testbed.Results;
 
 /// <summary>A threshold that a run had to meet, with its result.</summary>
 /// <param name="Limit">The threshold expression, such as <c>write.p99 &lt; 50ms in degraded</c>.</param>
-/// <param name="IsMet">Null if the threshold was not evaluated because the run is not valid, or was disturbed.</param>
+/// <param name="IsMet">Null if the run is not valid, or cannot tell whether the threshold was met.</param>
 /// <param name="Found">The measured value as text, or the reason why there is none.</param>
 /// <param name="Value">The measured value. Null if there is none, or if it is infinite because too many operations got
 /// no response.</param>

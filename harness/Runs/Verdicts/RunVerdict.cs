@@ -214,7 +214,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         }
 
         var cause = new Cause(CauseKind.AllowedOutage, "during the measurement phase, " + why);
-        if (!faults.AllowOutage && !(load.Shape.HasStages && IsOverloaded(metrics)))
+        if (!faults.AllowOutage && !(load.Shape.HasStages && IsOverloaded(found, metrics)))
         {
             var advice = metrics.Offered == 0
                 ? "; raise --rate or --duration" : ", and no outage was allowed; " + FutilityWatch.OverloadAdvice;
@@ -225,11 +225,14 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             .Select(operation => cause with { Operation = operation }).DefaultIfEmpty(cause);
     }
 
-    /// <summary>Returns true if the store fell behind, but had served every type of operation before that.</summary>
-    private static bool IsOverloaded(RunMetrics metrics)
+    /// <summary>
+    /// Returns true if the store fell behind before any fault, but had served every type of operation in the warm-up.
+    /// </summary>
+    private static bool IsOverloaded(RunFindings found, RunMetrics metrics)
     {
+        var firstFault = found.Faults.Min(record => record.AppliedNanos) ?? long.MaxValue;
         var served = metrics.Operations.Where(row => row.Phase == PhaseNames.WarmUp && row.Ok > 0);
-        return metrics.Stages?.Any(stage => stage.LimitedBy == StageLimits.Store) == true
+        return metrics.Stages?.Any(stage => stage.LimitedBy == StageLimits.Store && stage.EndNs <= firstFault) == true
             && !SuccessRule.NeverSucceeded(metrics.Operations).Except(served.Select(row => row.Operation)).Any();
     }
 

@@ -126,6 +126,36 @@ public sealed class OverloadRunTests : IDisposable
         Assert.Equal(retries > 0, run.Text.Contains("after the fault, and had not recovered", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void A_fault_that_blocks_every_stage_is_no_overload()
+    {
+        var memory = Create();
+        memory.Store.Millis = _ => 20;
+        memory.Store.Data.Script = _ => memory.Host.IsServing(0) ? null : Outcome.Unknown;
+
+        var run = memory.Make(1, "--rate=20 for 2s then 40 for 2s", "--fault=pause:n0@0s");
+
+        Assert.Equal(VerdictKind.Void, run.Summary.Verdict);
+        Assert.Contains(run.Summary.Causes, cause => cause.Kind == CauseKind.NeverSucceeded);
+    }
+
+    [Fact]
+    public void The_backlog_of_an_early_successor_is_not_taken_for_its_distance()
+    {
+        var memory = Create();
+        double? killedAt = null;
+        memory.Store.Millis = _ =>
+        {
+            killedAt ??= memory.Host.IsServing(0) ? null : memory.Millis;
+            memory.Store.Data.Node = killedAt is null ? 0 : 1;
+            return (int)Math.Max(1, killedAt + 1000 - memory.Millis ?? 0);
+        };
+
+        var run = memory.Make(1, "--rate=100", "--duration=4s", "--timeout=5s", "--fault=kill:n0@500ms for 2s");
+
+        Assert.InRange(Assert.Single(run.Summary.Outages!).LengthNs, 800_000_000, 1_200_000_000);
+    }
+
     private static void Serve(MemoryRun run, Func<int> serviceMillis, Func<bool> skipsQueue)
     {
         double busyUntil = 0;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Testbed.Client;
 using Testbed.Operations;
+using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Support;
 
@@ -40,12 +41,15 @@ internal sealed class QueueRun : IDisposable
         var run = _memory.Make(scenario.Seed, [.. scenario.Options, .. options]);
         Summary = run.Summary;
         Text = run.Text;
+        Data = run.Run;
         _started = DateTimeOffset.Parse(run.Run.Manifest.StartedUtc, CultureInfo.InvariantCulture);
     }
 
     public Summary Summary { get; }
 
     public string Text { get; }
+
+    public RunData Data { get; }
 
     /// <summary>The measurement. Like all times here, it is on the run's clock.</summary>
     public Period Measured => new(Summary.Stages![0].StartNs, Summary.Stages[0].StartNs + Summary.MeasuredNs);

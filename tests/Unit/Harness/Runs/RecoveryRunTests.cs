@@ -1,3 +1,4 @@
+using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Workloads;
 
@@ -73,6 +74,68 @@ public sealed class RecoveryRunTests
 
         var start = run.Summary.Phases.Single(phase => phase.Name == PhaseNames.Recovered).StartNs;
         Assert.InRange(run.Backlog(start, start + Second).Min(each => each.WorkNanos), 0, Second / 2);
+    }
+
+    [Fact]
+    public void A_harmless_spike_does_not_hide_a_later_overload()
+    {
+        using var run = new QueueRun(Load((60, 2), (100, 2), (60, 3), (600, 2)));
+
+        Assert.Contains("fell behind at 600/s", run.Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(50)]
+    [InlineData(10)]
+    public void A_ramp_before_or_after_a_spike_does_not_measure_a_capacity(int firstRate)
+    {
+        LoadStage[] stages =
+            [new(firstRate, 50, 3 * Second), new(500, 500, Second), new(500, 50, 2 * Second), new(50, 50, 12 * Second)];
+
+        using var run = new QueueRun(new QueueScenario(200, stages));
+
+        var findings = new Findings(run.Data);
+        Assert.Equal(RunQuestion.Recovery, findings.Question);
+        Assert.Null(StageFigures.CapacityOf(findings));
+        Assert.DoesNotContain("fell behind at", run.Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("10s", null)]
+    [InlineData("100ms", false)]
+    public void A_lower_bound_of_the_recovery_can_miss_a_limit_but_not_meet_it(string limit, bool? isMet)
+    {
+        var load = Load((50, 2), (500, 2), (300, 3), (50, 10)) with { TimesOut = true };
+
+        using var run = new QueueRun(load, $"--limit=recovery < {limit}");
+
+        var findings = new Findings(run.Data);
+        Assert.Equal(isMet, Assert.Single(run.Summary.Limits).IsMet);
+        Assert.StartsWith("at least ", StageFigures.RecoveryOrBound(findings), StringComparison.Ordinal);
+        Assert.Null(StageFigures.RecoveryMicros(findings));
+        Assert.DoesNotContain("disturbed", run.Summary.VerdictReason, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("5s", null)]
+    [InlineData("15s", true)]
+    public void A_pause_of_the_load_after_timeouts_gives_only_an_upper_bound(string limit, bool? isMet)
+    {
+        var load = Load((50, 2), (500, 2), (0, 10), (50, 8)) with { TimesOut = true };
+
+        using var run = new QueueRun(load, $"--limit=recovery < {limit}");
+
+        Assert.Equal((isMet, VerdictTable.OkExitCode), (Assert.Single(run.Summary.Limits).IsMet, run.Summary.ExitCode));
+        Assert.Contains("may have recovered much sooner", run.Text, StringComparison.Ordinal);
+        Assert.Null(StageFigures.RecoveryMicros(new Findings(run.Data)));
+    }
+
+    [Fact]
+    public void The_failures_of_a_fault_are_news_although_the_load_has_stages()
+    {
+        using var run = new QueueRun(Load((40, 3), (50, 7)) with { TimesOut = true, Fault = (3000, 3000) });
+
+        Assert.NotNull(RunHeadline.FailedShare(new Findings(run.Data)));
     }
 
     private static QueueScenario Load(params (int Rate, int Seconds)[] stages) =>

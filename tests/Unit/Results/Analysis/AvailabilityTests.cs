@@ -205,6 +205,20 @@ public sealed class AvailabilityTests
     }
 
     [Fact]
+    public void A_disturbance_does_not_excuse_a_store_that_stopped_answering()
+    {
+        var windows = Windows(0, 400, (_, _) => "ok")
+            .ConvertAll(row => row.TNs < 10 * Second ? row : row with { Outcome = "unknown" });
+        var conditions = new RunConditions { Disturbed = [new Period(10 * Second, 40 * Second)] };
+
+        var (_, recoveries) =
+            Availability.Compute(windows, [Kill(10 * Second, healed: 15 * Second)], conditions: conditions);
+
+        Assert.Equal(RecoveryState.GoodputDown, Assert.Single(recoveries).State);
+        Assert.Null(recoveries[0].UndisturbedNs);
+    }
+
+    [Fact]
     public void A_fault_has_its_own_recovery_although_the_next_one_follows_soon()
     {
         var windows = Windows(0, 300, (i, _) => i is (>= 50 and < 60) or (>= 90 and < 130) ? "write-failed" : "ok");
