@@ -56,6 +56,9 @@ internal sealed record NodeSurvey(string? WriteGroup, IReadOnlyList<Caveat> Cave
     /// <summary>The number of members of which a majority keeps the store working. Null if it has no votes.</summary>
     public int? Voters { get; init; }
 
+    /// <summary>True if this primary stops committing when it cannot reach its replicas.</summary>
+    public bool NeedsReplicas { get; init; }
+
     /// <summary>True if the server offered TLS to a client that only prefers it.</summary>
     public bool IsEncrypted { get; init; }
 

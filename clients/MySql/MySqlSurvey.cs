@@ -129,12 +129,17 @@ internal static class MySqlSurvey
             // A majority has each transaction before it commits, but a member may not have applied it yet.
             caveats.Add(new(Weakness.UnsafeReads, "in Group Replication, a read may be stale during a failover"));
             var size = Number(GroupSize);
-            return new NodeSurvey(group, caveats) { Level = level, Members = size, Following = size - 1 };
+            return new NodeSurvey(group, caveats)
+            {
+                Level = level, Members = size, Following = size - 1, NeedsReplicas = true,
+            };
         }
 
+        List<Caveat> replication = source is null
+            ? [asynchronous] : [.. OfSemiSynchronous($"rpl_semi_sync_{source}_", Value)];
         if (replicas > 0)
         {
-            caveats.AddRange(source is null ? [asynchronous] : OfSemiSynchronous($"rpl_semi_sync_{source}_", Value));
+            caveats.AddRange(replication);
         }
 
         return new NodeSurvey($"{Value("hostname")}:{Value("port")} {Value("server_id")} {Value("datadir")}", caveats)
@@ -142,6 +147,7 @@ internal static class MySqlSurvey
             Level = level,
             Members = 1 + replicas,
             Following = replicas,
+            NeedsReplicas = !replication.Exists(caveat => caveat.Weakness == Weakness.LosesWrites),
             Doubt = replicas is not null ? null
                 : "the replication could not be determined, because the user has neither REPLICATION SLAVE nor PROCESS; "
                 + "with asynchronous replicas, a failover may lose writes",

@@ -52,6 +52,7 @@ internal static class PostgresSurvey
         return new NodeSurvey(started, caveats)
         {
             Level = level, Members = 1 + (int)standbys, Following = (int)standbys,
+            NeedsReplicas = commit is not "off" && WhyAsynchronous(commit, names, areAsync) is null,
             Usual = DefaultIsolation.Of(isolation),
         };
     }

@@ -42,7 +42,12 @@ internal sealed class RespInfo(string text)
             };
         }
 
-        return survey with { Level = level, Members = (int?)members, Following = info.OnlineReplicas };
+        // Redis counts its good replicas only if min-replicas-to-write is set.
+        return survey with
+        {
+            Level = level, Members = (int?)members, Following = info.OnlineReplicas,
+            NeedsReplicas = info.Number("min_slaves_good_slaves") is not null,
+        };
 
         async Task<string> TryAsync(string query)
         {

@@ -27,7 +27,8 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
 
     public string KnownLeader => Text("leader");
 
-    public long Term => Number("term") ?? 0;
+    /// <summary>Orders the nodes that claim to lead. A store without terms may report a rank instead.</summary>
+    public long Term => Number("term") ?? Number("rank") ?? 0;
 
     public long? AppliedIndex => Number("applied_index");
 

@@ -37,6 +37,9 @@ internal sealed record StoreFacts : StoreSetup
     /// <summary>True if an attached server acknowledges the writes of all its users from memory.</summary>
     public bool IsInMemory { get; init; }
 
+    /// <inheritdoc cref="NodeSurvey.NeedsReplicas"/>
+    public bool NeedsReplicas { get; init; }
+
     /// <inheritdoc cref="NodeSurvey.Usual"/>
     public UsualSetting? Usual { get; init; }
 
@@ -86,13 +89,18 @@ internal sealed record StoreFacts : StoreSetup
     {
         // A configuration that keeps every write waits for other nodes. The user's --promises change nothing there.
         var kept = ConfiguredPromises.Of(System.Facts.Promises, Caveats);
+        var waitsForOthers = NeedsReplicas || kept.Has(Promise.Linearizable) || kept.Has(Promise.NoLostWrites);
+
+        // A single address may be a name that moves between servers, none of which reports the others.
+        var mayHideMembers = Containers is null && Nodes == 1;
         return new RoleRules
         {
             HasOnePrimary = System.Facts is { HasLeader: true, IsSharded: false }
                 && Containers?.Writers is not (WriterLayout.Sharded or WriterLayout.All),
-            CommitsAlone = System.CommitsAlone && !kept.Has(Promise.Linearizable) && !kept.Has(Promise.NoLostWrites),
+            CommitsAlone = System.CommitsAlone && !waitsForOthers,
             SeesNodes = !IsAttached || Containers is not null,
-            KnowsAllMembers = Attached?.Members is { } members ? members <= Nodes : Containers is not null,
+            KnowsAllMembers = !mayHideMembers
+                && (Attached?.Members is { } members ? members <= Nodes : Containers is not null),
         };
     }
 

@@ -5,7 +5,6 @@ using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Stores.External;
 using Testbed.Injectors;
-using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Failovers;
 
@@ -54,7 +53,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
         var hasRoles = FailoverPlan.HasRoles(store);
         _rememberedNanos = roles.NowNanos;
-        Leaders = hasRoles ? Claimants() : [];
+        Leaders = hasRoles ? Claimants(statuses) : [];
         if (hasRoles && Leaders.Count == 0)
         {
             return new ClusterGap.NoPrimary();
@@ -106,7 +105,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         }
 
         // A deposed Redis primary, for example, is ready long before it becomes a replica.
-        if (Leaders.Count > 0 && Claimants() is var leaders && leaders.Count > Leaders.Count)
+        if (Leaders.Count > 0 && Claimants(statuses) is var leaders && leaders.Count > Leaders.Count)
         {
             return new ClusterGap.Rivals([.. leaders.Select(LinkPlan.NodeName).Select(Shown)]);
         }
@@ -127,12 +126,9 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         return node < 0 ? null : new ClusterGap.NotReady(Shown(LinkPlan.NodeName(node)));
     }
 
-    private List<int> Claimants()
-    {
-        var timeline = roles.Timeline;
-        var nodes = Enumerable.Range(0, cluster.Count);
-        return [.. nodes.Where(node => timeline.RoleAt(LinkPlan.NodeName(node), long.MaxValue) == NodeRole.Primary)];
-    }
+    // The timeline will not do here, because a sample that has timed out may have overtaken these answers.
+    private static List<int> Claimants(NodeStatus?[] statuses) =>
+        [.. Enumerable.Range(0, statuses.Length).Where(node => statuses[node] is { IsLeader: true })];
 
     private Task<int?> CountReplicasAsync(CancellationToken cancel) =>
         _servers?.CountReplicasAsync(cancel) ?? Task.FromResult<int?>(null);

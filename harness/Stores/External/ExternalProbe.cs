@@ -122,12 +122,18 @@ internal sealed class ExternalProbe(
         }
 
         var status = new Dictionary<string, string>(StringComparer.Ordinal);
-        if (leader is not null)
+
+        // A user's probe may fail at a follower. A bundled query fails only if the server cannot answer it.
+        var isUnknown = nodes[address].IsBundled && asking.Query is not null && result.Refusal is not null;
+        if (leader is not null && !isUnknown)
         {
             status["role"] = result.IsYes ? "leader" : "follower";
-            if (result.Match?.Groups["term"] is { Success: true } term)
+            foreach (var name in (string[])["term", "rank"])
             {
-                status["term"] = term.Value;
+                if (result.Match?.Groups[name] is { Success: true } group)
+                {
+                    status[name] = group.Value;
+                }
             }
         }
 

@@ -26,13 +26,23 @@ public sealed class ConfiguredPromisesTests
     [InlineData("wsrep_on=ON wsrep_sync_wait=1", "no-lost-writes, read-committed", "wsrep_sync_wait=1")]
     public void An_attached_MariaDB_promises_only_what_its_variables_support(string set, string promised, string? named)
     {
-        var variables = $"{set} read_only=OFF log_bin=ON sync_binlog=1".Split(' ').Select(pair => pair.Split('='))
-            .DistinctBy(pair => pair[0]).ToDictionary(pair => pair[0], pair => pair[1]);
         var described = ExternalSystems.Find("mariadb")!.Facts.Promises;
 
-        var caveats = MySqlSurvey.Of(variables).Caveats;
+        var caveats = MySqlSurvey.Of(Variables(set)).Caveats;
 
         Assert.Equal(promised, PromiseText.Of(ConfiguredPromises.Of(described, caveats)));
         Assert.Contains(named ?? "no note", ConfiguredPromises.Note(described, caveats) ?? "no note", StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("Slaves_connected=1", false)]
+    [InlineData(SemiSync + "timeout=10000", false)]
+    [InlineData(SemiSync + "timeout=18446744073709551615 sync_binlog=0", true)]
+    [InlineData("group_replication_group_name=shop sync_binlog=0", true)]
+    public void Only_its_replication_decides_whether_a_primary_needs_its_replicas(string set, bool needsReplicas) =>
+        Assert.Equal(needsReplicas, MySqlSurvey.Of(Variables(set)).NeedsReplicas);
+
+    private static Dictionary<string, string> Variables(string set) =>
+        $"{set} read_only=OFF log_bin=ON sync_binlog=1".Split(' ').Select(pair => pair.Split('='))
+            .DistinctBy(pair => pair[0]).ToDictionary(pair => pair[0], pair => pair[1]);
 }

@@ -116,6 +116,33 @@ public sealed class StoreFactsTests : IDisposable
         Assert.Null(_cli.Captured);
     }
 
+    [Theory]
+    [InlineData(Postgres, false, true)]
+    [InlineData(Postgres, true, false)]
+    [InlineData("--nodes redis://localhost", false, true)]
+    [InlineData("--nodes redis://localhost", true, false)]
+    [InlineData("--nodes etcd://localhost", false, false)]
+    public async Task A_primary_that_needs_its_replicas_does_not_commit_alone_even_if_it_may_lose_writes(
+        string options, bool needsReplicas, bool commitsAlone)
+    {
+        var store = InContainers(await RequestAsync(options), 3) with
+        {
+            NeedsReplicas = needsReplicas, Caveats = [new Caveat(Weakness.LosesWrites, "it does not sync")],
+        };
+
+        Assert.Equal(commitsAlone, store.RoleRules().CommitsAlone);
+    }
+
+    [Fact]
+    public async Task A_single_address_never_proves_that_a_store_has_no_other_member()
+    {
+        var request = await RequestAsync(Postgres);
+        var alone = FoundConfiguration.Of([new NodeSurvey("primary", []) { Members = 1 }], security: null);
+
+        Assert.False((new StoreFacts(request.Store) with { Attached = alone }).RoleRules().KnowsAllMembers);
+        Assert.True((InContainers(request, 1) with { Attached = alone }).RoleRules().KnowsAllMembers);
+    }
+
     private static StoreFacts InContainers(RunRequest request, int nodes)
     {
         var found = Enumerable.Range(0, nodes).Select(node => new FoundNode($"id{node}", $"db{node}", 5432, null));
