@@ -262,7 +262,12 @@ internal sealed class RunPhases(
     {
         try
         {
-            await (cluster.Network?.ImposeAsync() ?? Task.CompletedTask);
+            if (cluster.Network is { } network)
+            {
+                await network.ImposeAsync();
+                recording.Recorder.ForgetNormalLatencies();
+            }
+
             return true;
         }
         catch (NodeControlException e)

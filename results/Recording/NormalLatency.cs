@@ -17,9 +17,9 @@ internal sealed class NormalLatency
     /// <summary>A distant node may need several round trips, of which its quickest answer shows only one.</summary>
     private const int MaxRoundTrips = 3;
 
-    private readonly Lowest _reads = new();
-    private readonly Lowest _writes = new();
     private readonly List<long> _waitNanos = [];
+    private Lowest _reads = new();
+    private Lowest _writes = new();
 
     /// <summary>The start of the measurement, or null until it is known.</summary>
     public long? OriginNanos { get; set; }
@@ -35,6 +35,12 @@ internal sealed class NormalLatency
 
     /// <summary>Returns true if the distance of a node with the given normal latency explains a latency.</summary>
     public static bool Explains(long normalNanos, long tookNanos) => tookNanos < MaxRoundTrips * normalNanos;
+
+    public void Forget()
+    {
+        _reads = new Lowest();
+        _writes = new Lowest();
+    }
 
     /// <summary>Adds a completed operation. Returns the normal latency of its kind at its node, or 0.</summary>
     public long Add(in CompletedOperation operation, long latencyNanos, long serviceNanos)

@@ -168,6 +168,16 @@ public sealed class RunRecorder : IDisposable
         }
     }
 
+    /// <summary>Learns the nodes' normal latencies anew, because the distances have changed.</summary>
+    public void ForgetNormalLatencies()
+    {
+        lock (_gate)
+        {
+            Drain(_nowNanos());
+            _normal.Forget();
+        }
+    }
+
     /// <summary>Starts the collector thread.</summary>
     public void Start() => StartThread("run recorder", Run);
 
