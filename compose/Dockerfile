@@ -10,6 +10,7 @@ RUN apt-get update \
 WORKDIR /source
 COPY global.json .editorconfig BannedSymbols.clock.txt BannedSymbols.core.txt Directory.Build.props Directory.Build.targets Directory.Packages.props ./
 COPY nodes/ nodes/
+COPY clients/Abstractions/ clients/Abstractions/
 RUN runtime=linux-$(uname -m | sed -e s/x86_64/x64/ -e s/aarch64/arm64/) \
  && dotnet publish nodes/Node -c Release -r "$runtime" -p:PublishAot=true -o /publish \
  && mkdir -p /image/data \
