@@ -46,7 +46,7 @@ internal enum WriterLayout
     Forwarded,
 }
 
-/// <summary>What a running server says about itself, whichever proxy or port leads to it.</summary>
+/// <summary>A running server's account of itself, whichever proxy or port leads to it.</summary>
 internal sealed record ServerDescription
 {
     /// <summary>Stands for a member that the server counts, but does not name to this user.</summary>

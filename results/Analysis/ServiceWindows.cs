@@ -60,7 +60,7 @@ internal sealed class ServiceWindow
 }
 
 /// <summary>Some windows of a run.</summary>
-/// <param name="Windows">Those in which operations were due.</param>
+/// <param name="Windows">The windows in which operations were due.</param>
 /// <param name="Length">The number of all, including the empty ones.</param>
 internal sealed record ServiceSample(List<ServiceWindow> Windows, int Length)
 {

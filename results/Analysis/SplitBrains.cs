@@ -3,7 +3,7 @@ using Testbed.Operations;
 
 namespace Testbed.Results;
 
-/// <summary>What a store's design and the run's view of it allow the roles to prove.</summary>
+/// <summary>The facts about a store, and the run's view of it, that limit what roles can prove.</summary>
 public sealed record RoleRules
 {
     /// <summary>False if several primaries are normal, as with shards or Galera, or if the store has none.</summary>

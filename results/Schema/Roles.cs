@@ -4,7 +4,7 @@ using CsvHelper;
 
 namespace Testbed.Results;
 
-/// <summary>What a node said about itself, or why it said nothing. The names are stored, so never rename one.</summary>
+/// <summary>A node's role, or the reason why it gave none. The names are stored, so never rename one.</summary>
 public enum NodeRole
 {
     /// <summary>The node did not answer, or its answer had no role. It may well be the primary.</summary>
@@ -23,7 +23,7 @@ public enum NodeRole
 /// <param name="LastNs">The time at which the last of them began, or <c>FirstNs</c> if that is later.</param>
 public sealed record RoleSpan(string Node, NodeRole Role, long FirstNs, long LastNs)
 {
-    /// <summary>Of two nodes that claim to be the primary, the one with the higher term is it.</summary>
+    /// <summary>If two nodes claim to be the primary, the one with the higher term wins.</summary>
     public long? Term { get; init; }
 
     /// <summary>Distinguishes two servers from one server with two addresses. Empty if it is unknown.</summary>

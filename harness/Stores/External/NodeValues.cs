@@ -86,7 +86,7 @@ internal sealed class NodeValues
     /// <summary>True if the store's description comes with the harness.</summary>
     public bool IsBundled => _file.Path is null;
 
-    /// <summary>What the client knows about the store's servers, or null.</summary>
+    /// <summary>The client's knowledge of the store's servers, or null.</summary>
     public KnownServer? Server => _file.Client.Kind.Server;
 
     /// <summary>Connects to this node with the client's driver and settings.</summary>
