@@ -116,8 +116,13 @@ internal static class OverloadNews
         long back = findings.Outages.Where(outage => outage.FaultIds.Contains(fault.Id)).Select(outage => outage.EndNs)
             .Append(fault.CaughtUpNs ?? fault.HealedNs ?? 0).Max();
         bool isLate = recovery.FromNs + (recovery.UndisturbedNs ?? recovery.TookNs) > back + NotableDelayNanos;
+
+        // Latency that is only somewhat higher, as while a restarted node warms up, is no news at a constant load.
+        bool endsRecovered = summary.Phases.LastOrDefault(each => PhaseNames.IsMeasured(each.Name))
+            is { Name: PhaseNames.Recovered };
         return recovery.State switch
         {
+            RecoveryState.LatencyHigh when endsRecovered && !hasStages => null,
             RecoveryState.GoodputDown => new News(NewsRank.Outage, LastingLoss(findings, $"after {name}, and {later}")),
             RecoveryState.LatencyHigh => new News(NewsRank.Aftermath, $"Goodput came back after {name}, but latency {later}"),
             RecoveryState.Recovered when hasStages || isLate => new News(NewsRank.Aftermath,
