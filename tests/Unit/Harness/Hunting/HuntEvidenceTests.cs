@@ -3,7 +3,7 @@ using Testbed.Reports;
 
 namespace Testbed.Tests.Unit.Hunting;
 
-/// <summary>What a hunt reads from the logs of nodes.</summary>
+/// <summary>The evidence that a hunt reads from the nodes' logs.</summary>
 public sealed class HuntEvidenceTests
 {
     [Fact]
