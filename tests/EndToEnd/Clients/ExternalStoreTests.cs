@@ -261,16 +261,16 @@ public sealed class ExternalStoreTests
             Arguments = [Repository.Of("docs", "examples", example), .. switches],
         });
 
-    // A replica follows a second or so after it has started; until then no write has two holders.
+    // A replica's snapshot confirms the writes before it, but Redis may start the stream of later writes a second after
+    // that. So only a second confirmation in a row shows that the replica follows.
     private static async Task PutOnceReplicatedAsync(IKvClient waiting)
     {
         var clock = Stopwatch.StartNew();
-        var outcome = Outcome.Unknown;
-        while (outcome == Outcome.Unknown && clock.Elapsed < WaitTimeout)
+        for (var confirmed = 0; confirmed < 2;)
         {
-            outcome = (await waiting.PutAsync(Key, Key, WaitTimeout)).Outcome;
+            var put = await waiting.PutAsync(Key, Key, WaitTimeout);
+            Assert.True(put.Outcome != Outcome.Failed && clock.Elapsed < WaitTimeout, $"{put.Outcome}: {put.Reason}");
+            confirmed = put.Outcome == Outcome.Ok ? confirmed + 1 : 0;
         }
-
-        Assert.Equal(Outcome.Ok, outcome);
     }
 }
