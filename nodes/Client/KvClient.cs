@@ -208,7 +208,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         _slots[slot] = null;
         _freeSlots.Push(slot);
         _window.Leave(operation, result.Outcome, _batchMicros);
-        operation.Sends = AsksOneNode ? result.Rounds : 1;
+        operation.Sends = AsksOneNode ? result.Rounds : result.Sends;
         End(operation, result);
     }
 

@@ -58,6 +58,11 @@ public readonly struct ClientResult
     public byte Rounds { get; init; }
 
     /// <summary>
+    /// How often an ECC operation was sent: once for all its rounds, and once more for each repetition of one.
+    /// </summary>
+    public byte Sends { get; init; }
+
+    /// <summary>
     /// True if an ECC get needed a parity element, or a put was encoded with fewer than k data elements.
     /// </summary>
     public bool Degraded { get; init; }

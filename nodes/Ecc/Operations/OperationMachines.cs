@@ -101,11 +101,7 @@ internal sealed class OperationMachines
         if (slot.Id == id && _rounds.NowMicros >= slot.ResendAtMicros)
         {
             _rounds.CountResend(slot);
-            for (var rest = Health.Up & (Unsettled(slot) | Voteless(slot)); rest != 0 && slot.Id == id;
-                rest &= rest - 1)
-            {
-                Resend(slot, BitOperations.TrailingZeroCount(rest));
-            }
+            ResendTo(slot, Health.Up & (Unsettled(slot) | Voteless(slot)));
         }
 
         if (slot.Id == id && slot.Phase == OperationPhase.ScanGets)
@@ -189,6 +185,16 @@ internal sealed class OperationMachines
         slot.Phase == OperationPhase.PreWrite && !slot.VotesCounted && slot.IsWrite
             ? slot.Acks & ~slot.Votes : 0;
 
+    private void ResendTo(OperationSlot slot, uint nodes)
+    {
+        var id = slot.Id;
+        slot.Repeats += (nodes & slot.Targets) != 0 ? 1 : 0;
+        for (var rest = nodes; rest != 0 && slot.Id == id; rest &= rest - 1)
+        {
+            Resend(slot, BitOperations.TrailingZeroCount(rest));
+        }
+    }
+
     private void Resend(OperationSlot slot, int node)
     {
         switch (slot.Phase)
@@ -208,13 +214,7 @@ internal sealed class OperationMachines
     }
 
     /// <summary>Resends the current request to a reconnected node if its reply is still outstanding.</summary>
-    internal void OnLinkUp(OperationSlot slot, int node)
-    {
-        if ((Unsettled(slot) & (1u << node)) != 0)
-        {
-            Resend(slot, node);
-        }
-    }
+    internal void OnLinkUp(OperationSlot slot, int node) => ResendTo(slot, Unsettled(slot) & (1u << node));
 
     internal void OnLinkDown(OperationSlot slot, int node)
     {
@@ -257,9 +257,6 @@ internal sealed class OperationMachines
             _table.Renew(slot);
         }
 
-        for (var rest = again | (1u << node); rest != 0; rest &= rest - 1)
-        {
-            Resend(slot, BitOperations.TrailingZeroCount(rest));
-        }
+        ResendTo(slot, again | (1u << node));
     }
 }

@@ -82,6 +82,9 @@ internal sealed class OperationSlot
     internal long HedgeAtMicros;
     internal long ResendAtMicros;
     internal int Resends;
+
+    /// <summary>How often, in all its phases, the operation asked nodes for what it had already asked them.</summary>
+    internal int Repeats;
     internal byte Rounds;
     internal bool Degraded;
     internal bool AnythingSent;
@@ -182,6 +185,7 @@ internal sealed class OperationSlot
         AnythingSent = false;
         IsStoreFull = false;
         Resends = 0;
+        Repeats = 0;
         Targets = Answered = GaveUp = Refused = Full = Votes = Acks = FinalizeAcks = Fenced = Witnesses = 0;
         Array.Clear(Fins);
         Array.Clear(Elements);

@@ -107,10 +107,11 @@ internal sealed class OperationTable
         // version, which the owner reads.
         var key = slot.Key;
         var target = slot.Target;
+        var sends = byte.CreateSaturating(slot.AnythingSent ? 1 + slot.Repeats : 0);
         slot.Reset();
         slot.Key = key;
         slot.Target = target;
-        slot.Owner.Completed(slot, result);
+        slot.Owner.Completed(slot, result with { Sends = sends });
     }
 
     public Visitor GetEnumerator() => new(this);

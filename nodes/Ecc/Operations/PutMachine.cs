@@ -115,7 +115,7 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
         gen.Sent |= 1u << node;
         var width = gen.Version.Width;
         var valueBytes = width == 0 ? 0 : slot.Value.Length;
-        var blobBytes = rename ? 0 : EccCode.BlobBytes(width, valueBytes);
+        var blobBytes = rename ? 0 : EccElement.BlobBytes(width, valueBytes);
         var from = rename ? slot.Gens[slot.GenCount - 2].Version : EccVersion.None;
         var span = rounds.Begin(slot, node, EccPreWrite.MaxBytes(slot.Key.Length, blobBytes));
         var offset = EccPreWrite.Write(

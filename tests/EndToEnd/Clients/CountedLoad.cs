@@ -42,11 +42,12 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
     private readonly RunRecorder _recorder;
     private readonly WorkerRecorder _worker;
     private readonly LoadGenerator _generator;
+    private readonly OperationType _awaited;
     private readonly ConcurrentDictionary<int, bool> _usedConnections = new();
     private Task _running = Task.CompletedTask;
     private int _acceptedBefore;
     private long _received;
-    private long _writes;
+    private long _served;
     private long _ended;
     private TimeSpan _busyUntil;
 
@@ -64,7 +65,11 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
         var directory = RunDirectory.Create(_files.Path, DateTimeOffset.UnixEpoch, "store", "a", "none");
         _recorder = new RunRecorder(directory, DateTimeOffset.UnixEpoch, () => _clock.NowNanos);
         _worker = _recorder.CreateWorker();
-        var spec = WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, ["fieldlength=10", "writeallfields=true"]).Spec!;
+
+        // Only a read of ECC's is one message, which the relay can count.
+        _awaited = cluster.Options.Strategy == "ecc" ? OperationType.Read : OperationType.Update;
+        var file = WorkloadFile.Shipped(_awaited == OperationType.Read ? "c" : "a")!;
+        var spec = WorkloadSpec.Parse(file, ["fieldlength=10", "writeallfields=true"]).Spec!;
         var load = new LoadOptions
         {
             Seed = seed, Shape = LoadShape.Of(Rate), Arrival = ArrivalKind.Constant, TimeoutMicros = 300_000,
@@ -113,14 +118,14 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
         }, TimeSpan.FromSeconds(2));
         _recorder.SetPhase(PhaseNames.Steady, _clock.NowNanos);
         _running = _generator.RunAsync(2 * (long)Patience.TotalNanoseconds, 0, null, _stop.Token);
-        await AwaitWritesAsync();
+        await AwaitServiceAsync();
     }
 
-    /// <summary>Waits until some more writes have succeeded.</summary>
-    public async Task AwaitWritesAsync()
+    /// <summary>Waits until some more writes have succeeded, or reads if there are no writes.</summary>
+    public async Task AwaitServiceAsync()
     {
-        var goal = Interlocked.Read(ref _writes) + 10;
-        Assert.True(await UntilAsync(() => Interlocked.Read(ref _writes) >= goal, Patience), $"{_name}: no service");
+        var goal = Interlocked.Read(ref _served) + 10;
+        Assert.True(await UntilAsync(() => Interlocked.Read(ref _served) >= goal, Patience), $"{_name}: no service");
     }
 
     /// <summary>Waits until this many more operations have ended, with any outcome.</summary>
@@ -167,7 +172,8 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
         Interlocked.Add(ref _ended, operations.Length);
         foreach (var operation in operations)
         {
-            Interlocked.Add(ref _writes, operation is { Type: OperationType.Update, Outcome: Outcome.Ok } ? 1 : 0);
+            var isServed = operation.Type == _awaited && operation.Outcome is Outcome.Ok or Outcome.NotFound;
+            Interlocked.Add(ref _served, isServed ? 1 : 0);
         }
     }
 

@@ -33,6 +33,8 @@ public sealed class RequestCountTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Stores))]
+    [InlineData("ecc")]
+    [InlineData("embedded")]
     public async Task A_server_gets_the_reported_load_and_no_resends_unless_it_restarts(string store)
     {
         await using var cluster = await StartAsync(store, nodes: 1);
@@ -95,7 +97,7 @@ public sealed class RequestCountTests : IDisposable
         {
             if (isFault)
             {
-                await load.AwaitWritesAsync();
+                await load.AwaitServiceAsync();
                 await load.EndAsync(LostInClosing);
                 return;
             }
@@ -103,7 +105,10 @@ public sealed class RequestCountTests : IDisposable
             // HTTP/1.1 can abandon a request only by closing its connection.
             var closes = _store == "http";
             await load.EndAsync(closes ? LostInClosing : 0);
-            Assert.True(load.Reported.All(each => each.Requests == each.Attempts), $"{load}: requests were resent");
+
+            // ECC's protocol repeats a round that gets no answer.
+            var resends = _store == "ecc";
+            Assert.True(resends || load.Reported.All(each => each.Requests == each.Attempts), $"{load}: requests were resent");
             Assert.True(load.HasKeptConnections || closes, $"{load}: a connection was replaced");
         }));
         Assert.True(
@@ -205,7 +210,11 @@ public sealed class RequestCountTests : IDisposable
 
     private async Task<Cluster> StartAsync(string store, int nodes)
     {
-        if (store != "raft")
+        if (store == "embedded")
+        {
+            Installed.Program("python3");
+        }
+        else if (store is not ("raft" or "ecc"))
         {
             StoreContractTests.Require(store == "http" ? "etcd" : store);
         }
@@ -214,6 +223,7 @@ public sealed class RequestCountTests : IDisposable
         var system = store switch
         {
             "http" => ExternalSystems.Load(Repository.Of("examples", "http", "etcd-gateway.json")),
+            "embedded" => ExternalSystems.Load(Repository.Of("examples", "embedded", "sqlite.json")),
             "mariadb" => Variant(""" "nodes": { "max": 2 }, "start": { "roles": { "first": { "count": 2 } } } """),
             "mongodb" => Variant(""" "levels": { "fsync": ["--setParameter", "enableTestCommands=1"] } """),
             _ => KnownSystems.Find(store)!,
