@@ -17,6 +17,12 @@ internal sealed class EntranceTrial(SqlLogin login, TimeSpan roundTrip, TimeProv
     /// <summary>A login that takes this much longer than the network needs is waiting in a queue.</summary>
     private static readonly TimeSpan QueuedAfter = TimeSpan.FromSeconds(2);
 
+    /// <summary>
+    /// The least patience once a batch of logins has shown how long they take. Other clients wait as long as the trial
+    /// does when it has filled the entrance.
+    /// </summary>
+    private static readonly TimeSpan LeastPatience = TimeSpan.FromSeconds(0.5);
+
     /// <summary>No login begins later. A slow entrance then counts as having only those that it has granted.</summary>
     private static readonly TimeSpan MaxLength = TimeSpan.FromSeconds(10);
 
@@ -50,6 +56,9 @@ internal sealed class EntranceTrial(SqlLogin login, TimeSpan roundTrip, TimeProv
         return granted < tried ? new SpareConnections(granted, EntranceKind.Proxy) : new SpareConnections(free);
     }
 
+    private static TimeSpan PatienceAfter(TimeSpan slowest) =>
+        TimeSpan.FromTicks(Math.Clamp(5 * slowest.Ticks, LeastPatience.Ticks, QueuedAfter.Ticks));
+
     private static async Task CloseAsync(Task<SqlSession> opening)
     {
         await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -62,19 +71,24 @@ internal sealed class EntranceTrial(SqlLogin login, TimeSpan roundTrip, TimeProv
     /// <summary>Returns how many sessions the entrance serves together, up to the given number.</summary>
     private async Task<int> CountLoginsAsync(long most, int atOnce, CancellationToken cancel)
     {
-        var patience = QueuedAfter + ConnectionPolicy.LoginTravel(roundTrip);
+        var travel = ConnectionPolicy.LoginTravel(roundTrip);
         var begun = time.GetTimestamp();
+        var slowest = TimeSpan.Zero;
         List<Task<SqlSession>> logins = [];
         try
         {
             while (logins.Count < most && time.GetElapsedTime(begun) < MaxLength)
             {
+                var patience = travel + (logins.Count < ProxyLoginsAtOnce ? QueuedAfter : PatienceAfter(slowest));
+                var sent = time.GetTimestamp();
                 var count = (int)Math.Min(atOnce, most - logins.Count);
                 logins.AddRange(Enumerable.Range(0, count).Select(_ => login.OpenAsync(cancel)));
                 foreach (var opening in logins.TakeLast(count))
                 {
                     await opening.WaitAsync(patience, time, cancel);
                 }
+
+                slowest = TimeSpan.FromTicks(Math.Max(slowest.Ticks, time.GetElapsedTime(sent).Ticks));
             }
 
             return logins.Count;
