@@ -71,12 +71,6 @@ internal sealed class EccCode
         return node >= Nodes ? node - Nodes : node;
     }
 
-    /// <summary>
-    /// Returns the size of a blob, which is the value's checksum followed by one element. A tombstone has no blob.
-    /// </summary>
-    internal static int BlobBytes(int width, int valueBytes) =>
-        width == 0 ? 0 : EccElement.PrefixBytes + ((valueBytes + width - 1) / width);
-
     /// <summary>Encodes one element of the value and writes it as a blob.</summary>
     internal void Encode(ReadOnlySpan<byte> value, ulong valueChecksum, int width, int elementIndex,
         Span<byte> blob)

@@ -316,6 +316,7 @@ public sealed class EccNodeCore : INodeCore
             _registration.LinkDown(endpoint.Id);
             _engine.LinkDown(endpoint.Id);
             _digests.LinkDown(endpoint.Id);
+            _rebuild.LinkDown(endpoint.Id);
             Leave();
         }
     }

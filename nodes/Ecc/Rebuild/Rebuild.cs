@@ -53,6 +53,9 @@ internal sealed class Rebuild
     /// <summary>The number of lanes that may wait for responses at once.</summary>
     internal CatchUpWindow Window { get; }
 
+    /// <summary>The peers that can add their elements to a listing.</summary>
+    internal uint Offering { get; private set; }
+
     internal long RebuiltBytes => _lanes.Sum(l => l.RebuiltBytes);
 
     internal long ReadBytes { get; private set; }
@@ -177,8 +180,12 @@ internal sealed class Rebuild
         return isFree;
     }
 
+    /// <summary>The peer may come back as an older release.</summary>
+    internal void LinkDown(int node) => Offering &= ~(1u << node);
+
     internal void OnScanReply(int node, in EccSlotScanReply reply, int messageBytes)
     {
+        Offering |= reply.OffersElements ? 1u << node : 0;
         Take(reply.Head, messageBytes);
         foreach (var lane in _lanes)
         {

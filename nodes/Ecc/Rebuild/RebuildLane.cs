@@ -6,7 +6,7 @@ namespace Testbed.Ecc;
 /// <summary>
 /// One of several concurrent rebuild workers, each of which rebuilds one hash range at a time. For each page of keys,
 /// it lists the versions on q READY nodes. It then reconstructs this node's element of every version that the node may
-/// have acknowledged before it lost its data.
+/// have acknowledged before it lost its data. Small elements come with the listings, and the others are fetched.
 /// </summary>
 internal sealed class RebuildLane
 {
@@ -31,6 +31,7 @@ internal sealed class RebuildLane
     private readonly RebuildPeers _peers;
     private readonly RebuildPage _page;
     private bool _scanning;
+    private bool _listsElements;
     private ulong _exchange;
     private long _now;
     private long _sentAt;
@@ -100,7 +101,12 @@ internal sealed class RebuildLane
     private void TendScan()
     {
         var doublings = _peers.Awaited == 0 ? 0 : Math.Min(_failures, MaxScanDoublings);
-        if (_now - _sentAt >= TimeoutMicros << doublings)
+        var isLate = _now - _sentAt >= TimeoutMicros << doublings;
+        if (isLate && _listsElements)
+        {
+            FailTransfer(_peers.Awaited);
+        }
+        else if (isLate)
         {
             Fail();
         }
@@ -122,10 +128,15 @@ internal sealed class RebuildLane
         if ((_awaited & ~_health.Up) != 0
             || _now - _sentAt >= TimeoutMicros << Math.Min(_failures, MaxPullDoublings))
         {
-            _peers.KeptWaiting(_awaited, _now);
-            _rebuild.Window.Shrink();
-            Fail();
+            FailTransfer(_awaited);
         }
+    }
+
+    private void FailTransfer(uint awaited)
+    {
+        _peers.KeptWaiting(awaited, _now);
+        _rebuild.Window.Shrink();
+        Fail();
     }
 
     private void GiveUpPage()
@@ -134,7 +145,7 @@ internal sealed class RebuildLane
         _page.Clear();
     }
 
-    /// <summary>Abandons the page. The next attempt queries all peers.</summary>
+    /// <summary>Abandons the page. The next attempt queries all peers, and fetches the elements later.</summary>
     private void Fail()
     {
         GiveUpPage();
@@ -180,20 +191,57 @@ internal sealed class RebuildLane
     {
         _page.Clear();
         _scanning = true;
-        _exchange = _rebuild.NextExchange();
-        _sentAt = _now;
-        _askAllAt = _now + _options.Distances.Fit(AskAllAfterMicros);
         _peers.Begin(_now);
-        Ask(_peers.AskMore(_failures > 0 ? _code.Nodes : _code.Quorum));
+        var nodes = _peers.AskMore(_failures > 0 ? _code.Nodes : _code.Quorum);
+        BeginExchange(nodes);
+        _listsElements = _failures == 0 && (nodes & ~_rebuild.Offering) == 0;
+        if (_listsElements)
+        {
+            // Such replies may take long on a slow link, and another peer's quicker listing would waste them.
+            _askAllAt = long.MaxValue;
+            AskWithElements(nodes);
+            return;
+        }
+
+        _askAllAt = _now + _options.Distances.Fit(AskAllAfterMicros);
+        Ask(nodes);
     }
 
-    private void Ask(uint nodes)
+    private void BeginExchange(uint nodes)
     {
-        var scan = new EccSlotScan(
-            _exchange, _readiness.Incarnation, _cursor, _end, _options.RebuildKeysPerPage);
+        _exchange = _rebuild.NextExchange();
+        _sentAt = _now;
+        _sentAtWindow = _rebuild.Window.Exact;
+        _roundTripMicros = _options.Distances.MicrosToAll(nodes);
+    }
+
+    private void Ask(uint nodes, byte? rank = null)
+    {
+        var scan = new EccSlotScan(_exchange, _readiness.Incarnation, _cursor, _end, _options.RebuildKeysPerPage)
+        {
+            Rank = rank,
+        };
         for (; nodes != 0; nodes &= nodes - 1)
         {
             _port.End(scan.Write(_port.Begin(BitOperations.TrailingZeroCount(nodes), EccSlotScan.Bytes)));
+        }
+    }
+
+    // Only the first ranks send the elements of narrow values. So near peers get them, and equal ones take turns.
+    private void AskWithElements(uint nodes)
+    {
+        byte rank = 0;
+        foreach (var near in _options.Distances.NearestFirst)
+        {
+            for (var i = 0; i < _code.Nodes; i++)
+            {
+                var node = nodes & near & (1u << _code.NodeOf(i, _exchange));
+                if (node != 0)
+                {
+                    nodes &= ~node;
+                    Ask(node, rank++);
+                }
+            }
         }
     }
 
@@ -242,6 +290,11 @@ internal sealed class RebuildLane
         }
 
         _scanning = false;
+        if (_listsElements)
+        {
+            Transferred(lastNode: node);
+        }
+
         _page.Merge(_cursor, _peers.Prompt);
         GoOn();
     }
@@ -249,10 +302,7 @@ internal sealed class RebuildLane
     private void PullChunk()
     {
         _awaited = _page.NextChunk();
-        _sentAtWindow = _rebuild.Window.Exact;
-        _roundTripMicros = _options.Distances.MicrosToAll(_awaited);
-        _exchange = _rebuild.NextExchange();
-        _sentAt = _now;
+        BeginExchange(_awaited);
         for (var rest = _awaited; rest != 0; rest &= rest - 1)
         {
             var node = BitOperations.TrailingZeroCount(rest);
@@ -283,12 +333,7 @@ internal sealed class RebuildLane
             return;
         }
 
-        _rebuild.Window.Answered(_sentAtWindow, _roundTripMicros, _now - _sentAt);
-        if (HasDistantPeers)
-        {
-            _peers.AnsweredLast(node);
-        }
-
+        Transferred(lastNode: node);
         if (_page.ApplyChunk(giveUp: _damaged >= MaxDamagedPages))
         {
             GoOn();
@@ -298,6 +343,15 @@ internal sealed class RebuildLane
         _damaged++;
         Fail();
         _notBefore = _now + (AnswerTimeoutMicros / 10);
+    }
+
+    private void Transferred(int lastNode)
+    {
+        _rebuild.Window.Answered(_sentAtWindow, _roundTripMicros, _now - _sentAt);
+        if (HasDistantPeers)
+        {
+            _peers.AnsweredLast(lastNode);
+        }
     }
 
     private void GoOn()

@@ -16,6 +16,9 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     private readonly EccSlotScanReply?[] _answers = new EccSlotScanReply?[code.Nodes];
     private readonly List<Seen> _seen = [];
 
+    // For each entry of _seen, the blob that each node listed with it.
+    private readonly List<ReadOnlyMemory<byte>> _blobs = [];
+
     // Scratch lists for merging: each entry's key hash, its index in _seen, and the entries with the current hash.
     private readonly List<ulong> _hashes = [];
     private readonly List<int> _order = [];
@@ -41,7 +44,8 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     private int _chunkEnd;
 
     /// <summary>An entry of the listings, and the nodes that listed it.</summary>
-    private record struct Seen(EccSlotEntry Entry, ulong Hash, uint Nodes)
+    /// <param name="FirstBlob">The position of its blobs in <see cref="_blobs"/>.</param>
+    private record struct Seen(EccSlotEntry Entry, ulong Hash, uint Nodes, int FirstBlob)
     {
         internal readonly ReadOnlyMemory<byte> Key => Entry.Key;
 
@@ -73,6 +77,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     {
         Array.Clear(_answers);
         _seen.Clear();
+        _blobs.Clear();
         _hashes.Clear();
         _order.Clear();
         _wants.Clear();
@@ -128,6 +133,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
             var seen = CollectionsMarshal.AsSpan(_seen)[..earlier];
             if (next < earlier && seen[next].Is(entry))
             {
+                _blobs[seen[next].FirstBlob + node] = entry.Blob;
                 seen[next++].Nodes |= 1u << node;
                 continue;
             }
@@ -143,7 +149,11 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
             {
                 _hashes.Add(hash);
                 _order.Add(_seen.Count);
-                _seen.Add(new Seen(entry, hash, 1u << node));
+                _seen.Add(new Seen(entry, hash, 1u << node, _blobs.Count));
+                for (var each = 0; each < code.Nodes; each++)
+                {
+                    _blobs.Add(each == node ? entry.Blob : default);
+                }
             }
         }
     }
@@ -207,6 +217,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
 
         for (var i = 0; i < entries.Length;)
         {
+            var first = i;
             var version = entries[i].Version;
             var holders = 0u;
             var valueBytes = 0;
@@ -224,8 +235,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
             if (isWanted && BitOperations.PopCount(holders) >= Math.Max(1, version.Width)
                 && !replica.HasElement(key.Span, hash, version))
             {
-                Add(new Want(
-                    key, hash, version, valueBytes, Sources(holders, version.Width, hash), version == fin));
+                Add(new Want(key, hash, version, valueBytes, holders, version == fin), entries[first..i]);
             }
         }
 
@@ -235,17 +245,42 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         }
     }
 
-    private void Add(in Want want)
+    /// <param name="want">Its sources are all nodes that hold the version.</param>
+    /// <param name="entries">The listings' entries for that version.</param>
+    private void Add(in Want want, ReadOnlySpan<Seen> entries)
     {
-        if (want.Version.Width > 0)
-        {
-            _wants.Add(want);
-        }
-        else
+        if (want.Version.Width == 0)
         {
             var tombstone = new EccElement(want.Version, 0, 0, default);
             replica.PreWrite(want.Key.Span, want.Hash, EccVersion.None, tombstone, isOwed: true);
         }
+        else if (!StoreListed(want, entries))
+        {
+            _wants.Add(want with { Sources = Sources(want.Sources, want.Version.Width, want.Hash) });
+        }
+    }
+
+    /// <summary>Returns false if the listings brought too few elements, or a corrupt one.</summary>
+    private bool StoreListed(in Want want, ReadOnlySpan<Seen> entries)
+    {
+        var found = 0;
+        var last = default(EccElement);
+        for (var index = 0; index < code.Nodes && found < want.Version.Width; index++)
+        {
+            var node = code.NodeOf(index, want.Hash);
+            foreach (ref readonly var seen in entries)
+            {
+                if (_blobs[seen.FirstBlob + node] is { IsEmpty: false } blob && seen.Entry.ValueBytes == want.ValueBytes)
+                {
+                    last = new EccElement(want.Version, want.ValueBytes, 0, blob);
+                    _indices[found] = (byte)index;
+                    _decode[found++] = last.Bytes;
+                    break;
+                }
+            }
+        }
+
+        return found == want.Version.Width && Store(want, last);
     }
 
     // Chooses just enough nodes to decode the value, preferring near nodes and then data elements.
@@ -276,7 +311,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         while (_chunkEnd < _wants.Count)
         {
             var want = _wants[_chunkEnd];
-            bytes += EccPullEntry.Bytes(EccCode.BlobBytes(want.Version.Width, want.ValueBytes));
+            bytes += EccPullEntry.Bytes(EccElement.BlobBytes(want.Version.Width, want.ValueBytes));
             if (_chunkEnd > _chunkFirst && bytes > _bytesPerPull)
             {
                 break;
@@ -371,7 +406,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     private bool Store(in Want want, in EccElement any)
     {
         var width = want.Version.Width;
-        var blobBytes = EccCode.BlobBytes(width, any.ValueBytes);
+        var blobBytes = EccElement.BlobBytes(width, any.ValueBytes);
         if (_scratch.Length < any.ValueBytes + blobBytes)
         {
             _scratch = new byte[any.ValueBytes + blobBytes];

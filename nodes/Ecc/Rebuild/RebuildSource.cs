@@ -8,6 +8,10 @@ internal sealed class RebuildSource
 {
     private const int AnswerLimitBytes = 1024 * 1024;
     private const int MaxHeldPerPage = 8_192;
+
+    /// <summary>A larger element is fetched separately, since naming it again adds little to its size.</summary>
+    private const int MaxListedBlobBytes = 4 * 1024;
+
     private readonly Replica _replica;
     private readonly EccOptions _options;
     private readonly NodePort _port;
@@ -19,6 +23,8 @@ internal sealed class RebuildSource
     private int _entryBytes;
     private int _keys;
     private int _limit;
+    private byte? _rank;
+    private int _blobBytes;
     private uint _end;
     private uint _next;
     private uint _lastGroup;
@@ -47,7 +53,7 @@ internal sealed class RebuildSource
             return;
         }
 
-        _entryBytes = _keys = 0;
+        _entryBytes = _keys = _blobBytes = 0;
         _next = scan.First;
         var head = _readiness.HeadOfNothing(scan.ExchangeId);
         var slot = (int)(scan.First / EccSlotScan.GroupsPerSlot);
@@ -58,7 +64,7 @@ internal sealed class RebuildSource
                 // Extend the reply over all consecutive hash slots that this node can serve.
             }
 
-            head = head with { Ready = true };
+            head = head with { Ready = true, Fin = EccSlotScanReply.Offer };
             Collect(scan, Math.Min(scan.End, (uint)slot * EccSlotScan.GroupsPerSlot));
         }
 
@@ -84,6 +90,7 @@ internal sealed class RebuildSource
     private void Collect(in EccSlotScan scan, uint end)
     {
         (_limit, _end, _next, _lastGroup) = (scan.Limit, end, end, scan.First);
+        _rank = scan.Rank;
         _replica.Store.ScanHashes((ulong)scan.First << (64 - EccSlotScan.GroupBits), _visitor);
         var held = _replica.Held;
         ShrinkToHeld(scan.First);
@@ -92,7 +99,7 @@ internal sealed class RebuildSource
             var group = EccSlotScan.GroupOf(held.HashAt(i));
             if (group >= scan.First && group < _next && !held.IsPinnedAt(i))
             {
-                Add(held.KeyAt(i), held.VersionAt(i), held.ValueBytesAt(i), isFin: false, holds: true);
+                Add(held.KeyAt(i), held.VersionAt(i), held.ValueBytesAt(i), isFin: false, holds: true, default);
             }
         }
     }
@@ -127,22 +134,28 @@ internal sealed class RebuildSource
         }
 
         // Stop only at a group boundary, because the keys within a group are unordered.
-        if (group != _lastGroup && _keys >= _limit)
+        if (group != _lastGroup && (_keys >= _limit || _blobBytes >= 2L * _options.RebuildBytesPerPull))
         {
             _next = group;
             return false;
         }
 
         _lastGroup = group;
-        Add(key, Replica.VersionOf(header), header.ValueBytes, isFin: true, !Replica.IsMissing(header));
+        var version = Replica.VersionOf(header);
+        var isSmall = _rank is not null && payload.Length <= MaxListedBlobBytes && _entryBytes < AnswerLimitBytes;
+
+        // Count the elements that other ranks send too, so that all peers end the page at the same key.
+        _blobBytes += isSmall ? payload.Length : 0;
+        var blob = isSmall && _rank < version.Width ? payload : default;
+        Add(key, version, header.ValueBytes, isFin: true, !Replica.IsMissing(header), blob);
         return true;
     }
 
-    private void Add(ReadOnlySpan<byte> key, EccVersion version, int valueBytes, bool isFin, bool holds)
+    private void Add(
+        ReadOnlySpan<byte> key, EccVersion version, int valueBytes, bool isFin, bool holds, ReadOnlySpan<byte> blob)
     {
-        Reserve(EccSlotEntry.Bytes(key.Length));
-        _entryBytes += EccSlotEntry.Write(
-            _entries.AsSpan(_entryBytes), key, version, valueBytes, isFin, holds);
+        Reserve(EccSlotEntry.Bytes(key.Length) + blob.Length);
+        _entryBytes += EccSlotEntry.Write(_entries.AsSpan(_entryBytes), key, version, valueBytes, isFin, holds, blob);
         _keys++;
     }
 

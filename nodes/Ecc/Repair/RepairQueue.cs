@@ -200,7 +200,7 @@ internal sealed class RepairQueue : IOperationOwner
     {
         var value = result.Value.Span;
         var width = slot.Target.Width;
-        var blob = new byte[EccCode.BlobBytes(width, value.Length)];
+        var blob = new byte[EccElement.BlobBytes(width, value.Length)];
         _code.Encode(value, Checksum.Of(value), width, _code.ElementIndex(_options.Self.Index, hash), blob);
         return new EccElement(slot.Target, value.Length, Checksum.Of(blob), blob);
     }

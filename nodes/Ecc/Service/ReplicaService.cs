@@ -296,7 +296,7 @@ internal sealed class ReplicaService
         var fin = Replica.VersionOf(header);
         var value = new byte[header.ValueBytes];
         value.AsSpan().Fill(0xA5);
-        var blob = new byte[EccCode.BlobBytes(1, value.Length)];
+        var blob = new byte[EccElement.BlobBytes(1, value.Length)];
         _code.Encode(value, Checksum.Of(value), 1, _code.ElementIndex(_options.Self.Index, hash), blob);
         var forged = EccVersion.Of(fin.Hlc + 1, fin.Client, 0, 0, 1);
         var element = new EccElement(forged, value.Length, Checksum.Of(blob), blob);

@@ -31,6 +31,10 @@ public readonly record struct EccElement(
     /// <summary>The encoded size, excluding the blob.</summary>
     internal const int HeaderBytes = 32;
 
+    /// <summary>Returns the size of a blob. A tombstone, whose width is 0, has none.</summary>
+    public static int BlobBytes(int width, int valueBytes) =>
+        width == 0 ? 0 : PrefixBytes + ((valueBytes + width - 1) / width);
+
     /// <summary>Writes the element's header. The caller must write the blob next.</summary>
     internal static void WriteHeader(ref WireWriter writer, EccVersion version, int valueBytes,
         ulong checksum,
@@ -67,7 +71,6 @@ public readonly record struct EccElement(
             return Blob.IsEmpty && ValueBytes == 0;
         }
 
-        var elementBytes = (ValueBytes + Version.Width - 1) / Version.Width;
-        return ValueBytes <= Limits.ValueBytes && Blob.Length == PrefixBytes + elementBytes;
+        return ValueBytes <= Limits.ValueBytes && Blob.Length == BlobBytes(Version.Width, ValueBytes);
     }
 }

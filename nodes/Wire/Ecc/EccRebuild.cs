@@ -22,7 +22,16 @@ public readonly record struct EccSlotScan(
     public const int Slots = 256;
 
     public const uint GroupsPerSlot = (1u << GroupBits) / Slots;
-    public const int Bytes = 25;
+
+    /// <summary>The maximum size of the message.</summary>
+    public const int Bytes = 26;
+
+    /// <summary>
+    /// Asks the peer to add its element to each small finalised version whose width exceeds this number. Peers with the
+    /// ranks 0, 1, 2 and so on thus send just enough elements. Must be null unless the peer has shown
+    /// <see cref="EccSlotScanReply.OffersElements"/>.
+    /// </summary>
+    public byte? Rank { get; init; }
 
     public static uint GroupOf(ulong hash) => (uint)(hash >> (64 - GroupBits));
 
@@ -38,6 +47,11 @@ public readonly record struct EccSlotScan(
         writer.U32(First);
         writer.U32(End);
         writer.U32((uint)Limit);
+        if (Rank is { } rank)
+        {
+            writer.U8(rank);
+        }
+
         return writer.Position;
     }
 
@@ -48,18 +62,29 @@ public readonly record struct EccSlotScan(
         var type = reader.U8();
         scan = new EccSlotScan(reader.U64(), reader.U32(), reader.U32(), reader.U32(),
             (int)Math.Min(reader.U32(), Limits.ScanKeys));
+        if (reader.Remaining > 0)
+        {
+            scan = scan with { Rank = reader.U8() };
+        }
+
         return reader.Complete && type == EccTypes.SlotScan && scan.Limit > 0 && scan.First < scan.End
             && scan.End <= 1u << GroupBits;
     }
 }
 
 /// <summary>The reply to an <see cref="EccSlotScan"/>.</summary>
-/// <param name="Head">The common reply header. <c>Ready</c> refers to the first group's slot, and <c>Fin</c> is
-/// unused.</param>
+/// <param name="Head">The common reply header. <c>Ready</c> refers to the first group's slot, and <c>Fin</c>
+/// only holds <see cref="OffersElements"/>.</param>
 /// <param name="Next">The group at which to continue the scan. The entries of all earlier groups are complete.</param>
 /// <param name="Entries">The unordered entries, to be read with <see cref="EccSlotEntry.TryRead"/>.</param>
 public readonly record struct EccSlotScanReply(EccReplyHead Head, uint Next, ReadOnlyMemory<byte> Entries)
 {
+    /// <summary>The <c>Fin</c> of a peer that offers elements. Nodes before 0.9.0 send none, and ignore it.</summary>
+    public static EccVersion Offer => new(1);
+
+    /// <summary>True if the peer understands <see cref="EccSlotScan.Rank"/>.</summary>
+    public bool OffersElements => Head.Fin == Offer;
+
     public int MaxBytes => EccReplyHead.MaxBytes + 8 + Entries.Length;
 
     /// <summary>Writes the message and returns its length.</summary>
@@ -103,17 +128,22 @@ public readonly record struct EccSlotScanReply(EccReplyHead Head, uint Next, Rea
 public readonly record struct EccSlotEntry(
     ReadOnlyMemory<byte> Key, EccVersion Version, int ValueBytes, bool IsFin, bool Holds)
 {
+    /// <summary>The peer's <see cref="EccElement.Blob"/> if the scan asked for it, and otherwise empty.</summary>
+    public ReadOnlyMemory<byte> Blob { get; init; }
+
+    /// <summary>Returns the size of an entry without its blob.</summary>
     public static int Bytes(int keyBytes) => 23 + keyBytes;
 
     /// <summary>Writes one entry and returns its length.</summary>
     public static int Write(Span<byte> destination, ReadOnlySpan<byte> key, EccVersion version,
-        int valueBytes, bool isFin, bool holds)
+        int valueBytes, bool isFin, bool holds, ReadOnlySpan<byte> blob = default)
     {
         var writer = new WireWriter(destination);
         writer.Short(key);
         writer.U128(version.Value);
         writer.U32((uint)valueBytes);
-        writer.U8((byte)((isFin ? 1 : 0) | (holds ? 2 : 0)));
+        writer.U8((byte)((isFin ? 1 : 0) | (holds ? 2 : 0) | (blob.IsEmpty ? 0 : 4)));
+        writer.Raw(blob);
         return writer.Position;
     }
 
@@ -129,6 +159,16 @@ public readonly record struct EccSlotEntry(
             key, version, (int)Math.Min(valueBytes, int.MaxValue), (flags & 1) != 0, (flags & 2) != 0);
         if (reader.Failed || key.IsEmpty || version.IsNone || !version.IsPlausible
             || entry.ValueBytes > Limits.ValueBytes)
+        {
+            return false;
+        }
+
+        if ((flags & 4) != 0)
+        {
+            entry = entry with { Blob = reader.Raw(EccElement.BlobBytes(version.Width, entry.ValueBytes)) };
+        }
+
+        if (reader.Failed)
         {
             return false;
         }

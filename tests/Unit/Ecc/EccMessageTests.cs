@@ -91,6 +91,10 @@ public sealed class EccMessageTests
         samples.Add(buffer[..new EccReset(77, 4).Write(buffer)]);
         samples.Add(buffer[..new EccFence(9, 3, 5, 1UL << 50, new byte[20], list).Write(buffer)]);
         samples.Add(buffer[..new EccFenceReply(head, new byte[] { 0, 1 }).Write(buffer)]);
+        samples.Add(buffer[..new EccSlotScan(9, 3, 0, 1 << 16, 10) { Rank = 2 }.Write(buffer)]);
+        entry = new byte[64];
+        entry = entry[..EccSlotEntry.Write(entry, Key, Version, 12, isFin: true, holds: true, blob)];
+        samples.Add(buffer[..new EccSlotScanReply(head, 1 << 16, entry).Write(buffer)]);
         return samples;
     }
 
@@ -169,6 +173,13 @@ public sealed class EccMessageTests
             (9UL, 3U, 5U, 1UL << 50, 5, 26), (fence.ExchangeId, fence.Incarnation, fence.Client, fence.Hlc,
             fence.Nodes, fence.Orphans.Length));
         Assert.True(EccFenceReply.TryRead(samples[22], out var fenced) && fenced.Reached.Span[1] == 1);
+
+        // A scan without a rank must stay as the nodes of every release read it.
+        Assert.Equal((25, null), (samples[15].Length, scan.Rank));
+        Assert.True(EccSlotScan.TryRead(samples[23], out scan) && scan.Rank == 2);
+        Assert.True(EccSlotScanReply.TryRead(samples[24], out shown));
+        rest = shown.Entries;
+        Assert.True(EccSlotEntry.TryRead(ref rest, out entry) && rest.IsEmpty && entry.Blob.Length == 12);
     }
 
     [Fact]

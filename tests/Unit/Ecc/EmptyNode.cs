@@ -126,7 +126,7 @@ public abstract class EmptyNode
     {
         Output.Sent!.Clear();
         var buffer = new byte[4096];
-        var blobBytes = EccCode.BlobBytes(version.Width, 30);
+        var blobBytes = EccElement.BlobBytes(version.Width, 30);
         var offset = EccPreWrite.Write(buffer, 5, Key, EccVersion.None, version, 30, blobBytes);
         EccPreWrite.Seal(buffer, offset, Checksum.Of(buffer.AsSpan(offset, blobBytes)));
         Assert.True(Core.Receive(Endpoint.Client(1), buffer.AsMemory(0, offset + blobBytes), Output));
@@ -192,7 +192,7 @@ public abstract class EmptyNode
             var rest = pull.Wanted;
             while (EccFinList.TryRead(ref rest, out _, out var version))
             {
-                var blob = new byte[EccCode.BlobBytes(version.Width, 30)];
+                var blob = new byte[EccElement.BlobBytes(version.Width, 30)];
                 Code.Encode(value, Checksum.Of(value), version.Width, Code.ElementIndex(to.Id, Hash), blob);
                 var element = fin > version ? default : new EccElement(version, 30, Checksum.Of(blob), blob);
                 if (to.Id == corrupts)

@@ -147,7 +147,7 @@ public sealed class MemoryClusterTests(ITestOutputHelper output)
     private static void LeaveBehind(PumpNode node, EccVersion version)
     {
         var buffer = new byte[1024];
-        var blobBytes = EccCode.BlobBytes(version.Width, 30);
+        var blobBytes = EccElement.BlobBytes(version.Width, 30);
         var offset = EccPreWrite.Write(buffer, 5, LateKey, EccVersion.None, version, 30, blobBytes);
         EccPreWrite.Seal(buffer, offset, Checksum.Of(buffer.AsSpan(offset, blobBytes)));
         node.Run(core => Assert.True(

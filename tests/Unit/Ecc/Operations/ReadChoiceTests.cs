@@ -121,7 +121,7 @@ public sealed class ReadChoiceTests
         {
             Assert.True(EccFetch.TryRead(message, out var fetch));
             var value = ValueOf(fetch.Key.Span[0] - 'a');
-            var blob = new byte[EccCode.BlobBytes(3, value.Length)];
+            var blob = new byte[EccElement.BlobBytes(3, value.Length)];
             Code.Encode(
                 value, Checksum.Of(value), 3, Code.ElementIndex(to.Id, EccCode.HashOf(fetch.Key.Span)), blob);
             var buffer = new byte[EccFetchReply.MaxBytes(blob.Length)];

@@ -50,7 +50,7 @@ public sealed class ReadRuleTests
         if (!element.IsNone)
         {
             var value = ValueOf(element);
-            blob = new byte[EccCode.BlobBytes(3, value.Length)];
+            blob = new byte[EccElement.BlobBytes(3, value.Length)];
             Code.Encode(value, Checksum.Of(value), 3, Code.ElementIndex(node, EccCode.HashOf(Key)), blob);
         }
 

@@ -194,7 +194,7 @@ public sealed class RebuildRuleTests : EmptyNode
         Assert.True(Core.Replica.HasElement(Key, Hash, V(20)));
         Assert.Equal(1, Core.Replica.Held.Count);
         var value = FailureTableTests.MakeValue(30);
-        var blob = new byte[EccCode.BlobBytes(3, 30)];
+        var blob = new byte[EccElement.BlobBytes(3, 30)];
         Code.Encode(value, Checksum.Of(value), 3, Code.ElementIndex(0, Hash), blob);
         Assert.True(Core.Replica.TryGetElement(Key, Hash, V(20), out _, out _, out var own));
         Assert.Equal(blob, own.ToArray());

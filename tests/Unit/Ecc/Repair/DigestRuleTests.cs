@@ -78,7 +78,7 @@ public sealed class DigestRuleTests
     {
         // Two buffers: a node may keep what it was sent.
         var (buffer, finalize) = (new byte[4096], new byte[256]);
-        var blobBytes = EccCode.BlobBytes(version.Width, 30);
+        var blobBytes = EccElement.BlobBytes(version.Width, 30);
         var offset = EccPreWrite.Write(buffer, 5, s_key, EccVersion.None, version, 30, blobBytes);
         EccPreWrite.Seal(buffer, offset, Checksum.Of(buffer.AsSpan(offset, blobBytes)));
         Assert.True(_node.Receive(Endpoint.Client(1), buffer.AsMemory(0, offset + blobBytes), _output));

@@ -56,7 +56,7 @@ public sealed class OrphanRuleTests
     private void PreWrite(EccVersion version)
     {
         var buffer = new byte[4096];
-        var blobBytes = EccCode.BlobBytes(version.Width, 30);
+        var blobBytes = EccElement.BlobBytes(version.Width, 30);
         var offset = EccPreWrite.Write(buffer, 5, Key, EccVersion.None, version, 30, blobBytes);
         EccPreWrite.Seal(buffer, offset, Testbed.Erasure.Checksum.Of(buffer.AsSpan(offset, blobBytes)));
         Assert.True(_node.Receive(Endpoint.Client(1), buffer.AsMemory(0, offset + blobBytes), _output));

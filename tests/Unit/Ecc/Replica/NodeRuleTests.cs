@@ -37,7 +37,7 @@ public sealed class NodeRuleTests
         false, int bytes = 30)
     {
         var buffer = new byte[8192];
-        var blobBytes = from.IsNone ? EccCode.BlobBytes(version.Width, bytes) : 0;
+        var blobBytes = from.IsNone ? EccElement.BlobBytes(version.Width, bytes) : 0;
         var offset = EccPreWrite.Write(buffer, 5, Key, from, version, from.IsNone
             && version.Width > 0 ? bytes : 0, blobBytes);
         EccPreWrite.Seal(buffer, offset, Checksum.Of(buffer.AsSpan(offset, blobBytes)) ^ (damaged
