@@ -10,7 +10,7 @@ internal static class FailoverNews
     private static readonly string[] Ordinals =
         ["first", "second", "third", "fourth", "fifth", "sixth", "seventh", "eighth", "ninth", "tenth"];
 
-    /// <summary>Gives the result of <c>--failovers</c>. It precedes the lost writes, which refer to it.</summary>
+    /// <summary>Gives the result of <c>--failovers</c>. It precedes lost writes that refer to it.</summary>
     public static IEnumerable<News> OfSeries(Findings findings)
     {
         if (findings.Series is not { Completed: [_, ..] completed } series)
@@ -37,9 +37,8 @@ internal static class FailoverNews
             : $"{Units.Nanos(series.MedianWritesDownNs)} (median), and {worst} at worst";
         string effect = series.WorstWritesDownNs is null ? "no write was affected" : $"{some}writes {verb} for {lengths}";
 
-        // The losses of a single failover do not refer to it, so they can follow the split brain that caused them.
-        bool followsLosses = series.Attempts.Count == 1 && findings.Run.Summary.SplitBrains is not null;
-        bool precedesLosses = findings.LostWrites > 0 && !followsLosses;
+        // Losses directly follow the split brain that caused them.
+        bool precedesLosses = findings.LostWrites > 0 && findings.Run.Summary.SplitBrains is null;
         yield return new News(precedesLosses ? NewsRank.WrongAnswer : NewsRank.Outage, $"{subject} {effect}");
     }
 
@@ -93,7 +92,7 @@ internal static class FailoverNews
         }
 
         List<(string Name, long Lost)> places = [.. attempts.Index().Where(each => each.Item.LostWrites > 0)
-            .Select(each => (NameOf(each.Index), each.Item.LostWrites!.Value))];
+            .Select(each => (NameOf(each.Index, findings.Run.Summary), each.Item.LostWrites!.Value))];
         long outside = (findings.LostWrites ?? 0) - places.Sum(place => place.Lost);
         if (outside > 0)
         {
@@ -109,8 +108,9 @@ internal static class FailoverNews
         };
     }
 
-    private static string NameOf(int index) =>
-        index < Ordinals.Length ? "the " + Ordinals[index] : "failover " + Units.Count(index + 1);
+    // After a split brain, no sentence has named the failovers yet.
+    private static string NameOf(int index, Summary run) => index < Ordinals.Length && run.SplitBrains is null
+        ? "the " + Ordinals[index] : "failover " + Units.Count(index + 1);
 
     private static string Takeover(Failover failover, RunData run) =>
         $"{NodeNames.Short(run, failover.Successor!)} took over from {NodeNames.Short(run, failover.Primary)}";

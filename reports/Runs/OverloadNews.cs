@@ -73,7 +73,7 @@ internal static class OverloadNews
         return spike.State switch
         {
             RecoveryState.Recovered => new News(top.KeptUp ? NewsRank.Aftermath : NewsRank.Outage,
-                $"{during}, and {(top.KeptUp ? "latency" : "the store")} recovered {FaultSentences.WithinWindow(spike.TookNs)} after {EndOf(spike, top, steps)}{doubt}"
+                $"{during}, and {(top.LimitedBy == StageLimits.Store ? "the store" : "latency")} recovered {FaultSentences.WithinWindow(spike.TookNs)} after {EndOf(spike, top, steps)}{doubt}"
                 + (spike.MayBeLonger ? ". The overload may have ended earlier, at a higher rate" : "")
                 + (spike.AtLeastNs is null ? "" : ". The load paused, so it may have recovered much sooner")),
             RecoveryState.GoodputDown => new News(NewsRank.Outage,

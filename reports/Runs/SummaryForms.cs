@@ -47,6 +47,7 @@ public static class SummaryForms
         RunHeadline headline = RunHeadline.Of(new Findings(run));
         string standing = $"{summary.Verdict.Headline()}: {headline.Answer}\n{headline.Reason}".TrimEnd();
         bool isValid = summary.Verdict == VerdictKind.Valid;
+        string becauseOfVerdict = isValid ? "" : $" because the run is {summary.Verdict.Word()}";
         string claim = summary switch
         {
             { Isolation: not null } => "transactions are isolated",
@@ -70,8 +71,7 @@ public static class SummaryForms
                 suite, cause.Promise is { } promise ? PromiseText.Of(promise) : "recovery", 0, null, cause.Detail)),
             .. summary.Limits.Select(threshold => new JUnitCase(
                 suite, threshold.Limit, 0, threshold.IsMet == false ? $"missed: {threshold.Found}" : null,
-                threshold.IsMet is null ? $"not evaluated because the run is {summary.Verdict.Word()}: {threshold.Found}"
-                    : null)
+                threshold.IsMet is null ? $"not evaluated{becauseOfVerdict}: {threshold.Found}" : null)
             {
                 Output = threshold.Found,
             }),

@@ -66,7 +66,7 @@ internal static class FaultSentences
             && LeaderKills.WithoutSuccessor(findings.Run).FirstOrDefault() is { } kill)
         {
             yield return $"no failover: no successor was seen in the {Units.Nanos(kill.HealRequestedNs - kill.AppliedNs)} "
-                + $"for which the leader {kill.Node} was down; to wait longer, raise --failover-wait";
+                + $"for which the primary {kill.Node} was down; to wait longer, raise --failover-wait";
         }
 
         if (findings.Run.Summary.Upgrade is { } upgrade)

@@ -74,6 +74,12 @@ public sealed class FailoverRunTests : IDisposable
         Assert.True(lost >= 12 && run.Summary.Check.IsLossExact);
         Assert.Equal([0, lost, 0], run.Summary.Failovers!.Attempts.Select(each => each.LostWrites));
         Assert.Contains($"at worst. {lost:N0} acknowledged writes were lost, all in the second.", run.Text, StringComparison.Ordinal);
+
+        // A split brain is the cause of the losses, so they follow it directly.
+        var split = run.Summary with { SplitBrains = [new SplitBrain(["n0", "n1"], 0, Second, Second, true)] };
+        Assert.Contains(
+            $"accepted writes for 1.00 s. {lost:N0} acknowledged writes were lost, all in failover 2. 3 failovers",
+            RunHeadline.Of(new Findings(run.Run with { Summary = split })).Answer, StringComparison.Ordinal);
     }
 
     [Fact]

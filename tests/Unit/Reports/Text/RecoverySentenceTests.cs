@@ -1,4 +1,5 @@
 using Testbed.Reports;
+using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;
 
@@ -20,6 +21,25 @@ public sealed class RecoverySentenceTests
         var text = SummaryForms.Render(run with { Summary = run.Summary with { Faults = [.. faults] } });
 
         Assert.Contains(phrase, text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(PhaseNames.Recovered, false)]
+    [InlineData(PhaseNames.Degraded, true)]
+    public void A_higher_latency_after_a_fault_leads_only_if_the_run_does_not_end_recovered(string lastPhase, bool leads)
+    {
+        var run = new FakeRun().Build();
+        var fault = run.Summary.Faults[0];
+        var last = run.Summary.Phases.Last(phase => PhaseNames.IsMeasured(phase.Name));
+        var summary = run.Summary with
+        {
+            Recoveries = [new(fault.Id, 0, 0, RecoveryMetrics.MinObservedNanos, RecoveryState.LatencyHigh, null)],
+            Phases = [.. run.Summary.Phases.Select(phase => phase == last ? phase with { Name = lastPhase } : phase)],
+        };
+
+        var news = OverloadNews.Of(new Findings(run with { Summary = summary }));
+
+        Assert.Equal(leads, news.Any());
     }
 
     [Fact]

@@ -176,7 +176,7 @@ public sealed class ThresholdTests
                 ("ecc b", "history is linearizable", null, null),
                 ("ecc b", odd, "missed: 21.00 ms", null),
                 ("ecc b", "goodput > 5", null, null),
-                ("ecc b", "goodput > 6", null, "not evaluated because the run is valid: 9/s"),
+                ("ecc b", "goodput > 6", null, "not evaluated: 9/s"),
             ],
             SummaryForms.Cases(run).Select(c => (c.Suite, c.Name, c.Failure, c.Skipped)));
     }
