@@ -13,6 +13,9 @@ internal static partial class MongoKind
         Server = new()
         {
             Scheme = MongoUrls.Scheme, YcsbBindings = ["mongodb"], Programs = ["mongod"], Routers = ["mongos"],
+
+            // Flow control sets in once the majority's commit point lags. This is flowControlMinTicketsPerSecond.
+            WritesBesideArbiter = 100,
             PlaceOf = setting => KnownServer.PlaceIn("collection", setting, MongoStoreClient.DefaultDatabase),
             DescribeAsync = MongoDescriber.DescribeAsync, ClientsFollowMembers = true,
             ReadLoginsAsync = ReadLoginsAsync,

@@ -75,6 +75,8 @@ internal static class RunPlanner
 
         var dataSet = DataSetRules.WhyNot(run.Data.Workload) is null ? stored : null;
         run = FitToSpace(run, WorkloadOf(run.Data, dataSet), space);
+        var throttle = ArbiterRate.LimitOf(run.Store, run.Faults);
+        run = run.Noting(ArbiterRate.Warning(run.Load, throttle)).With(ArbiterRate.Lowered(run.Load, throttle));
         run = WithFreshWrites(run, WorkloadOf(run.Data, dataSet));
         run = FitToDistance(run);
         if (stored is not null && dataSet is null && run.System.Client.CanDelete)
