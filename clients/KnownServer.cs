@@ -24,6 +24,9 @@ internal sealed record KnownServer
     /// <summary>True if a run polls the description of a user's node, instead of the bundled leader probe.</summary>
     public bool PollsDescription { get; init; } = true;
 
+    /// <summary>True if the bundled description has no leader probe, which a user's description could inherit.</summary>
+    public bool LacksLeaderProbe { get; init; }
+
     /// <summary>False if <see cref="ServerDescription.Primaries"/> is always empty.</summary>
     public bool NamesPrimaries { get; init; } = true;
 
@@ -72,11 +75,18 @@ internal sealed record KnownServer
     /// <summary>True if a primary acknowledges writes without other nodes, unless it is configured to wait.</summary>
     public bool CommitsAlone { get; init; }
 
-    /// <summary>True if Sentinels may direct clients to the primary.</summary>
-    public bool HasSentinels { get; init; }
+    /// <summary>The writes per second that a primary admits while only an arbiter keeps it in office, or null.</summary>
+    public int? WritesBesideArbiter { get; init; }
+
+    /// <summary>Null unless Sentinels may direct clients to the primary.</summary>
+    public SentinelSettings? Sentinels { get; init; }
 
     /// <summary>Guesses from its arguments whether a silent server keeps no log. Null if all keep one.</summary>
     public Func<string, bool>? IsCache { get; init; }
+
+    /// <summary>Returns true if a client with these settings lets Sentinels choose its server.</summary>
+    public bool FollowsSentinels(IReadOnlyDictionary<string, string> settings) =>
+        Sentinels is not null && settings.ContainsKey(Sentinels.Addresses);
 
     public static string PlaceIn(string container, Func<string, string?> setting, string defaultDatabase) =>
         $"the {container} testbed_kv of database '{setting(RoutingClient.DatabaseSetting) ?? defaultDatabase}'";

@@ -9,7 +9,7 @@ internal static class MySqlKind
     {
         Scheme = MySqlUrls.Scheme, YcsbBindings = ["db", "mysql"], Programs = ["mysqld", "mariadbd"],
         PlaceOf = setting => KnownServer.PlaceIn("table", setting, "test"),
-        DescribeAsync = MySqlDescriber.DescribeAsync, NeedsDatabase = true,
+        DescribeAsync = MySqlDescriber.DescribeAsync, NeedsDatabase = true, LacksLeaderProbe = true,
         ReadLoginsAsync = ReadLoginsAsync,
         PortPrefix = " --port[ =]", PortVariables = ["MYSQL_TCP_PORT", "MARIADB_PORT_NUMBER", "MYSQL_PORT_NUMBER"],
         DirectoryPrefix = " --datadir[ =]", CatalogDatabase = "information_schema", CommitsAlone = true,

@@ -60,6 +60,7 @@ internal static class PostgresUrls
     })
     {
         Aliases = ["postgresql", "postgis", "pgsql", "pgx", "pgx5"], IsSql = true, PrefersTls = true,
+        ReadsLibpqVariables = true,
         JdbcOptions = name => name is "postgresql" or "postgres" ? new() { ["ssl=true"] = Tls, ["ssl=false"] = "" } : null,
     };
 }

@@ -15,11 +15,11 @@ internal static partial class RespKind
             Scheme = RespUrls.Scheme, YcsbBindings = ["redis"], DescribeAsync = RespDescriber.DescribeAsync,
             PlaceOf = setting => $"database {setting(RoutingClient.DatabaseSetting) ?? "0"}",
             Programs = ["redis-server", "valkey-server", "keydb-server"], SendsPasswordFirst = true,
-
-            // Redis has no term. Its leader probe ranks two primaries by their number of replicas instead.
-            PollsDescription = false,
+            Sentinels = new(
+                RespClient.SentinelsSetting, RespClient.ServiceSetting, RespClient.SentinelPasswordSetting,
+                RespClient.AddressMapSetting),
             ReadLoginsAsync = ReadLoginsAsync,
-            DirectoryPrefix = " --dir[ =]", HasSentinels = true, CommitsAlone = true,
+            DirectoryPrefix = " --dir[ =]", CommitsAlone = true,
             IsCache = arguments => !arguments.Contains("appendonly yes", StringComparison.Ordinal),
 
             // Redis replaces its command line with "redis-server *:6379".

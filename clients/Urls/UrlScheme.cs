@@ -29,6 +29,9 @@ internal sealed record UrlScheme(string Name, string Title, OptionRules Options)
     /// <summary>True if SQLAlchemy and ADO.NET have connection strings for the store.</summary>
     public bool IsSql { get; init; }
 
+    /// <summary>True if <see cref="LibpqVariables"/> supply what a connection string leaves open.</summary>
+    public bool ReadsLibpqVariables { get; init; }
+
     /// <summary>Returns the options that the JDBC driver of a scheme reads differently, or null.</summary>
     public Func<string, Dictionary<string, string>?> JdbcOptions { get; init; } = _ => null;
 

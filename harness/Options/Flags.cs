@@ -298,7 +298,7 @@ internal static class Flags
         + "Implies --failovers 1.");
 
     public static readonly Flag<long> FailoverWait = Add(OfFaults, "--failover-wait", Forms.Duration(zeroAllowed: true),
-        "Keeps a leader down until it has a successor, and delays later faults until the cluster has recovered. Each "
+        "Keeps a primary down until it has a successor, and delays later faults until the cluster has recovered. Each "
         + "wait lasts at most this long, and extends the run.",
         text: "with --failovers, 2m for a running store, and otherwise 30s");
 

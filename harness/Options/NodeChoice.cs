@@ -61,7 +61,7 @@ internal sealed record NodeChoice(int Count, IReadOnlyList<string> Addresses)
     {
         // PGHOST may supply the host later.
         var nodes = new NodeChoice(1, url.Hosts) { Url = url, Text = text };
-        return url.Scheme == UrlScheme.Postgres && url.Hosts is [] or [[':', ..]] ? nodes : nodes.At(url.Hosts);
+        return url.Scheme.ReadsLibpqVariables && url.Hosts is [] or [[':', ..]] ? nodes : nodes.At(url.Hosts);
     }
 
     private static FormatException NoHosts(string? scheme) => new(

@@ -58,10 +58,11 @@ internal static class ConnectionResolver
             used.AddRange(login.ServerProperties);
         }
 
-        var variables = Speaks(spec.Get(Flags.Strategy), UrlScheme.Postgres) ? LibpqVariables.OfProcess : null;
+        var spoken = spec.Get(Flags.Strategy).Client.Kind?.Server?.Scheme;
+        var variables = spoken is { ReadsLibpqVariables: true } ? LibpqVariables.OfProcess : null;
         if (nodes is null && variables is { NamesHost: true })
         {
-            nodes = NodeChoice.Parse("postgres://");
+            nodes = NodeChoice.Parse($"{spoken?.Name}://");
         }
 
         if (nodes is { Url: not null } or { Addresses.Count: > 0 })

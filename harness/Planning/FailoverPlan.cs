@@ -73,7 +73,7 @@ internal static class FailoverPlan
     public static FaultPlan Compile(FaultSettings faults, LoadSettings load, StoreFacts store, ulong seed)
     {
         var isTriggered = faults.Trigger is not null;
-        ThrowIf(isTriggered && !HasRoles(store) && !PrimaryProbe.Supports(store.System),
+        ThrowIf(isTriggered && !HasRoles(store) && PrimaryProbe.Of(store.System, store.AttachTo) is null,
             $"--trigger: the run could not tell whether another node of {store.System.Name} took over; "
             + "it needs the address of each node, and a 'leader' probe in the store description", Flags.Trigger);
 

@@ -1,5 +1,4 @@
 using System.Net;
-using Testbed.Clients.Resp;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Load;
 using Testbed.Harness.Options.Parts;
@@ -20,7 +19,8 @@ internal static class FreshPlan
 
         // A client program makes its own connections, and Sentinels and shards tell every client where to go.
         var dialsAddresses = store.System.Client.Kind is { NeedsNodes: true, IsEmbedded: false, IsInProcess: false }
-            && !store.ClientSettings.ContainsKey(RespClient.SentinelsSetting) && !store.System.Facts.IsSharded;
+            && store.System.Client.Kind.Server?.FollowsSentinels(store.ClientSettings) != true
+            && !store.System.Facts.IsSharded;
         if (!checksLosses || !dialsAddresses || !FreshWriter.HasKeysBeside(workload.RecordCount))
         {
             return [];

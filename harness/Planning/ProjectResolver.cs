@@ -1,5 +1,4 @@
 using Testbed.Clients;
-using Testbed.Clients.Resp;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Options;
@@ -192,9 +191,9 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
             .Any(each => each.Key == RoutingClient.DatabaseSetting);
         UsageException.ThrowIf(database.Server.CatalogDatabase is not null && !hasDatabase, TableLayout.Printable(
             $"found {database.Title}, but no variable names a database; add --client-setting database=NAME"));
-        if (entrance?.SentinelLogin is { Password: { } own })
+        if (entrance?.SentinelLogin is { Password: { } own } && database.Server.Sentinels is { } names)
         {
-            settings[RespClient.SentinelPasswordSetting] = own;
+            settings[names.Password] = own;
         }
 
         var who = login?.User is { } user ? $"the user is {user}, and " : "";

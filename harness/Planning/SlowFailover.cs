@@ -17,7 +17,7 @@ internal static class SlowFailover
             return null;
         }
 
-        var note = $"a killed leader stays down until it has a successor, for up to {DurationText.Format(limit)} "
+        var note = $"a killed primary stays down until it has a successor, for up to {DurationText.Format(limit)} "
             + "longer than planned (--failover-wait)";
         return Adjustment.Of(Flags.FailoverWait, limit, note);
     }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Testbed.Clients;
-using Testbed.Clients.Resp;
 using Testbed.Faults;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
@@ -160,8 +159,8 @@ internal static class RunManifest
         }
 
         // Neither the login nor the containers' addresses change what a run measures.
-        var ofClient = run.Store.ClientSettings
-            .ExceptBy([.. ClientSecurity.Settings, RespClient.AddressMapSetting], each => each.Key);
+        var addressMap = run.Store.System.Client.Kind?.Server?.Sentinels?.AddressMap;
+        var ofClient = run.Store.ClientSettings.ExceptBy([.. ClientSecurity.Settings, addressMap], each => each.Key);
         var pairs = run.Place.NamedSettings.Concat(ofClient).Select(each => Passwords.Hide($"{each.Key}={each.Value}"));
         if (string.Join(", ", pairs.Order(StringComparer.Ordinal)) is { Length: > 0 } settings)
         {

@@ -56,7 +56,7 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
             var isWatched = databases.Count == 1 || (replicated is [var only] && only == database);
             return await WithProxiesAsync(database, cancel) with
             {
-                Sentinels = isWatched && _server.HasSentinels ? await SentinelsAsync() : null,
+                Sentinels = isWatched && _server.Sentinels is not null ? await SentinelsAsync() : null,
                 LacksLog = LacksLog(database.Members[0]),
             };
         }));

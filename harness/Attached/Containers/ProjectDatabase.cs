@@ -56,9 +56,13 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
     {
         get
         {
+            if (Unready?.Failure is { Gap: Gap.LoginRefused } failure)
+            {
+                return failure;
+            }
+
             var refusals = Entries.Select(each => each.Server.Refusal).ToList();
-            return Unready?.Failure is { Gap: Gap.LoginRefused } failure ? failure
-                : refusals.TrueForAll(each => each is not null) ? refusals.FirstOrDefault() : null;
+            return refusals.TrueForAll(each => each is not null) ? refusals.FirstOrDefault() : null;
         }
     }
 

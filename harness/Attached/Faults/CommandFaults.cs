@@ -108,7 +108,7 @@ internal sealed class CommandFaults : IAsyncDisposable
                 : $"the evidence probe of {fault.Kind} already succeeded on {name} before the fault");
         }
 
-        var primaries = section.MayBeSwitchover(fault.Kind.Name) ? new PrimaryProbe(_system, _options.AttachTo) : null;
+        var primaries = section.MayBeSwitchover(fault.Kind.Name) ? PrimaryProbe.Of(_system, _options.AttachTo) : null;
         var knowsPrimary = primaries is not null && await primaries.RememberAsync(cancel);
         string? successor = null;
 

@@ -1,5 +1,4 @@
 using Testbed.Clients;
-using Testbed.Clients.Resp;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
@@ -56,8 +55,8 @@ internal static class ContainerSurvey
         store = store.WithAddresses(
             [.. resolved.SelectMany(each => each).Distinct()],
             changes.Count == 0 ? [] : [$"the client reaches {string.Join(", ", changes)}"]);
-        var hasMap = store.ClientSettings.ContainsKey(RespClient.AddressMapSetting);
-        if (store.System.Client.Kind?.Server is not { HasSentinels: true } || hasMap)
+        if (store.System.Client.Kind?.Server?.Sentinels?.AddressMap is not { } setting
+            || store.ClientSettings.ContainsKey(setting))
         {
             return store;
         }
@@ -68,7 +67,7 @@ internal static class ContainerSurvey
         var map = await names.MapAsync(servers.Concat(sentinels));
         Dictionary<string, string> settings = new(store.ClientSettings)
         {
-            [RespClient.AddressMapSetting] = string.Join(',', map.Select(each => $"{each.Key}={each.Value}")),
+            [setting] = string.Join(',', map.Select(each => $"{each.Key}={each.Value}")),
         };
         return store with { System = store.System.WithClient(settings), ClientSettings = settings };
     }
@@ -108,7 +107,8 @@ internal static class ContainerSurvey
         StoreFacts store, FoundContainers found, IReadOnlyList<NamedContainer> all)
     {
         yield return found.Describe();
-        var mapped = store.ClientSettings.GetValueOrDefault(RespClient.AddressMapSetting, "").Split(',', '=');
+        var server = store.System.Client.Kind?.Server;
+        var mapped = store.ClientSettings.GetValueOrDefault(server?.Sentinels?.AddressMap ?? "", "").Split(',', '=');
         var tunnelled = all.Where(each => store.AttachTo.Concat(mapped).Any(each.Door.IsTunnel)).ToList();
         if (tunnelled.Count > 0)
         {
@@ -127,7 +127,7 @@ internal static class ContainerSurvey
                 + "a partition does not separate them from the others";
         }
 
-        if (found.Writers == WriterLayout.Sharded && store.System.Client.Kind?.Server is { Routers.Length: > 0 })
+        if (found.Writers == WriterLayout.Sharded && server is { Routers.Length: > 0 })
         {
             yield return "WARNING: unless you shard the run's collection, it is on one shard, and a fault in another "
                 + "causes no outage";
@@ -139,13 +139,11 @@ internal static class ContainerSurvey
                 + "of that address, whatever the other nodes do";
         }
 
-        var followsSentinels = store.ClientSettings.ContainsKey(RespClient.SentinelsSetting);
-        var hasSentinels = store.System.Client.Kind?.Server is { HasSentinels: true };
-        if (hasSentinels && !followsSentinels && HasNoProxy(store, found)
+        if (server is { Sentinels: not null } && !server.FollowsSentinels(store.ClientSettings) && HasNoProxy(store, found)
             && found.Nodes.Count > 1 && all.FirstOrDefault(each => each.IsSentinel) is { } sentinel)
         {
             yield return "WARNING: the client ignores the Sentinels, and may stay on a deposed primary; to follow them, use "
-                + $"{Flags.Nodes.Name} redis://{sentinel.ShortName}:{sentinel.SentinelPort}";
+                + $"{Flags.Nodes.Name} {server.Scheme.Name}://{sentinel.ShortName}:{sentinel.SentinelPort}";
         }
     }
 }

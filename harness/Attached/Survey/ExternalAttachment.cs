@@ -24,7 +24,7 @@ internal static class ExternalAttachment
         var probe = store.System.CreateProbe(NodePlace.Of(store.AttachTo));
         using var connections = probe as IDisposable;
         store = await MemberDiscovery.KeepReadyAsync(store, title, hasContainers: true, probe, time, cancel);
-        return store.System.Client.Kind?.Server is { HasSentinels: true } && probe is ExternalProbe external
+        return store.System.Client.Kind?.Server is { Sentinels: not null } && probe is ExternalProbe external
             ? await MemberDiscovery.CompleteAsync(store, store.AttachTo, title, external, cancel) : store;
     }
 

@@ -1,6 +1,5 @@
 using Testbed.Clients;
 using Testbed.Clients.Connections;
-using Testbed.Clients.Resp;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores;
@@ -65,9 +64,10 @@ internal static class MemberDiscovery
             }
         }
 
-        if (found.Find(each => each.Self is null) is { } directory)
+        if (found.Find(each => each.Self is null) is { } directory
+            && store.System.Client.Kind?.Server?.Sentinels is { } names)
         {
-            return Following(store, directory);
+            return Following(store, directory, names);
         }
 
         var missing = found.SelectMany(each => each.Members)
@@ -112,14 +112,14 @@ internal static class MemberDiscovery
         }
     }
 
-    private static StoreFacts Following(StoreFacts store, Discovery directory)
+    private static StoreFacts Following(StoreFacts store, Discovery directory, SentinelSettings names)
     {
         UsageException.ThrowIf(store.System.FaultCommands.Count > 0,
             "--nodes names a Sentinel, but fault commands need the servers; name those, and put the Sentinels in the "
-            + "client setting 'sentinels'", Flags.Nodes);
-        var service = directory.Settings[RespClient.ServiceSetting];
-        UsageException.ThrowIf(store.ClientSettings.GetValueOrDefault(RespClient.ServiceSetting, service) != service,
-            $"the Sentinel monitors only '{ErrorPhrases.Printable(service)}'; correct the client setting 'service'",
+            + $"client setting '{names.Addresses}'", Flags.Nodes);
+        var service = directory.Settings[names.Service];
+        UsageException.ThrowIf(store.ClientSettings.GetValueOrDefault(names.Service, service) != service,
+            $"the Sentinel monitors only '{ErrorPhrases.Printable(service)}'; correct the client setting '{names.Service}'",
             Flags.ClientSetting);
         var settings = directory.Settings.UnionBy(store.ClientSettings, each => each.Key).ToDictionary();
         store = store with { System = store.System.WithClient(directory.Settings), ClientSettings = settings };

@@ -188,7 +188,7 @@ internal sealed class FailoverRounds(
     {
         FailoverOutcome.Restarted => $"nobody took over, since {witness.Shown(round.Primary)} is the only node",
         FailoverOutcome.NoPrimary when store.System.Facts.HasLeader =>
-            $"the run cannot see the leader of {store.System.Facts.Title}, so a {faults.FailoverBy} may have hit a follower",
+            $"the run cannot see the primary of {store.System.Facts.Title}, so a {faults.FailoverBy} may have hit a replica",
         _ => null,
     };
 

@@ -16,8 +16,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 {
     private const int CountTries = 3;
 
-    private readonly PrimaryProbe? _servers =
-        PrimaryProbe.Supports(store.System) ? new(store.System, cluster.Addresses) : null;
+    private readonly PrimaryProbe? _servers = PrimaryProbe.Of(store.System, cluster.Addresses);
 
     private bool _usesServers;
     private int? _replicas;

@@ -106,14 +106,19 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override SystemDescription WithRoles()
     {
-        // A user's description keeps its probes. But a description of MySQL has none to inherit.
-        var isOpen = File.Path is null || (File.Leader is null && File.Client.Kind == ClientKind.MySql);
-        if (!isOpen || File.Client.Kind.Server is not { PollsDescription: true } || File.Leader is { AsksClient: true })
+        if (File.Client.Kind.Server is not { PollsDescription: true } server || File.Leader is { AsksClient: true })
         {
             return this;
         }
 
-        var leader = new LeaderProbe { AsksClient = true, Fallback = File.Leader };
+        // A user's description keeps its probes, or their absence.
+        if (File.Path is not null && (File.Leader is not null || !server.LacksLeaderProbe))
+        {
+            return this;
+        }
+
+        // Plain text over TCP has no error status, so such a probe would take any error for a replica's answer.
+        var leader = new LeaderProbe { AsksClient = true, Fallback = File.Leader is { Send: null } ? File.Leader : null };
         return new ExternalSystem(File with { Leader = leader }) { RoundTrip = RoundTrip };
     }
 

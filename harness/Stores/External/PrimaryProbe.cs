@@ -9,12 +9,11 @@ namespace Testbed.Harness.Stores.External;
 /// Asks which servers take the writes at the client's addresses, each of which may be a proxy. Every question uses new
 /// connections, because a proxy may leave old ones on the former primary.
 /// </summary>
-internal sealed class PrimaryProbe(SystemDescription system, IReadOnlyList<string> addresses)
+internal sealed class PrimaryProbe(SystemDescription system, SystemFile file, IReadOnlyList<string> addresses)
 {
     /// <summary>A balancer may take turns among several writable servers, none of which is a successor.</summary>
     private const int FormerSamples = 8;
 
-    private readonly SystemFile _file = system.File!;
     private readonly TimeSpan _timeout = TimeSpan.FromSeconds(2) + ConnectionPolicy.LoginTravel(system.RoundTrip);
     private IReadOnlyList<WritingServer> _former = [];
     private long _rememberedAt;
@@ -25,8 +24,9 @@ internal sealed class PrimaryProbe(SystemDescription system, IReadOnlyList<strin
     /// <summary>True if a successor started only after its trigger, and so may be the old primary.</summary>
     public bool SawNewProcess { get; private set; }
 
-    public static bool Supports(SystemDescription system) =>
-        system.File?.Client.Kind.Server is { NamesPrimaries: true };
+    /// <summary>Returns null if the store's servers do not name their primaries.</summary>
+    public static PrimaryProbe? Of(SystemDescription system, IReadOnlyList<string> addresses) =>
+        system.File is { Client.Kind.Server.NamesPrimaries: true } file ? new(system, file, addresses) : null;
 
     /// <summary>Notes the servers that take the writes now. Returns false if none says so.</summary>
     public async Task<bool> RememberAsync(CancellationToken cancel)
@@ -38,7 +38,7 @@ internal sealed class PrimaryProbe(SystemDescription system, IReadOnlyList<strin
         }
 
         _former = seen;
-        _rememberedAt = _file.Time.GetTimestamp();
+        _rememberedAt = file.Time.GetTimestamp();
         return _former.Count > 0;
     }
 
@@ -46,7 +46,7 @@ internal sealed class PrimaryProbe(SystemDescription system, IReadOnlyList<strin
     public async Task<string?> SuccessorAsync(CancellationToken cancel)
     {
         var servers = await AskAsync(cancel);
-        var age = _file.Time.GetElapsedTime(_rememberedAt);
+        var age = file.Time.GetElapsedTime(_rememberedAt);
         foreach (var server in servers)
         {
             var evidence = _former.Select(former => server.After(former, age)).DefaultIfEmpty(Succession.None).Min();
@@ -68,7 +68,7 @@ internal sealed class PrimaryProbe(SystemDescription system, IReadOnlyList<strin
     public async Task<int?> CountReplicasAsync(CancellationToken cancel)
     {
         var surveys = await Task.WhenAll(addresses.Select(address =>
-            _file.Time.WithinAsync(_timeout, token => SurveyAsync(address, token), cancel)));
+            file.Time.WithinAsync(_timeout, token => SurveyAsync(address, token), cancel)));
         return surveys.Max(survey => survey?.Following);
     }
 
@@ -76,7 +76,7 @@ internal sealed class PrimaryProbe(SystemDescription system, IReadOnlyList<strin
     {
         try
         {
-            using var driver = _file.Values(NodePlace.Of([address])).OpenQueries();
+            using var driver = file.Values(NodePlace.Of([address])).OpenQueries();
             return await driver.SurveyAsync(cancel).WaitAsync(cancel);
         }
         catch (Exception e) when (e is not OutOfMemoryException && !cancel.IsCancellationRequested)

@@ -57,6 +57,11 @@ internal static class ServerQuestions
         {
             status["term"] = FormattableString.Invariant($"{server.Term.Value}");
         }
+        else if (server.Members.IsKnown)
+        {
+            // Of two primaries without a term, the deposed one has lost its replicas.
+            status["rank"] = FormattableString.Invariant($"{server.Members.Value.Length}");
+        }
 
         if (server.Process.IsKnown)
         {

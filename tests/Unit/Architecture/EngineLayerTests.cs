@@ -39,6 +39,16 @@ public sealed class EngineLayerTests
         Assert.All(upward.Distinct(), Assert.Fail);
     }
 
+    /// <summary>This reads the source, since the compiled code no longer says where a constant came from.</summary>
+    [Fact]
+    public void The_engine_knows_the_clients_of_servers_only_by_what_they_declare()
+    {
+        string[] clients = ["Etcd", "Mongo", "MySql", "Nats", "Postgres", "Resp", "Sql"];
+
+        Assert.All(Parts.SelectMany(FilesOf), file =>
+            Assert.DoesNotContain(clients, client => File.ReadLines(file).Contains($"using Testbed.Clients.{client};")));
+    }
+
     [Theory]
     [MemberData(nameof(EachPart))]
     public void A_part_is_small_and_its_folders_have_no_folders(string part)
