@@ -56,7 +56,7 @@ services:
           port=5432 "backend_clustering_mode='streaming_replication'" load_balance_mode=on auto_failback=on auto_failback_interval=5 \
           {socket_dir,pcp_socket_dir,wd_ipc_socket_dir,logdir}"='/tmp'" "pid_file_name='/tmp/pgpool.pid'" \
           {sr,health}_check_period=2 {sr,health}_check_user"='postgres'" {sr,health}_check_password"='$$password'" \
-          health_check_timeout=5 failover_on_backend_error=off search_primary_node_timeout=0 \
+          backend_application_name{0"='pg-0'",1"='pg-1'"} health_check_timeout=5 failover_on_backend_error=off search_primary_node_timeout=0 \
           enable_pool_hba=on "pool_passwd='/tmp/pool_passwd'" >pgpool.conf
         echo 'host all all 0.0.0.0/0 md5' >pool_hba.conf && echo "postgres:TEXT$$password" >pool_passwd && touch pcp.conf
         exec pgpool -n -D -f /tmp/pgpool.conf -a /tmp/pool_hba.conf -F /tmp/pcp.conf
