@@ -98,6 +98,9 @@ public sealed record EccOptions : EccSettings
     /// </summary>
     public int RebuildBytesPerPull { get; init; } = 64 * 1024;
 
+    /// <summary>Each request takes a round trip, so distant peers send more at once.</summary>
+    internal int RebuildBytesPerReply => Math.Min(Distances.Scale(RebuildBytesPerPull), 2 * RebuildBytesPerPull);
+
     /// <summary>The number of hash ranges that a node rebuilds concurrently within a site.</summary>
     public int RebuildPagesAtOnce { get; init; } = 4;
 

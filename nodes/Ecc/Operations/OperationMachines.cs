@@ -188,7 +188,7 @@ internal sealed class OperationMachines
     private void ResendTo(OperationSlot slot, uint nodes)
     {
         var id = slot.Id;
-        slot.Repeats += (nodes & slot.Targets) != 0 ? 1 : 0;
+        slot.Repeats += (nodes & slot.Targets) != 0 && slot.Phase != OperationPhase.ScanGets ? 1 : 0;
         for (var rest = nodes; rest != 0 && slot.Id == id; rest &= rest - 1)
         {
             Resend(slot, BitOperations.TrailingZeroCount(rest));

@@ -287,6 +287,7 @@ internal sealed class ScanMachine(OperationTable table, Rounds rounds, GetMachin
     private void Take(OperationSlot slot, int position, in ClientResult result)
     {
         var scan = slot.Scan!;
+        slot.Repeats += Math.Max(0, result.Sends - 1);
         if (result.Outcome is not (Outcome.Ok or Outcome.NotFound))
         {
             table.Finish(slot, new ClientResult { Outcome = Outcome.Failed, Reason = result.Reason });

@@ -16,6 +16,9 @@ internal sealed class RebuildLane
     /// The delay before all peers are queried. Listing is cheap, so this is much shorter than the timeout.
     /// </summary>
     private const long AskAllAfterMicros = 50_000;
+
+    /// <summary>The pause after a listing with elements was late. On a slow link, each one would be wasted.</summary>
+    private const long PlainListingsMicros = 10_000_000;
     private const int MaxScanDoublings = 1;
     private const int MaxPullDoublings = 7;
     private const int MaxDamagedPages = 3;
@@ -39,6 +42,7 @@ internal sealed class RebuildLane
     private long _roundTripMicros;
     private long _askAllAt;
     private long _notBefore;
+    private long _plainUntil;
     private uint _cursor;
     private uint _end;
     private uint _awaited;
@@ -104,6 +108,7 @@ internal sealed class RebuildLane
         var isLate = _now - _sentAt >= TimeoutMicros << doublings;
         if (isLate && _listsElements)
         {
+            _plainUntil = _now + PlainListingsMicros;
             FailTransfer(_peers.Awaited);
         }
         else if (isLate)
@@ -194,7 +199,7 @@ internal sealed class RebuildLane
         _peers.Begin(_now);
         var nodes = _peers.AskMore(_failures > 0 ? _code.Nodes : _code.Quorum);
         BeginExchange(nodes);
-        _listsElements = _failures == 0 && (nodes & ~_rebuild.Offering) == 0;
+        _listsElements = _failures == 0 && _now >= _plainUntil && (nodes & ~_rebuild.Offering) == 0;
         if (_listsElements)
         {
             // Such replies may take long on a slow link, and another peer's quicker listing would waste them.

@@ -31,10 +31,6 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     private readonly byte[] _indices = new byte[code.Nodes];
     private readonly ReadOnlyMemory<byte>[] _decode = new ReadOnlyMemory<byte>[code.Nodes];
 
-    // Each fetch takes a round trip, so distant peers are asked for more at once.
-    private readonly int _bytesPerPull =
-        Math.Min(options.Distances.Scale(options.RebuildBytesPerPull), 2 * options.RebuildBytesPerPull);
-
     // Holds a decoded value and this node's element of it.
     private byte[] _scratch = [];
     private uint _prompt;
@@ -270,7 +266,8 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
             var node = code.NodeOf(index, want.Hash);
             foreach (ref readonly var seen in entries)
             {
-                if (_blobs[seen.FirstBlob + node] is { IsEmpty: false } blob && seen.Entry.ValueBytes == want.ValueBytes)
+                var blob = _blobs[seen.FirstBlob + node];
+                if (!blob.IsEmpty && seen.Entry.ValueBytes == want.ValueBytes)
                 {
                     last = new EccElement(want.Version, want.ValueBytes, 0, blob);
                     _indices[found] = (byte)index;
@@ -312,7 +309,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         {
             var want = _wants[_chunkEnd];
             bytes += EccPullEntry.Bytes(EccElement.BlobBytes(want.Version.Width, want.ValueBytes));
-            if (_chunkEnd > _chunkFirst && bytes > _bytesPerPull)
+            if (_chunkEnd > _chunkFirst && bytes > options.RebuildBytesPerReply)
             {
                 break;
             }

@@ -134,7 +134,7 @@ internal sealed class RebuildSource
         }
 
         // Stop only at a group boundary, because the keys within a group are unordered.
-        if (group != _lastGroup && (_keys >= _limit || _blobBytes >= 2L * _options.RebuildBytesPerPull))
+        if (group != _lastGroup && (_keys >= _limit || _blobBytes >= _options.RebuildBytesPerReply))
         {
             _next = group;
             return false;

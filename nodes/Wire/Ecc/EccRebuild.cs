@@ -155,19 +155,14 @@ public readonly record struct EccSlotEntry(
         var version = new EccVersion(reader.U128());
         var valueBytes = reader.U32();
         var flags = reader.U8();
-        entry = new EccSlotEntry(
-            key, version, (int)Math.Min(valueBytes, int.MaxValue), (flags & 1) != 0, (flags & 2) != 0);
-        if (reader.Failed || key.IsEmpty || version.IsNone || !version.IsPlausible
-            || entry.ValueBytes > Limits.ValueBytes)
+        if (reader.Failed || key.IsEmpty || version.IsNone || !version.IsPlausible || valueBytes > Limits.ValueBytes)
         {
+            entry = default;
             return false;
         }
 
-        if ((flags & 4) != 0)
-        {
-            entry = entry with { Blob = reader.Raw(EccElement.BlobBytes(version.Width, entry.ValueBytes)) };
-        }
-
+        var blob = reader.Raw((flags & 4) == 0 ? 0 : EccElement.BlobBytes(version.Width, (int)valueBytes));
+        entry = new EccSlotEntry(key, version, (int)valueBytes, (flags & 1) != 0, (flags & 2) != 0) { Blob = blob };
         if (reader.Failed)
         {
             return false;

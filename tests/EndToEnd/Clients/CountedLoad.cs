@@ -54,21 +54,26 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
     public CountedLoad(string condition, Cluster cluster, int retries, ulong seed)
     {
         _name = $"{condition}, {retries} retries";
-        Relays = [.. cluster.Addresses.Select(address => new Relay(address) { Inspect = Receive })];
+
+        // A read of ECC's is one message to each of its two nodes. So it is counted, and delayed, only at the second.
+        var isCoded = cluster.Options.Strategy == "ecc";
+        Relays =
+        [
+            .. cluster.Addresses.Select((address, node) =>
+                isCoded && node == 0 ? new Relay(address) : new Relay(address) { Inspect = Receive }),
+        ];
         var options = new KvClientOptions
         {
             Strategy = cluster.Options.Strategy, Nodes = [.. Relays.Select(relay => relay.Address)],
-            Seed = seed, MaxConnections = PoolSize,
+            Seed = seed, MaxConnections = PoolSize, DataElements = 1,
         };
         _client = new Connections(
             1, options, _clock.Time, each => cluster.Options.System.Client.Connect(each, SystemSettings.None));
         var directory = RunDirectory.Create(_files.Path, DateTimeOffset.UnixEpoch, "store", "a", "none");
         _recorder = new RunRecorder(directory, DateTimeOffset.UnixEpoch, () => _clock.NowNanos);
         _worker = _recorder.CreateWorker();
-
-        // Only a read of ECC's is one message, which the relay can count.
-        _awaited = cluster.Options.Strategy == "ecc" ? OperationType.Read : OperationType.Update;
-        var file = WorkloadFile.Shipped(_awaited == OperationType.Read ? "c" : "a")!;
+        _awaited = isCoded ? OperationType.Read : OperationType.Update;
+        var file = WorkloadFile.Shipped(isCoded ? "c" : "a")!;
         var spec = WorkloadSpec.Parse(file, ["fieldlength=10", "writeallfields=true"]).Spec!;
         var load = new LoadOptions
         {
@@ -89,8 +94,8 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
 
     public IReadOnlyList<OperationSummary> Reported { get; private set; } = [];
 
-    /// <summary>True if every connection that has carried a request to an only node is still open.</summary>
-    public bool HasKeptConnections => !_usedConnections.Keys.Except(Relays[0].Open).Any();
+    /// <summary>True if every connection that has carried a request to the last node is still open.</summary>
+    public bool HasKeptConnections => !_usedConnections.Keys.Except(Relays[^1].Open).Any();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

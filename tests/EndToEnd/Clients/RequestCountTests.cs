@@ -37,7 +37,7 @@ public sealed class RequestCountTests : IDisposable
     [InlineData("embedded")]
     public async Task A_server_gets_the_reported_load_and_no_resends_unless_it_restarts(string store)
     {
-        await using var cluster = await StartAsync(store, nodes: 1);
+        await using var cluster = await StartAsync(store, store == "ecc" ? 2 : 1);
 
         await CountAsync("health", isFault: false, loads => AwaitOperationsAsync(loads, CountedLoad.Rate / 4));
         await Task.WhenAll(
@@ -230,7 +230,7 @@ public sealed class RequestCountTests : IDisposable
         };
         var options = new ClusterOptions
         {
-            Strategy = store, System = system, Nodes = nodes, Seed = 1,
+            Strategy = store, System = system, Nodes = nodes, DataElements = 1, Seed = 1,
             Durability = system.DurabilityLevels.Where(level => level != Durability.Memory).Min(),
             LogDirectory = Path.Combine(_files.Path, "logs"), DataDirectory = Path.Combine(_files.Path, "data"),
         };

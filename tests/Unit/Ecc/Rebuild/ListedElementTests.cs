@@ -60,7 +60,12 @@ public sealed class ListedElementTests : EmptyNode
         Tick(400_000);
         Assert.Empty(TakeScans());
         Tick(100_000);
-        Assert.Equal([null, null, null, null], TakeScans().Select(each => each.Scan.Rank));
+        var plain = TakeScans();
+        Assert.Equal([null, null, null, null], plain.Select(each => each.Scan.Rank));
+
+        // The link is still slow for the next page.
+        plain.ForEach(each => List(each.Peer, each.Scan, next: 2));
+        Assert.Equal([null, null, null], TakeScans().Select(each => each.Scan.Rank));
     }
 
     private void AssertRebuilt(EccVersion version)
