@@ -41,6 +41,9 @@ internal sealed record NodeSurvey(string? WriteGroup, IReadOnlyList<Caveat> Cave
     /// <summary>True if the node only votes, and holds no data.</summary>
     public bool IsArbiter { get; init; }
 
+    /// <summary>True if the node's cluster has a primary for each of its shards.</summary>
+    public bool HasShards { get; init; }
+
     /// <summary>Where the node has stored a write when it acknowledges it. Null if unknown, or on a standby.</summary>
     public Durability? Level { get; init; }
 

@@ -19,9 +19,13 @@ internal static class RespDescriber
 
         // Application users often may not send INFO. Every user may send HELLO.
         var fields = new RespInfo(info.Value ?? "");
-        var server = info.IsKnown ? Of(fields)
-            : ServerDescription.Of(info.Why) with { Role = RoleIn(await ask(Hello)) };
-        if ((fields.IsCluster || !info.IsKnown) && await ask(Nodes) is { IsKnown: true } nodes)
+
+        // Each question takes a login, so these two are asked together.
+        var hello = info.IsKnown ? null : ask(Hello);
+        var nodes = fields.IsCluster || !info.IsKnown ? await ask(Nodes) : default;
+        var server = info.IsKnown ? Of(fields, detail)
+            : ServerDescription.Of(info.Why) with { Role = RoleIn(await hello!) };
+        if (nodes.IsKnown)
         {
             server = InCluster(server, nodes.Value);
         }
@@ -41,7 +45,7 @@ internal static class RespDescriber
         return server with { DataDirectory = directory };
     }
 
-    private static ServerDescription Of(RespInfo info)
+    private static ServerDescription Of(RespInfo info, Detail detail)
     {
         var process = info.Text("run_id");
         var server = new ServerDescription
@@ -61,7 +65,8 @@ internal static class RespDescriber
             return server with { Primaries = [new WritingServer(name, "", process, info.Number("uptime_in_seconds"))] };
         }
 
-        if (!server.Role.Is(ServerRole.Replica) || info.Text("master_link_status") != "down")
+        // For the question of who leads, a replica without a copy is a replica too.
+        if (detail == Detail.Role || !server.Role.Is(ServerRole.Replica) || info.Text("master_link_status") != "down")
         {
             return server;
         }

@@ -81,7 +81,7 @@ internal sealed class RespQueries : INodeQueries
         var survey = role switch
         {
             // The client finds all shards of a Redis Cluster through any of its nodes.
-            { Slots: not null } => new NodeSurvey("cluster", []),
+            { Slots: not null } => new NodeSurvey("cluster", []) { HasShards = true },
 
             // The Sentinels choose the primary, whatever the nodes say.
             _ when _hasSentinels => role is { IsReplica: false, Identity: not null } ? new NodeSurvey("sentinel", []) : null,

@@ -141,6 +141,7 @@ internal static class ExternalAttachment
             Caveats = [.. caveats.Distinct()], Remarks = notes, Attached = attached,
             NodeNotes = [.. store.NodeNotes, .. defaults.Select(Shown)],
             IsInMemory = surveys.Exists(survey => survey is { Level: Durability.Memory, HasLevelPerRequest: false }),
+            HasShards = surveys.Exists(survey => survey.HasShards),
             NeedsReplicas = surveys.Exists(survey => survey.NeedsReplicas),
             Usual = surveys.Find(survey => survey is { WriteGroup: not null, Usual: not null })?.Usual,
         };

@@ -40,6 +40,9 @@ internal sealed record StoreFacts : StoreSetup
     /// <inheritdoc cref="NodeSurvey.NeedsReplicas"/>
     public bool NeedsReplicas { get; init; }
 
+    /// <inheritdoc cref="Clients.NodeSurvey.HasShards"/>
+    public bool HasShards { get; init; }
+
     /// <inheritdoc cref="NodeSurvey.Usual"/>
     public UsualSetting? Usual { get; init; }
 
@@ -95,7 +98,7 @@ internal sealed record StoreFacts : StoreSetup
         var mayHideMembers = Containers is null && Nodes == 1;
         return new RoleRules
         {
-            HasOnePrimary = System.Facts is { HasLeader: true, IsSharded: false }
+            HasOnePrimary = System.Facts is { HasLeader: true, IsSharded: false } && !HasShards
                 && Containers?.Writers is not (WriterLayout.Sharded or WriterLayout.All),
             CommitsAlone = System.CommitsAlone && !waitsForOthers,
             SeesNodes = !IsAttached || Containers is not null,

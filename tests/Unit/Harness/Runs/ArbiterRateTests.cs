@@ -1,3 +1,4 @@
+using Testbed.Harness;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
@@ -18,7 +19,7 @@ public sealed class ArbiterRateTests
         double rate, bool isChosen, int? limit, int? expected, bool warns)
     {
         var shape = LoadShape.Of(rate);
-        var spec = isChosen ? RunSpec.Empty.With(Flags.Rate, shape) : RunSpec.Empty.Derive(Flags.Rate, shape);
+        var spec = isChosen ? new RunSpec().With(Flags.Rate, shape) : new RunSpec().Derive(Flags.Rate, shape);
         var load = new LoadSettings(spec);
 
         var fitted = ArbiterRate.Lowered(load, limit)?.Change!(spec) ?? spec;
