@@ -33,7 +33,8 @@ internal sealed class RecoveryFinder
         _undisturbed = [.. ServiceWindows.Range(0, windows.End).Where(index => !IsDisturbed(index))];
         _measured = conditions.Measured ?? new Period(windows.Begin * Window, windows.End * Window);
 
-        var peaks = LoadPeak.AllOf(conditions.Stages ?? []);
+        var peaks = LoadPeak.AllOf(conditions.Stages ?? [])
+            .ConvertAll(peak => peak with { ProvenRate = Math.Max(peak.ProvenRate, RateAtStart(peak)) });
         peaks.RemoveAll(peak => peak is { Descent: [], Top.KeptUp: true });
 
         // A fault that was healed before the measurement began does not affect the baseline. A peak that the store kept
@@ -95,6 +96,19 @@ internal sealed class RecoveryFinder
     {
         var applied = fault.AppliedNs!.Value;
         return new Period(applied, Math.Max(fault.CaughtUpNs ?? applied, fault.HealedNs ?? applied));
+    }
+
+    /// <summary>
+    /// Returns the rate at which the store answered a peak's operations until the first one failed, or 0 if that was
+    /// too brief to tell. Once requests time out, goodput no longer shows what the store can carry.
+    /// </summary>
+    private double RateAtStart(LoadPeak peak)
+    {
+        var first = (peak.StartNanos + Window - 1) / Window;
+        var served = ServiceWindows.Range(first, peak.Top.EndNs / Window).Select(_windows.At)
+            .TakeWhile(window => window is { Bad: 0 }).OfType<ServiceWindow>().ToList();
+        var nanos = served.Max(window => (long?)window.EndedNanos) - (first * Window);
+        return nanos >= Brief * Window / 2 ? served.Sum(window => window.Good) * 1e9 / nanos.Value : 0;
     }
 
     private RecoveryMetrics AfterSpike(LoadPeak peak)

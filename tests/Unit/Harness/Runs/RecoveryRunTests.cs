@@ -20,6 +20,17 @@ public sealed class RecoveryRunTests
     }
 
     [Fact]
+    public void The_start_of_a_spike_shows_that_a_cool_down_in_which_all_requests_time_out_was_bearable()
+    {
+        var load = Load((50, 2), (500, 3), (150, 4), (50, 10)) with { TimesOut = true };
+
+        using var run = new QueueRun(load, "--limit=recovery < 3s");
+
+        Assert.Equal(VerdictTable.MissedExitCode, run.Summary.ExitCode);
+        Assert.Equal(run.Measured.From + (5 * Second), RecoveryMetrics.WorstOf(run.Summary)!.FromNs);
+    }
+
+    [Fact]
     public void The_first_line_gives_the_worst_of_a_spike_and_a_fault()
     {
         var load = Load((80, 2), (120, 2), (80, 14)) with { TimesOut = true, Retries = 3, Fault = (7000, 3000) };
