@@ -43,6 +43,15 @@ internal static class AnswerNews
         if (wasDown && findings.LostWrites == 0 && isClean)
         {
             string text = check.IsLossExact ? "No acknowledged write was lost" : "No lost write was seen";
+            if (summary.FinalState is { Leadership: Leadership.TooManyPrimaries })
+            {
+                text = "No write is lost yet, but a primary that steps down will discard those that only it has";
+            }
+            else if (summary.SplitBrains is [_, ..])
+            {
+                text += ", but other clients may have lost theirs in the split brain";
+            }
+
             yield return new News(NewsRank.Aftermath, text);
         }
     }

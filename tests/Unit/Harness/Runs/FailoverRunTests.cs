@@ -58,6 +58,23 @@ public sealed class FailoverRunTests : IDisposable
     }
 
     [Theory]
+    [InlineData(Leadership.TooManyPrimaries, "No write is lost yet")]
+    [InlineData(Leadership.Normal, "was lost, but other clients may have")]
+    public void After_a_split_brain_the_absence_of_lost_writes_is_qualified(Leadership left, string words)
+    {
+        var run = Run("--failovers=1");
+        var summary = run.Summary with
+        {
+            SplitBrains = [new SplitBrain(["n0", "n1"], 0, Second, Second, false)],
+            FinalState = new(left, ["n0", "n1"], [], []),
+        };
+
+        var headline = RunHeadline.Of(new Findings(run.Run with { Summary = summary }));
+
+        Assert.Contains(words, headline.Answer, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(12)]
     [InlineData(int.MaxValue)]
     public void Lost_writes_are_counted_exactly_at_the_failover_that_lost_them(int newest)
