@@ -26,14 +26,6 @@ build=$study/build
 attempt=$study/attempt
 failed=()
 
-declare -A side=(
-  [raft]='raft'
-  [raft-far]='raft'
-  [raft-lease]='raft reads=lease'
-  [ecc]='ecc'
-  [ecc-copies]='ecc code=5,1'
-)
-
 # Copies the programs, so that an edit in the work tree cannot change the build in the middle of the study.
 keep_build() {
   local harness=${HARNESS:-} node=${TESTBED_NODE_PROGRAM:-}
@@ -71,6 +63,7 @@ usable_pairs() {
 }
 
 # cell QUESTION-WORKLOAD[-SETTING] PAIRS SIDE,SIDE[,...] OPTION...: compares the sides, each with its options.
+# A side's label begins with its store.
 # It then makes up for disturbed and VOID pairs, at most three times, until the cell has twice PAIRS in all. No measured
 # value decides which runs are made or used.
 cell() {
@@ -80,7 +73,7 @@ cell() {
   shift 3
   for each in "${sides[@]}"; do
     read -r label options <<<"$each"
-    set -- "$@" --side "${side[$label]} $options label=$label as=$label"
+    set -- "$@" --side "${label%%-*} ${options//;/,} label=$label as=$label"
   done
 
   for batch in 1 2 3 4; do
@@ -113,7 +106,8 @@ cell() {
 [ -d "$build" ] || keep_build
 
 # The CSV files do not hold these settings: docs/STUDY.md, the README and the labels of the tables repeat them.
-killed='raft kill-role=leader,ecc'
+lease='raft-lease reads=lease'
+copies='ecc-copies code=5;1' # a comma would end the side
 kills=(--records 100000 --warmup 1s --duration 8s --kill 2 --kill-at 1s --restart-at 3s)
 large=(--records 61000 --value-size 16KiB --rate 1000 --warmup 1s --duration 11s)
 
@@ -129,51 +123,55 @@ quota=("${peak[@]}" --records 1000 --cluster docker --node-cpus 0.1)
 short=(--records 250 --warmup 1s --duration 1500ms)
 limited=("${short[@]}" --rate max --fault 'slow-link:all@0s node-rate 12500KB')
 
-# The README's rows come first, so that an interruption loses the least.
+# The README's rows come first, so that an interruption loses the least. A fault hits the leader of the side "raft".
 part=local
-cell healthy-a 5 raft,ecc --records 100000 --warmup 1s --duration 3s
-cell kills-a 6 "$killed" "${kills[@]}"
-cell peak-a 6 raft,ecc "${peak[@]}" --records 10000
-cell quota-a 4 raft,ecc,ecc-copies "${quota[@]}"
-cell bandwidth-a-1KiB 4 raft,ecc,ecc-copies "${limited[@]}"
+cell healthy-a 4 "raft,$lease,ecc" --records 100000 --warmup 1s --duration 3s
+cell kills-a 5 'raft kill-role=leader,raft-follower kill-role=follower,ecc' "${kills[@]}"
+cell peak-a 4 raft,ecc "${peak[@]}" --records 10000
+cell peak-b 3 "raft,$lease,ecc" "${peak[@]}" --records 10000
+cell quota-a 3 "raft,ecc,$copies" "${quota[@]}"
+cell quota-b 3 "raft,$lease,ecc" "${quota[@]}"
+cell bandwidth-a-1KiB 3 "raft,ecc,$copies" "${limited[@]}"
 
-cell quota-b 3 raft,ecc,ecc-copies "${quota[@]}"
+cell bandwidth-a-16KiB 3 raft,ecc "${limited[@]}" --value-size 16KiB
+cell bandwidth-b-16KiB 3 raft,ecc "${limited[@]}" --value-size 16KiB
+cell bandwidth-a-128B 3 raft,ecc "${limited[@]}" --value-size 128
+cell saturated-a-64KiB 3 raft,ecc "${short[@]}" --value-size 64KiB --rate max
+cell large-a 3 'raft kill-role=leader,ecc' "${large[@]}"
+
+# by_role KIND WHEN: the sides for a fault on Raft's leader, on a follower, and on a node of ECC.
+by_role() { echo "raft fault=$1:leader@$2,raft-follower fault=$1:follower@$2,ecc fault=$1:any@$2"; }
+cell pause-a 3 "$(by_role pause 200ms)" "${short[@]}" --timeout 3s
 
 # Uniform keys, so that each is rewritten about ten times after the slow nodes are detected.
 rewritten=(--records 250 --warmup 1s --duration 3500ms --property requestdistribution=uniform)
-cell slow-a-one 3 'raft fault=slow-link:follower@0s delay 4ms,ecc fault=slow-link:any@0s delay 4ms' "${rewritten[@]}"
+cell slow-a-one 3 "$(by_role slow-link '0s delay 4ms')" "${rewritten[@]}"
 cell slow-a-two 3 raft,ecc "${rewritten[@]}" --fault 'slow-link:n0@0s delay 4ms' --fault 'slow-link:n1@0s delay 4ms'
 
-cell kills-b 3 "$killed" "${kills[@]}"
-cell large-a 3 "$killed" "${large[@]}"
-cell large-b 3 "$killed" "${large[@]}"
-cell peak-b 3 raft,ecc "${peak[@]}" --records 10000
-
-cell bandwidth-a-16KiB 3 raft,ecc,ecc-copies "${limited[@]}" --value-size 16KiB
-cell bandwidth-a-128B 3 raft,ecc "${limited[@]}" --value-size 128
-cell bandwidth-b-16KiB 3 raft,ecc "${limited[@]}" --value-size 16KiB
-
-# Delays add up between two slowed nodes. Raft uses only its leader's links, and ECC only its client's, so these faults
-# put the same delay on every link in use.
-delayed='raft fault=slow-link:leader@0s delay 1ms,ecc fault=slow-link:all@0s delay 1ms'
-cell delay-a 3 "$delayed" --records 250 --warmup 1s --duration 2500ms --rate 1000
-cell saturated-a-64KiB 3 raft,ecc "${short[@]}" --value-size 64KiB --rate max
-cell lease-a 3 raft-lease,ecc "${short[@]}"
-cell pause-a 3 'raft fault=pause:leader@200ms,ecc fault=pause:any@200ms' "${short[@]}" --timeout 3s
-
-# A transfer makes the named node lead, or the next one if it leads already. Both are at the same site.
+# A transfer makes the named node lead, or the next one if it leads already. So the first one ends at the clients' site,
+# and a second one at its node.
 part=sites
 near='fault=transfer:n0@0s in warm-up'
-far='fault=transfer:n2@0s in warm-up'
-lost='fault=partition:site2@1s for 3s'
-rebuilt='fault=kill:n2@500ms for 500ms'
-for network in regions:60ms:200Mbit zones:2ms:1Gbit; do
-  IFS=: read -r scale round_trip bandwidth <<<"$network"
-  across=(--sites 'n0,n1,clients|n2,n3|n4' --round-trip "$round_trip" --bandwidth "$bandwidth" --rate 200 --warmup 1500ms)
-  cell "sites-a-$scale" 3 "raft $near,raft-far $far,ecc" "${across[@]}" --records 1000 --duration 2s
-  cell "sites-a-$scale-loss" 3 "raft $far $lost,ecc $lost" "${across[@]}" --records 1000 --duration 5s --timeout 3s
-  cell "sites-a-$scale-rebuild" 3 "raft $near $rebuilt,ecc $rebuilt" "${across[@]}" --records 100000 --duration 7s
+led_by() { echo "$near fault=transfer:$1@700ms in warm-up"; }
+sites=(--sites 'n0,n1,clients|n2,n3|n4' --rate 200 --warmup 1500ms)
+regions=("${sites[@]}" --round-trip 60ms --bandwidth 200Mbit)
+placed="raft $near,raft-far $(led_by n4),ecc"
+leased="$placed,$lease $near,raft-far-lease reads=lease $(led_by n4)"
+cell sites-a-regions 3 "$leased" "${regions[@]}" --records 250 --duration 2s
+cell sites-b-regions 3 "$placed" "${regions[@]}" --records 250 --duration 2s
+cell sites-a-zones 3 "$leased" "${sites[@]}" --round-trip 2ms --bandwidth 1Gbit --records 250 --duration 2s
+
+for site in 2 3; do
+  lost="fault=partition:site$site@1s for 3s"
+  cell "sites-a-regions-loss$site" 3 "raft $(led_by n$((site + 1))) $lost,raft-near $near $lost,ecc $lost" \
+    "${regions[@]}" --records 250 --duration 5s --timeout 3s
 done
+
+rebuilt=("${regions[@]}" --records 100000 --duration 7s)
+kill='fault=kill:n2@500ms for 500ms'
+cell sites-a-regions-n2 3 "raft $near $kill,raft-beside $(led_by n3) $kill,ecc $kill" "${rebuilt[@]}"
+kill='fault=kill:n4@500ms for 500ms'
+cell sites-a-regions-n4 3 "raft $near $kill,ecc $kill" "${rebuilt[@]}"
 
 ((SECONDS < limit)) || echo "study: the time limit has passed; the same command measures what is missing" >&2
 cd "$root" || exit 1

@@ -10,9 +10,6 @@ namespace Testbed.Benchmarks.Study;
 /// <param name="Pairs">Consecutive runs, one for each side, oldest first. A VOID run can cut a pair short.</param>
 internal sealed record StudyCell(string Name, IReadOnlyList<RunData[]> Pairs)
 {
-    private static readonly (string Candidate, string Baseline)[] Compared =
-        [("ecc", "raft"), ("ecc", "raft-lease"), ("ecc", "raft-far"), ("ecc-copies", "raft"), ("ecc", "ecc-copies")];
-
     /// <summary>True for the cells of the section on sites, which can be measured on their own.</summary>
     public bool HasSites => Name.StartsWith("sites-", StringComparison.Ordinal);
 
@@ -32,9 +29,13 @@ internal sealed record StudyCell(string Name, IReadOnlyList<RunData[]> Pairs)
         return new StudyCell(Path.GetFileName(directory), [.. batches.SelectMany(runs => runs.Chunk(sides))]);
     }
 
-    public IEnumerable<RatioRow> Ratios() => Compared
-        .Where(sides => UsedRunsOf(sides.Candidate).Count > 0 && UsedRunsOf(sides.Baseline).Count > 0)
-        .SelectMany(sides => Compare(sides.Candidate, sides.Baseline));
+    /// <summary>Compares each kind of ECC with each placement of Raft.</summary>
+    public IEnumerable<RatioRow> Ratios()
+    {
+        var isRaft = Pairs.Where(IsUsable).SelectMany(pair => pair).Select(SideOf).Distinct()
+            .ToLookup(side => side.StartsWith("raft", StringComparison.Ordinal));
+        return isRaft[false].SelectMany(ecc => isRaft[true].SelectMany(raft => Compare(ecc, raft)));
+    }
 
     public IEnumerable<StudyRunRow> Runs() =>
         from pair in Pairs.Index()

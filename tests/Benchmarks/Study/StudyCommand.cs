@@ -12,7 +12,7 @@ internal static class StudyCommand
     private static readonly (string Cell, string Name, string Title)[] Charts =
     [
         ("kills-a", "kills", "Two kills; in Raft, both hit the leader"),
-        ("sites-a-regions-loss", "sites", "One of three regions is cut off; in Raft, it had the leader"),
+        ("sites-a-regions-loss2", "sites", "One of three regions is cut off; in Raft, it had the leader"),
     ];
 
     /// <summary>The working directory must be the repository's root.</summary>
@@ -26,6 +26,7 @@ internal static class StudyCommand
 
         var ratios = CsvRows.Read<RatioRow>(Path.Combine(DataDirectory, "ratios.csv"));
         EditPages(new StudyTables(ratios).Update);
+        ChartPainter.Write(new PngRenderer(), [StudyChart.Of(ratios)], DataDirectory);
         output.WriteLine("See: git diff docs. StudyTests names the sentences that the data do not support.");
     }
 

@@ -1,4 +1,5 @@
 using CsvHelper;
+using Testbed.Reports;
 
 namespace Testbed.Benchmarks.Study;
 
@@ -11,6 +12,13 @@ internal enum Relation
 
     /// <summary>Equal within a tenth.</summary>
     Equal,
+}
+
+internal enum Winner
+{
+    None,
+    Ecc,
+    Raft,
 }
 
 /// <summary>A row of <c>ratios.csv</c>: one metric of two sides in one cell.</summary>
@@ -40,6 +48,17 @@ internal sealed partial record RatioRow(
         { High: < 1 } => Relation.Lower,
         { Low: > 1 } => Relation.Higher,
         _ => Relation.Inconclusive,
+    };
+
+    /// <summary>The factor by which the candidate, which is always a kind of ECC, is better.</summary>
+    [CsvIgnore]
+    public double AdvantageOfEcc => Metric == Metrics.Goodput ? Ratio : 1 / Ratio;
+
+    [CsvIgnore]
+    public Winner Winner => Relation switch
+    {
+        Relation.Inconclusive or Relation.Equal => Winner.None,
+        _ => AdvantageOfEcc > 1 ? Winner.Ecc : Winner.Raft,
     };
 }
 

@@ -123,8 +123,8 @@ public sealed class StudyTests
 
     [Fact]
     public void Every_row_of_the_README_is_decided() => Assert.All(
-        StudyTables.Summary,
-        line => Assert.NotEqual(Relation.Inconclusive, RowOf(line.Cell, line.Metric, line.Sides).Relation));
+        StudyLines.ByTable[StudyLines.Summary],
+        line => Assert.Contains(line.Find(Ratios), each => each.Row.Relation != Relation.Inconclusive));
 
     [Theory]
     [MemberData(nameof(Pages))]

@@ -1,0 +1,66 @@
+using Testbed.Reports;
+
+namespace Testbed.Benchmarks.Study;
+
+/// <summary>Draws every line of the study's tables, so that the side of a mark shows the better store.</summary>
+internal static class StudyChart
+{
+    /// <summary>The axis ends at this factor, as a base-10 logarithm. Longer intervals are cut off.</summary>
+    private const double Reach = 1.7;
+
+    /// <summary>The distance between the marks of a line's cases, in rows.</summary>
+    private const double CaseStep = 0.17;
+
+    public static Chart Of(IReadOnlyList<RatioRow> ratios)
+    {
+        StudyLine[] lines = [.. StudyLines.ByTable.Where(table => table.Key != StudyLines.Summary).SelectMany(table => table.Value)];
+        var cases = Array.ConvertAll(lines, line => line.Find(ratios).OrderBy(each => each.Row.AdvantageOfEcc).ToList());
+        int[] factors = [3, 10, 30];
+        Tick[] ticks =
+        [
+            .. factors.Select(factor => new Tick(-Math.Log10(factor), $"{factor}x")), new(0, "equal"),
+            .. factors.Select(factor => new Tick(Math.Log10(factor), $"{factor}x")),
+        ];
+        Panel panel = new()
+        {
+            Title = "Each mark is one placement or workload, with its 95 % interval",
+            X = new Axis("how many times better", -Reach, Reach, ticks),
+            Y = new Axis("", 0.5 - lines.Length, 0.5, [.. lines.Select((line, i) => new Tick(-i, line.Label))]),
+            Height = 27 * lines.Length,
+            LeftPadding = 30 + (6 * lines.Max(line => line.Label.Length)),
+            Marks =
+            [
+                new RuleMark(false, 0, Tone.Ink) { Dashed = false },
+                .. cases.SelectMany((found, row) => found.Select((each, i) =>
+                    Whisker(each.Row, -row + (CaseStep * (((found.Count - 1) / 2.0) - i))))),
+            ],
+            Side =
+            [
+                new("best for Raft", [.. cases.Select(found => found.Count > 1 ? found[0].Case.Label : "")]),
+                new("best for ECC", [.. cases.Select(found => found.Count > 1 ? found[^1].Case.Label : "")]),
+            ],
+            Legend =
+            [
+                new("Raft is better", ComparisonCharts.BaselineTone, LegendShape.Dot),
+                new("equal or undecided", Tone.Muted, LegendShape.Dot),
+                new("ECC is better", ComparisonCharts.CandidateTone, LegendShape.Dot),
+            ],
+        };
+        return new Chart("ratios", "Where each store wins", "five nodes · 1 KiB values and workload a, unless named", [panel]);
+    }
+
+    private static WhiskerMark Whisker(RatioRow row, double y)
+    {
+        var tone = row.Winner switch
+        {
+            Winner.Ecc => ComparisonCharts.CandidateTone,
+            Winner.Raft => ComparisonCharts.BaselineTone,
+            _ => Tone.Muted,
+        };
+        var middle = Math.Clamp(Math.Log10(row.AdvantageOfEcc), -Reach, Reach);
+
+        // The interval is symmetric on a logarithmic axis.
+        var half = Math.Log10(row.High / row.Ratio ?? 1);
+        return new WhiskerMark(middle - half, middle, middle + half, y, tone);
+    }
+}
