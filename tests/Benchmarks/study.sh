@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Regenerates the data, chart and tables of docs/STUDY.md and the README, in about 40 minutes. It needs Linux, gcc or
+# Regenerates the data, chart and tables of docs/STUDY.md and the README, in about 45 minutes. It needs Linux, gcc or
 # clang, a Docker engine, 8 GB of memory and an otherwise idle machine.
 #
 #   [HARNESS=PROGRAM TESTBED_NODE_PROGRAM=PROGRAM] [PART=local|sites] study.sh [MINUTES]

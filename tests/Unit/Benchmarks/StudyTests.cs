@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Testbed.Benchmarks.Study;
 using Testbed.Reports;
 using Testbed.Results;
@@ -9,11 +10,63 @@ namespace Testbed.Tests.Unit.Benchmarks;
 /// <summary>The study says no more than its committed data show.</summary>
 public sealed class StudyTests
 {
-    private static readonly RatioRow Example = new("pause-a", WriteStall, "ecc/raft", 4, 500, 2_000, 0.25, 0.2, 0.3);
+    private const string Stalls = $"{StallAtKill} {WriteStall} read_stall_us";
+
+    private static readonly RatioRow Example = new("saturated-a-64KiB", Metrics.Goodput, "ecc/raft", 4, 500, 2_000, 0.25, 0.2, 0.3);
 
     private static readonly IReadOnlyList<RatioRow> Ratios = Read<RatioRow>("ratios.csv");
 
     private static readonly IReadOnlyList<StudyRunRow> Runs = Read<StudyRunRow>("runs.csv");
+
+    /// <summary>The rows of "choose ... when", each with the metrics on which it rests.</summary>
+    private static readonly (string Words, Winner Store, string Metrics)[] Recommendations =
+    [
+        ("Updates must be fast", Winner.Raft, UpdateP50),
+        ("Reads must be fast", Winner.Raft, ReadP50),
+        ("share their CPUs", Winner.Raft, Metrics.Goodput),
+        ("must catch up quickly", Winner.Raft, CatchUp),
+        ("Memory for the data", Winner.Ecc, Metrics.Memory),
+        ("limits the throughput", Winner.Ecc, Metrics.Goodput),
+        ("The worst stall", Winner.Ecc, Stalls),
+        ("Traffic between sites", Winner.Ecc, $"{Metrics.CrossSite} {RoundMetrics.CatchUpCrossSite}"),
+    ];
+
+    private static readonly Claim[] Claims =
+    [
+        new("pays with slower updates", Relation.Higher, UpdateP50, "healthy-a .*"),
+        new("ECC's client uses more", Relation.Higher, Metrics.GeneratorCpu, "healthy-a .*"),
+        new("Leases make Raft's reads quicker", Relation.Higher, ReadP50, "healthy-a raft-lease"),
+        new("stalls less if Raft loses its leader", Relation.Lower, Stalls, "(kills|large|pause)-a raft"),
+        new("more if Raft loses a follower", Relation.Higher, $"{StallAtKill} {WriteStall}", "kills-a raft-follower"),
+        new("median read is then lower in ECC", Relation.Lower, ReadP50, "pause-a raft"),
+        new("makes ECC catch up more slowly", Relation.Higher, CatchUp, "kills-a .*"),
+        new("larger values, the difference is inconclusive", Relation.Inconclusive, CatchUp, "large-a raft"),
+        new("ECC has the lower peak for workload b", Relation.Lower, Metrics.Goodput, "peak-b .*"),
+        new("the interval just includes 1", Relation.Inconclusive, Metrics.Goodput, "peak-a raft"),
+        new("less CPU time per operation", Relation.Lower, Metrics.TotalCpu, "saturated-a-64KiB raft"),
+        new("leads even on shared CPUs", Relation.Higher, Metrics.Goodput, "saturated-a-64KiB raft"),
+        new("With a budget for each node, ECC has the higher peak", Relation.Higher, Metrics.Goodput, "quota-. raft.*"),
+        new("the higher peak at every size", Relation.Higher, Metrics.Goodput, "bandwidth-[^ ]* raft"),
+        new("wins with whole copies", Relation.Higher, Metrics.Goodput, "bandwidth-a-1KiB ecc-copies/raft"),
+        new("Raft's updates remain quicker", Relation.Higher, UpdateP50, "slow-a-one raft-follower"),
+        new("a slow leader makes all its operations slower", Relation.Lower, $"{ReadP50} {UpdateP50}", "slow-a-one raft"),
+        new("Raft's updates are quicker;", Relation.Higher, UpdateP50, "sites-.-(zones|regions) raft(-lease)?"),
+        new("the updates are equal", Relation.Equal, UpdateP50, "sites-.* raft-far.*"),
+        new("quicker than index reads at a far leader", Relation.Lower, ReadP50, "sites-.* raft-(far|beside)"),
+        new("across zones also at a near one", Relation.Lower, ReadP50, "sites-a-zones raft"),
+        new("a near leader's reads are quicker", Relation.Higher, ReadP50, "sites-.* raft-lease"),
+        new("a far one's are equal", Relation.Equal, ReadP50, "sites-.* raft-far-lease"),
+        new("ECC sends fewer bytes between sites", Relation.Lower, Metrics.CrossSite, "sites-a-.*|sites-b-regions raft-far"),
+        new("a near leader sends fewer", Relation.Higher, Metrics.CrossSite, "sites-b-regions raft"),
+        new("stalls less if the leader's site is lost", Relation.Lower, Stalls, "sites-a-regions-loss. raft"),
+        new("a site without the leader is lost", Relation.Higher, Stalls, "sites-a-regions-loss. raft-near"),
+        new("or a follower is killed", Relation.Higher, $"{StallAtKill} {WriteStall}", "sites-a-regions-n. .*"),
+        new("or a follower is killed", Relation.Higher, Stalls, "sites-a-regions-n4 raft"),
+        new("ECC finishes sooner", Relation.Lower, CatchUp, "sites-a-regions-n. raft"),
+        new("fewer bytes for a node with a neighbour", Relation.Lower, RoundMetrics.CatchUpCrossSite, "sites-a-regions-n2 raft"),
+        new("more for one without", Relation.Higher, RoundMetrics.CatchUpCrossSite, "sites-a-regions-n4 raft"),
+        new("beats ECC in both", Relation.Higher, $"{CatchUp} {RoundMetrics.CatchUpCrossSite}", ".* raft-beside"),
+    ];
 
     public static TheoryData<string> Pages => [.. StudyTables.Pages];
 
@@ -31,39 +84,32 @@ public sealed class StudyTests
         Assert.Equal(page, tables.Update(stale));
     }
 
-    [Theory]
-    [InlineData("stalls less at a kill", "Lower", StallAtKill, "kills-a kills-b")]
-    [InlineData("pays with slower updates", "Higher", UpdateP50, "healthy-a")]
-    [InlineData("ECC's client uses more", "Higher", Metrics.GeneratorCpu, "healthy-a")]
-    [InlineData("ECC has the lower peak", "Lower", Metrics.Goodput, "peak-a peak-b")]
-    [InlineData("With a budget for each node, ECC has the higher peak", "Higher", Metrics.Goodput, "quota-a quota-b")]
-    [InlineData("Raft's updates remain quicker", "Higher", UpdateP50, "slow-a-one")]
-    [InlineData("ECC's reads take half as long", "Lower", ReadP50, "delay-a")]
-    [InlineData("less CPU time per operation", "Lower", Metrics.TotalCpu, "saturated-a-64KiB")]
-    [InlineData("leads even on shared CPUs", "Higher", Metrics.Goodput, "saturated-a-64KiB")]
-    [InlineData("makes ECC catch up more slowly", "Higher", CatchUp, "kills-a kills-b")]
-    [InlineData("larger values, the difference is inconclusive", "Inconclusive", CatchUp, "large-a large-b")]
-    [InlineData("also beats Raft", "Higher", Metrics.Goodput, "quota-a quota-b", "ecc-copies/raft")]
-    [InlineData("With 128 B, the difference is inconclusive", "Inconclusive", Metrics.Goodput, "bandwidth-a-128B")]
-    [InlineData("higher peak throughput from 1 KiB on", "Higher", Metrics.Goodput, "bandwidth-a-1KiB")]
-    [InlineData("higher peak throughput from 1 KiB on", "Higher", Metrics.Goodput, "bandwidth-a-16KiB bandwidth-b-16KiB")]
-    [InlineData("wins with whole copies", "Higher", Metrics.Goodput, "bandwidth-a-1KiB bandwidth-a-16KiB", "ecc-copies/raft")]
-    [InlineData("Coding adds to that", "Higher", Metrics.Goodput, "bandwidth-a-16KiB", "ecc/ecc-copies")]
-    [InlineData("make Raft's reads quicker", "Higher", ReadP50, "lease-a", "ecc/raft-lease")]
-    [InlineData("ECC stalls less", "Lower", WriteStall, "pause-a")]
-    [InlineData("Raft's updates are quicker than ECC's", "Higher", UpdateP50, "sites-a-zones sites-a-regions")]
-    [InlineData("With a far one, ECC's reads are quicker", "Lower", ReadP50, "sites-a-zones sites-a-regions", "ecc/raft-far")]
-    [InlineData("the updates are equal", "Equal", UpdateP50, "sites-a-zones sites-a-regions", "ecc/raft-far")]
-    [InlineData("ECC sends fewer bytes between sites", "Lower", Metrics.CrossSite, "sites-a-zones sites-a-regions")]
-    [InlineData("stalls less when a site is lost", "Lower", WriteStall, "sites-a-zones-loss sites-a-regions-loss")]
-    [InlineData("still limits ECC, so it catches up more slowly", "Higher", CatchUp, "sites-a-zones-rebuild")]
-    [InlineData("ECC catches up sooner", "Lower", CatchUp, "sites-a-regions-rebuild")]
-    public void The_intervals_support_what_the_text_says(
-        string words, string relation, string metric, string cells, string sides = RatioRow.MainSides)
+    [Fact]
+    public void The_intervals_support_what_the_text_says() => Assert.All(Claims, claim =>
     {
-        var rows = cells.Split(' ').Select(cell => RowOf(cell, metric, sides));
+        var rows = Ratios.Where(claim.Covers).ToList();
 
-        AssertClaim(words, rows.All(row => row.Relation.ToString() == relation));
+        AssertClaim(claim.Words, rows.Count > 0 && rows.TrueForAll(row => row.Relation == claim.Relation));
+    });
+
+    [Fact]
+    public void The_text_mentions_every_clear_result_against_a_recommendation()
+    {
+        var advice = ReadPage("docs/STUDY.md").Split('\n').SkipWhile(line => line != "| choose | when |").Skip(2)
+            .TakeWhile(line => line.Length > 0).ToList();
+
+        // In a closed loop, the latency only mirrors the throughput.
+        var against = from recommendation in Recommendations
+                      from row in Ratios
+                      where recommendation.Metrics.Split(' ').Contains(row.Metric)
+                      where row.Metric == Metrics.Goodput || row.Cell.Split('-')[0] is not ("peak" or "quota" or "saturated")
+                      where row.Winner != Winner.None && row.Winner != recommendation.Store
+                      select row;
+
+        Assert.Equal(Recommendations.Length, advice.Count);
+        Assert.All(advice.Zip(Recommendations), each => Assert.Matches($"(?i)^. {each.Second.Store}.*{each.Second.Words}", each.First));
+        Assert.NotEmpty(against);
+        Assert.All(against, row => Assert.Contains(Claims, claim => claim.Covers(row)));
     }
 
     [Fact]
@@ -157,16 +203,16 @@ public sealed class StudyTests
     [Fact]
     public void A_table_says_which_cells_were_not_measured()
     {
-        var rows = new StudyTables([Example]).Update("<!-- study cases -->\n<!-- end -->").Split('\n');
+        var rows = new StudyTables([Example]).Update("<!-- study peak -->\n<!-- end -->").Split('\n');
 
-        Assert.Equal(4, rows.Count(row => row.Contains(StudyTables.NotMeasured, StringComparison.Ordinal)));
+        Assert.Equal(3, rows.Count(row => row.Contains(StudyTables.NotMeasured, StringComparison.Ordinal)));
         Assert.Single(rows, row => row.EndsWith("| 0.25 (0.20 to 0.30) | 4 |", StringComparison.Ordinal));
     }
 
     /// <summary>The words must stand in the study, so that a check cannot outlive its sentence.</summary>
     private static void AssertClaim(string words, bool isSupported)
     {
-        var text = ReadPage("docs/STUDY.md").Replace('\n', ' ');
+        var text = ReadPage("docs/STUDY.md").Replace("\n  ", " ", StringComparison.Ordinal).Replace('\n', ' ');
 
         Assert.Contains(words, text, StringComparison.Ordinal);
         Assert.True(isSupported, $"the data do not support \"{words}\"; rewrite that sentence");
@@ -179,4 +225,12 @@ public sealed class StudyTests
 
     private static IReadOnlyList<T> Read<T>(string name) =>
         CsvRows.Read<T>(Path.Combine(ProjectReferenceTests.Root, StudyCommand.DataDirectory, name));
+
+    /// <summary>Words of the text, and the relation that they state for some rows.</summary>
+    /// <param name="Cases">A pattern for a row's cell and sides, in which the usual candidate is left out.</param>
+    private sealed record Claim(string Words, Relation Relation, string Keys, string Cases)
+    {
+        public bool Covers(RatioRow row) => Keys.Split(' ').Contains(row.Metric)
+            && Regex.IsMatch($"{row.Cell} {row.Sides.Replace("ecc/", "", StringComparison.Ordinal)}", $"^(?:{Cases})$");
+    }
 }
