@@ -24,7 +24,7 @@ internal sealed record KnownServer
     /// <summary>True if a run polls the description of a user's node, instead of the bundled leader probe.</summary>
     public bool PollsDescription { get; init; } = true;
 
-    /// <summary>True if the bundled description has no leader probe, which a user's description could inherit.</summary>
+    /// <summary>True if the bundled description has no leader probe for a user's description to inherit.</summary>
     public bool LacksLeaderProbe { get; init; }
 
     /// <summary>False if <see cref="ServerDescription.Primaries"/> is always empty.</summary>
@@ -75,7 +75,7 @@ internal sealed record KnownServer
     /// <summary>True if a primary acknowledges writes without other nodes, unless it is configured to wait.</summary>
     public bool CommitsAlone { get; init; }
 
-    /// <summary>The writes per second that a primary admits while only an arbiter keeps it in office, or null.</summary>
+    /// <summary>The writes per second that a primary admits while only an arbiter supports it, or null.</summary>
     public int? WritesBesideArbiter { get; init; }
 
     /// <summary>Null unless Sentinels may direct clients to the primary.</summary>

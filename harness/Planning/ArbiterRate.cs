@@ -12,7 +12,7 @@ namespace Testbed.Harness.Planning;
 /// </summary>
 internal static class ArbiterRate
 {
-    /// <summary>Returns the writes per second that the store admits during the faults, or null without a limit.</summary>
+    /// <summary>Returns the writes per second that the store admits during faults, or null without a limit.</summary>
     public static int? LimitOf(StoreFacts store, FaultSettings faults) =>
         faults.AreAsked && store.Containers?.Nodes.Any(node => node.IsArbiter) == true
             ? store.System.Client.Kind?.Server?.WritesBesideArbiter : null;

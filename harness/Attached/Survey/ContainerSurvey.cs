@@ -139,8 +139,9 @@ internal static class ContainerSurvey
                 + "of that address, whatever the other nodes do";
         }
 
-        if (server is { Sentinels: not null } && !server.FollowsSentinels(store.ClientSettings) && HasNoProxy(store, found)
-            && found.Nodes.Count > 1 && all.FirstOrDefault(each => each.IsSentinel) is { } sentinel)
+        if (server is { Sentinels: not null } && !server.FollowsSentinels(store.ClientSettings)
+            && HasNoProxy(store, found) && found.Nodes.Count > 1
+            && all.FirstOrDefault(each => each.IsSentinel) is { } sentinel)
         {
             yield return "WARNING: the client ignores the Sentinels, and may stay on a deposed primary; to follow them, use "
                 + $"{Flags.Nodes.Name} {server.Scheme.Name}://{sentinel.ShortName}:{sentinel.SentinelPort}";

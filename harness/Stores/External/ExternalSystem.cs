@@ -118,7 +118,8 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         }
 
         // Plain text over TCP has no error status, so such a probe would take any error for a replica's answer.
-        var leader = new LeaderProbe { AsksClient = true, Fallback = File.Leader is { Send: null } ? File.Leader : null };
+        var fallback = File.Leader is { Send: null } ? File.Leader : null;
+        var leader = new LeaderProbe { AsksClient = true, Fallback = fallback };
         return new ExternalSystem(File with { Leader = leader }) { RoundTrip = RoundTrip };
     }
 

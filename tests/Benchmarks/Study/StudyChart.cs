@@ -13,8 +13,10 @@ internal static class StudyChart
 
     public static Chart Of(IReadOnlyList<RatioRow> ratios)
     {
-        StudyLine[] lines = [.. StudyLines.ByTable.Where(table => table.Key != StudyLines.Summary).SelectMany(table => table.Value)];
-        var cases = Array.ConvertAll(lines, line => line.Find(ratios).OrderBy(each => each.Row.AdvantageOfEcc).ToList());
+        var tables = StudyLines.ByTable.Where(table => table.Key != StudyLines.Summary);
+        StudyLine[] lines = [.. tables.SelectMany(table => table.Value)];
+        var cases = Array.ConvertAll(
+            lines, line => line.Find(ratios).OrderBy(each => each.Row.AdvantageOfEcc).ToList());
         int[] factors = [3, 10, 30];
         Tick[] ticks =
         [
