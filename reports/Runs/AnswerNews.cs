@@ -45,7 +45,7 @@ internal static class AnswerNews
             string text = check.IsLossExact ? "No acknowledged write was lost" : "No lost write was seen";
             if (summary.FinalState is { Leadership: Leadership.TooManyPrimaries })
             {
-                text = "No write is lost yet, but a primary that steps down will discard those that only it has";
+                text += " so far, but a primary that steps down will discard those that only it has";
             }
             else if (summary.SplitBrains is [_, ..])
             {

@@ -53,7 +53,7 @@ internal static class StudyLines
         ["kills"] =
         [
             KillStall,
-            new("stall at a pause", WriteStall, ByRole("pause-a")),
+            new("write stall at a pause", WriteStall, ByRole("pause-a")),
             KillCatchUp,
             new("1 GB: time to catch up", CatchUp, "large-a"),
             new("1 GB: memory", Metrics.Memory, "large-a"),
@@ -87,7 +87,7 @@ internal static class StudyLines
             new("regions: median update", UpdateP50, ByLeader("sites-a-regions")),
             new("regions: traffic per operation, a", Metrics.CrossSite, ByLeader("sites-a-regions")),
             new("regions: traffic per operation, b", Metrics.CrossSite, ByLeader("sites-b-regions")),
-            new("regions: stall at the loss of one", WriteStall, Losses),
+            new("regions: write stall if one is lost", WriteStall, Losses),
             new("regions: time to catch up", CatchUp, [.. Rebuilds, BesideLeader]),
             new("regions: traffic to catch up", RoundMetrics.CatchUpCrossSite, Rebuilds),
         ],

@@ -58,7 +58,7 @@ public sealed class FailoverRunTests : IDisposable
     }
 
     [Theory]
-    [InlineData(Leadership.TooManyPrimaries, "No write is lost yet")]
+    [InlineData(Leadership.TooManyPrimaries, "was lost so far, but a primary")]
     [InlineData(Leadership.Normal, "was lost, but other clients may have")]
     public void After_a_split_brain_the_absence_of_lost_writes_is_qualified(Leadership left, string words)
     {
