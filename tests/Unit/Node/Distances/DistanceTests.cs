@@ -113,8 +113,8 @@ public sealed class DistanceTests(ITestOutputHelper output)
         Assert.InRange(raft.Micros, linkMicros, linkMicros + (20_000L * roundTripMillis));
         Assert.InRange(ecc.Micros, 0, raft.Micros);
 
-        // An element and its listing take 444 bytes. One comes from the node's own site, and about one from each other.
-        var shares = ecc.Bytes.Select(bytes => bytes / (444.0 * records)).ToArray();
+        // An element with its key takes 396 bytes. One comes from the node's own site, and about one from each other.
+        var shares = ecc.Bytes.Select(bytes => bytes / (396.0 * records)).ToArray();
         Assert.InRange(shares[3], 1, 1.05);
         Assert.InRange(shares[0] + shares[1] + shares[4], 2, 2.1);
         Assert.InRange(shares[4], 0.7, 1.05);
