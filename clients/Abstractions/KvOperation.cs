@@ -70,8 +70,8 @@ public abstract class KvOperation
     public bool ReadsReplica { get; set; }
 
     /// <summary>
-    /// True if the request stands for an application's, so that a proxy may send it to a replica. False for the reads
-    /// that verify a run, which must reach the primary.
+    /// True if the request stands for an application's, so that a proxy may send it to a replica, and a busy server
+    /// gets it only once. False for the reads that verify a run, which must reach the primary.
     /// </summary>
     public bool IsWorkload { get; set; }
 

@@ -95,6 +95,10 @@ internal sealed class PinnedClientCore(int pinned) : IClientCore
             case KvStatus.NotLeader when it.SentTo == pinned && reply.LeaderHint != pinned:
                 Send(it, reply.LeaderHint, output);
                 break;
+            case KvStatus.Busy when reply.IsOverloaded && it.Operation.SparesBusyNodes:
+                it.SentTo = null;
+                GiveUp(it, KvReply.NodeBusy, output);
+                break;
             case KvStatus.NotLeader:
             case KvStatus.Busy when reply.Value.IsEmpty:
                 (it.SentTo, it.Refusal) = (null, "no node accepted the request before the deadline");

@@ -72,6 +72,11 @@ internal sealed class PeerHealth
     /// <summary>A bit mask of the connected nodes.</summary>
     internal uint Up { get; private set; }
 
+    /// <summary>
+    /// The nodes that have replied since they were connected. Any other may still be starting, and ignore requests.
+    /// </summary>
+    internal uint Serving { get; private set; }
+
     /// <summary>A bit mask of the connected nodes that are not suspected of failure.</summary>
     internal uint Live => Up & ~_late.Suspected;
 
@@ -119,6 +124,7 @@ internal sealed class PeerHealth
     internal void LinkDown(int node)
     {
         Up &= ~(1u << node);
+        Serving &= Up;
         SlowReaders.Forget(node);
         _slowWriters.Forget(node);
     }
@@ -153,6 +159,7 @@ internal sealed class PeerHealth
     /// <summary>Matches a reply with the current samples and probes, even if its operation has completed.</summary>
     internal void Replied(int node, ulong operationId, bool write, long now)
     {
+        Serving |= Up & (1u << node);
         var samples = write ? _slowWriters : SlowReaders;
         samples.Answered(node, operationId, now);
         ProbeAnswered(node, operationId, write, now);

@@ -308,7 +308,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
         return _writing.Begin(maxBytes, held);
     }
 
-    // Handles a full outbox. A key-value reply is replaced with Busy so that the client retries. Other messages have no
+    // Handles a full outbox. A key-value reply is replaced with Busy, so the client may retry. Other messages have no
     // such status, so the stream is aborted.
     private void Refuse(Outbox outbox, ReadOnlyMemory<byte> message)
     {
@@ -319,7 +319,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
 
         if (KvReply.TryRead(message, out var reply))
         {
-            var busy = KvReply.Plain(reply.CorrelationId, KvStatus.Busy, reply.LeaderHint);
+            var busy = KvReply.Overloaded(reply.CorrelationId);
             outbox.End(busy.Write(outbox.Begin(busy.MaxBytes, held: false)));
             MarkDirty(outbox);
             return;

@@ -37,6 +37,9 @@ public readonly record struct ClientOperation(
 
     /// <summary>The value that a compare-and-set expects. Empty unless <c>ExpectsValue</c> is true.</summary>
     public ReadOnlyMemory<byte> Expected { get; init; }
+
+    /// <summary>True if a node that is merely slow or overloaded must get the request only once.</summary>
+    public bool SparesBusyNodes { get; init; }
 }
 
 /// <summary>The outcome and cost of an operation.</summary>

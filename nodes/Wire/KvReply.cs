@@ -57,6 +57,9 @@ public readonly record struct KvReply(
     public const string StoreFull =
         "FULL: a node's store holds 32 GiB and takes writes up to 30; delete keys to make room";
 
+    /// <summary>The error message for a request that an overloaded node has rejected.</summary>
+    public const string NodeBusy = "the node is busy";
+
     private static readonly byte[] s_storeFull = Encoding.ASCII.GetBytes(StoreFull);
 
     /// <summary>No leader is known.</summary>
@@ -71,6 +74,11 @@ public readonly record struct KvReply(
     /// <summary>Rejects a write because a store is full.</summary>
     public static KvReply Full(ulong correlationId, byte leaderHint = NoLeader) =>
         new(correlationId, KvStatus.Rejected, leaderHint, s_storeFull, default);
+
+    /// <summary>Rejects a request because too many are waiting. Unlike other refusals, it names no leader.</summary>
+    public static KvReply Overloaded(ulong correlationId) => Plain(correlationId, KvStatus.Busy);
+
+    public bool IsOverloaded => this is { Status: KvStatus.Busy, LeaderHint: NoLeader, Value.IsEmpty: true };
 
     public bool IsFull => Status == KvStatus.Rejected && Value.Span.SequenceEqual(s_storeFull);
 

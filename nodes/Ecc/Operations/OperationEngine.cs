@@ -94,6 +94,7 @@ internal sealed class OperationEngine
         var slot = _table.Open(index, kind, operation.Key, operation.DeadlineMonotonicMicros, owner);
         slot.Value = operation.Value;
         slot.ScanLimit = operation.ScanLimit;
+        slot.SparesBusyNodes = operation.SparesBusyNodes;
         _machines.Begin(slot);
     }
 
@@ -160,6 +161,7 @@ internal sealed class OperationEngine
             return;
         }
 
+        slot.TakeOwedReply(node);
         slot.Refused |= 1u << node;
         if (BitOperations.PopCount(slot.Refused) <= Code.Tolerated)
         {
@@ -200,6 +202,7 @@ internal sealed class OperationEngine
             return null;
         }
 
+        slot.TakeOwedReply(node);
         if (head.Incarnation < _rounds.IncarnationOf(node) && !IgnoresVoid)
         {
             // The request was already resent when the newer incarnation became known. This reply comes from a
@@ -256,6 +259,8 @@ internal sealed class OperationEngine
 
         foreach (var slot in _table)
         {
+            // A reset keeps the connections, but the node ignores requests while it starts again.
+            slot.Owed[node] = 0;
             if ((slot.Acks & (1u << node)) != 0)
             {
                 Counters.VoidAcks++;

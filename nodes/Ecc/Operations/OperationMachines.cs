@@ -100,8 +100,11 @@ internal sealed class OperationMachines
 
         if (slot.Id == id && _rounds.NowMicros >= slot.ResendAtMicros)
         {
-            _rounds.CountResend(slot);
-            ResendTo(slot, Health.Up & (Unsettled(slot) | Voteless(slot)));
+            var spared = slot.SparesBusyNodes ? slot.BusyNodes() : 0;
+            var nodes = Health.Up & (Unsettled(slot) | Voteless(slot)) & ~spared;
+            _rounds.ScheduleNextResend(slot);
+            _rounds.Counters.Resends += nodes != 0 ? 1 : 0;
+            ResendTo(slot, nodes);
         }
 
         if (slot.Id == id && slot.Phase == OperationPhase.ScanGets)
@@ -218,6 +221,7 @@ internal sealed class OperationMachines
 
     internal void OnLinkDown(OperationSlot slot, int node)
     {
+        slot.Owed[node] = 0;
         var isAwaited = (slot.Targets & ~slot.Answered & (1u << node)) != 0;
         switch (slot.Phase)
         {

@@ -52,6 +52,7 @@ internal sealed class OperationSlot
     {
         Index = index;
         Fins = new EccVersion[nodes];
+        Owed = new byte[nodes];
         Elements = new EccElement[nodes];
         Gens = new Generation[dataElements + 8];
         DecodeIndices = new byte[nodes];
@@ -82,6 +83,12 @@ internal sealed class OperationSlot
     internal long HedgeAtMicros;
     internal long ResendAtMicros;
     internal int Resends;
+
+    /// <inheritdoc cref="ClientOperation.SparesBusyNodes"/>
+    internal bool SparesBusyNodes;
+
+    /// <summary>For each node, the number of replies that are sure to come unless its connection breaks.</summary>
+    internal readonly byte[] Owed;
 
     /// <summary>How often, in all its phases, the operation asked nodes for what it had already asked them.</summary>
     internal int Repeats;
@@ -174,6 +181,20 @@ internal sealed class OperationSlot
 
     internal bool IsPutPhase => Phase is OperationPhase.PreWrite or OperationPhase.Finalize;
 
+    /// <summary>Returns the nodes that would only get more to do if a request were repeated.</summary>
+    internal uint BusyNodes()
+    {
+        var busy = Full;
+        for (var node = 0; node < Owed.Length; node++)
+        {
+            busy |= Owed[node] > 0 ? 1u << node : 0;
+        }
+
+        return busy;
+    }
+
+    internal void TakeOwedReply(int node) => Owed[node] = byte.CreateSaturating(Owed[node] - 1);
+
     /// <summary>Prepares the slot for a new operation and releases its references to received frames.</summary>
     internal void Reset()
     {
@@ -184,6 +205,7 @@ internal sealed class OperationSlot
         Degraded = false;
         AnythingSent = false;
         IsStoreFull = false;
+        SparesBusyNodes = false;
         Resends = 0;
         Repeats = 0;
         Targets = Answered = GaveUp = Refused = Full = Votes = Acks = FinalizeAcks = Fenced = Witnesses = 0;

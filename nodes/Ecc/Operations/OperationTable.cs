@@ -61,7 +61,11 @@ internal sealed class OperationTable
     }
 
     /// <summary>Assigns a new ID to the slot, so that replies to its earlier requests are ignored.</summary>
-    internal void Renew(OperationSlot slot) => slot.Id = NextId() | (uint)slot.Index;
+    internal void Renew(OperationSlot slot)
+    {
+        slot.Id = NextId() | (uint)slot.Index;
+        Array.Clear(slot.Owed);
+    }
 
     /// <summary>Returns an ID that no operation has.</summary>
     internal ulong NextId() => ++_sequence << IndexBits;

@@ -60,12 +60,8 @@ internal sealed class Rounds
         _ => Health.ReadHedgeMicros,
     };
 
-    /// <summary>Counts a resend and schedules the next one.</summary>
-    internal void CountResend(OperationSlot slot)
-    {
+    internal void ScheduleNextResend(OperationSlot slot) =>
         slot.ResendAtMicros = NowMicros + (ResendMicros << Math.Min(++slot.Resends, MaxDoublings));
-        Counters.Resends++;
-    }
 
     /// <summary>
     /// Returns a buffer for a request of the current round. The caller must then call <see cref="End"/>.
@@ -74,6 +70,11 @@ internal sealed class Rounds
     {
         slot.Targets |= 1u << node;
         slot.AnythingSent = true;
+        if ((Health.Serving & (1u << node)) != 0)
+        {
+            slot.Owed[node] = byte.CreateSaturating(slot.Owed[node] + 1);
+        }
+
         if (Health.AllowanceMicros(node) is > 0 and var allowance)
         {
             slot.HedgeAtMicros = Math.Max(slot.HedgeAtMicros, NowMicros + allowance + HedgeMicros(slot));

@@ -269,6 +269,7 @@ internal sealed class ScanMachine(OperationTable table, Rounds rounds, GetMachin
 
         var slot = table.Open(index, OperationKind.ScanGet, key, parent.DeadlineMicros, this);
         (slot.Parent, slot.ParentId, slot.ParentPosition) = (parent, parent.Id, position);
+        slot.SparesBusyNodes = parent.SparesBusyNodes;
         gets.Begin(slot);
         return true;
     }

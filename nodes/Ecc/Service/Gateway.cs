@@ -62,7 +62,7 @@ internal sealed class Gateway : IOperationOwner
         if (!_free.TryPop(out var slot))
         {
             Refused++;
-            Reply(from, KvReply.Plain(request.CorrelationId, KvStatus.Busy));
+            Reply(from, KvReply.Overloaded(request.CorrelationId));
             return;
         }
 

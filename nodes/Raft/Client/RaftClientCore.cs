@@ -254,6 +254,10 @@ public sealed partial class RaftClientCore : IClientCore
                 FollowHint(from, reply.LeaderHint);
                 Search(output);
                 break;
+            case KvStatus.Busy when reply.IsOverloaded && it.Operation.SparesBusyNodes:
+                _counters.Busy++;
+                Complete(slot, it.IsDoubtful ? Outcome.Unknown : Outcome.Failed, KvReply.NodeBusy, output);
+                break;
             default:
                 _counters.Busy++;
                 BackOff(slot);

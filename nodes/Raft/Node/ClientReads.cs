@@ -27,7 +27,7 @@ internal sealed class ClientReads(
     {
         if (_waiting.Count >= options.PendingReads)
         {
-            replies.Answer(from, request.CorrelationId, KvStatus.Busy, output);
+            replies.Refuse(from, KvReply.Overloaded(request.CorrelationId), output);
             return;
         }
 

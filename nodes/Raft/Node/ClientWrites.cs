@@ -35,13 +35,17 @@ internal sealed class ClientWrites(
             return;
         }
 
-        // Reject writes during a leadership transfer, or if they would exceed the limit on uncommitted bytes. The limit
-        // does not apply when all entries are committed, so that a single large write can proceed.
-        var uncommitted = raft.UncommittedBytes;
-        if (raft.Transfer.IsUnderWay || (uncommitted > 0
-            && uncommitted + request.Value.Length + request.Expected.Length > options.UncommittedBytes))
+        if (raft.Transfer.IsUnderWay)
         {
             replies.Answer(from, request.CorrelationId, KvStatus.Busy, output);
+            return;
+        }
+
+        // The limit does not apply when all entries are committed, so that a single large write can proceed.
+        var uncommitted = raft.UncommittedBytes;
+        if (uncommitted > 0 && uncommitted + request.Value.Length + request.Expected.Length > options.UncommittedBytes)
+        {
+            replies.Refuse(from, KvReply.Overloaded(request.CorrelationId), output);
             return;
         }
 

@@ -26,7 +26,7 @@ internal sealed class Replies(RaftProtocol raft)
         output.End(reply.Write(output.Begin(to, KvReply.HeaderBytes)));
     }
 
-    /// <summary>Sends a rejection that includes a reason. The request has no effect.</summary>
+    /// <summary>Sends a rejection that tells its reason. The request has no effect.</summary>
     public void Refuse(Endpoint to, in KvReply refusal, ICoreOutput output)
     {
         Busy++;

@@ -106,9 +106,7 @@ public sealed class RequestCountTests : IDisposable
             var closes = _store == "http";
             await load.EndAsync(closes ? LostInClosing : 0);
 
-            // ECC's protocol repeats a round that gets no answer.
-            var resends = _store == "ecc";
-            Assert.True(resends || load.Reported.All(each => each.Requests == each.Attempts), $"{load}: requests were resent");
+            Assert.True(load.Reported.All(each => each.Requests == each.Attempts), $"{load}: requests were resent");
             Assert.True(load.HasKeptConnections || closes, $"{load}: a connection was replaced");
         }));
         Assert.True(

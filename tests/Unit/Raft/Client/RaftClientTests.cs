@@ -198,6 +198,39 @@ public sealed class RaftClientTests : IClientOutput
         Assert.Equal(Outcome.Ok, Assert.Single(_done).Result.Outcome);
     }
 
+    [Theory]
+    [InlineData(KvKind.Get)]
+    [InlineData(KvKind.Put)]
+    [InlineData(KvKind.Scan)]
+    public void An_overloaded_leader_gets_a_request_of_the_workload_once_but_a_transfer_is_waited_out(KvKind kind)
+    {
+        Lead(1, term: 3);
+        Submit(0, kind, sparesBusyNodes: true);
+        Answer(TakeRequest(), KvStatus.Busy, hint: 1);
+        Assert.Empty(_done);
+        Advance(10_000);
+
+        Answer(TakeRequest(), KvStatus.Busy);
+        Advance(100_000);
+
+        Assert.Empty(Requests());
+        Assert.Equal(Outcome.Failed, Assert.Single(_done).Result.Outcome);
+    }
+
+    [Fact]
+    public void A_write_that_an_overloaded_successor_rejects_stays_unknown()
+    {
+        Lead(1, term: 3);
+        Submit(0, KvKind.Put, sparesBusyNodes: true);
+        _sent.Clear();
+        _client.LinkDown(new NodeId(1), this);
+        Lead(2, term: 4);
+
+        Answer(TakeRequest(), KvStatus.Busy);
+
+        Assert.Equal(Outcome.Unknown, Assert.Single(_done).Result.Outcome);
+    }
+
     [Fact]
     public void What_a_broken_stream_held_is_sent_again_and_writes_keep_their_numbers()
     {
@@ -456,7 +489,7 @@ public sealed class RaftClientTests : IClientOutput
         OpenSessions();
     }
 
-    private void Submit(int slot, KvKind kind, long deadlineMicros = 5_000_000)
+    private void Submit(int slot, KvKind kind, long deadlineMicros = 5_000_000, bool sparesBusyNodes = false)
     {
         _client.Submit(
             slot,
@@ -465,6 +498,7 @@ public sealed class RaftClientTests : IClientOutput
             {
                 ExpectsValue = kind == KvKind.CompareAndSet,
                 Expected = new byte[] { 3 },
+                SparesBusyNodes = sparesBusyNodes,
             },
             this);
         OpenSessions();

@@ -107,7 +107,7 @@ public sealed class RaftNodeTests
         ready();
         node.Request(9, 1, KvKind.Put, "k", new string('x', 200));
         node.Request(9, 2, KvKind.Put, "k", "v");
-        Assert.Equal(KvStatus.Busy, Assert.Single(node.TakeAnswers(9)).Status);
+        Assert.True(Assert.Single(node.TakeAnswers(9)).IsOverloaded);
         node.Receive(1, Accept(2));
         node.Sync();
         node.Request(9, 3, KvKind.Put, "k", "v");
@@ -126,7 +126,7 @@ public sealed class RaftNodeTests
             node.Request(9, i, KvKind.Get, "k");
         }
 
-        Assert.True(Assert.Single(node.TakeAnswers(9)) is { CorrelationId: 3, Status: KvStatus.Busy });
+        Assert.True(Assert.Single(node.TakeAnswers(9)) is { CorrelationId: 3, IsOverloaded: true });
     }
 
     [Fact]

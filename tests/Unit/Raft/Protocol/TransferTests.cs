@@ -70,7 +70,7 @@ public sealed class TransferTests
         Assert.Equal(KvStatus.Ok, leader.Admin(RaftAdminKind.Transfer, 1).Status);
         Assert.DoesNotContain(leader.TakeTo(1), m => m.Kind == RaftMessageKind.TimeoutNow);
         leader.Request(9, 5, KvKind.Put, "k", "v");
-        Assert.True(leader.TakeAnswers(9).Last() is { CorrelationId: 5, Status: KvStatus.Busy });
+        Assert.True(leader.TakeAnswers(9).Last() is { CorrelationId: 5, Status: KvStatus.Busy, IsOverloaded: false });
         Assert.Equal(KvStatus.Busy, leader.Admin(RaftAdminKind.AddLearner, 4).Status);
         leader.Receive(1, Accept(last));
         Assert.Single(leader.TakeTo(1), m => m.Kind == RaftMessageKind.TimeoutNow);
