@@ -1,27 +1,31 @@
+using Testbed.Results;
+
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// Tracks the order in which nodes began to claim leadership. A deposed leader may keep claiming it for many seconds.
-/// If the store reports no term, this order is the only way to identify the new leader.
+/// Finds the primary in successive polls of all nodes, by the rule of <see cref="RoleTimeline"/>. The number of the
+/// poll serves as the time, since only the order of the claims matters. It is thread-safe.
 /// </summary>
 internal sealed class LeaderClaims
 {
     private readonly Lock _lock = new();
-    private readonly List<int> _newestFirst = [];
+    private readonly RoleLog _log = new();
+    private long _polls;
 
-    /// <summary>Records the current statuses and returns the leader, or null if no node claims leadership.</summary>
+    /// <summary>Records the current statuses and returns the primary, or null if no node claims to be one.</summary>
     public int? Observe(IReadOnlyList<NodeStatus?> statuses)
     {
+        var names = statuses.Select((_, node) => FormattableString.Invariant($"n{node}")).ToList();
         lock (_lock)
         {
-            // An unresponsive node keeps its position, so that an old leader does not look new after a pause.
-            _newestFirst.RemoveAll(node => statuses[node] is { IsLeader: false });
-            var claimants = Enumerable.Range(0, statuses.Count).Where(node => statuses[node] is { IsLeader: true });
-            var newClaimants = claimants.Except(_newestFirst).ToList();
-            _newestFirst.InsertRange(0, newClaimants);
+            var poll = ++_polls;
+            foreach (var (name, status) in names.Zip(statuses))
+            {
+                var role = NodeStatus.Row(name, "unknown", default, status).SeenRole;
+                _log.Add(new RoleSpan(name, role, poll, poll) { Term = status?.Term }, poll);
+            }
 
-            var place = NodeStatus.Leader([.. _newestFirst.Select(node => statuses[node])]);
-            return place is null ? null : _newestFirst[place.Value];
+            return _log.Timeline.ServingPrimaryAt(poll) is { } primary ? names.IndexOf(primary) : null;
         }
     }
 }

@@ -69,13 +69,8 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
         INodeProbe probe, string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel) =>
         Of(await time.WithinAsync(timeout, token => probe.StatusAsync(address, token), cancel));
 
-    /// <summary>
-    /// Returns the leader, or null if no node claims leadership. A deposed leader may still claim it, so the highest
-    /// term wins. Ties go to the first node.
-    /// </summary>
-    public static int? Leader(IReadOnlyList<NodeStatus?> statuses) => Enumerable.Range(0, statuses.Count)
-        .Where(node => statuses[node] is { IsLeader: true }).OrderByDescending(node => statuses[node]!.Term)
-        .Cast<int?>().FirstOrDefault();
+    /// <summary>Returns the primary according to a single poll, or null if no node claims to be one.</summary>
+    public static int? Leader(IReadOnlyList<NodeStatus?> statuses) => new LeaderClaims().Observe(statuses);
 
     /// <summary>Builds a sample row for a node. The timestamp is left at 0.</summary>
     public static NodeRow Row(string name, string state, NodeUse use, NodeStatus? status) => new(

@@ -56,6 +56,10 @@ public sealed class RoleTimeline
             .Where(node => RoleAt(node, nanos) is not (NodeRole.Down or NodeRole.Starting)),
     ];
 
+    /// <summary>Returns the primary that answered its last probe, or null. Of shards, the newest is chosen.</summary>
+    public string? ServingPrimaryAt(long nanos) =>
+        PrimariesAt(nanos).FirstOrDefault(node => RoleAt(node, nanos) == NodeRole.Primary);
+
     /// <summary>Returns true if a fault at that time hit a primary, even if a probe had just found it down.</summary>
     public bool WasPrimary(string node, long nanos) => Holders(nanos).Exists(span => span.Node == node);
 

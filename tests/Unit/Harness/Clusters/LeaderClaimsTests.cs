@@ -29,6 +29,14 @@ public sealed class LeaderClaimsTests
     }
 
     [Fact]
+    public void A_primary_that_restarts_as_one_does_not_displace_its_successor()
+    {
+        Assert.Equal(0, _claims.Observe([Leader, Follower]));
+        Assert.Equal(1, _claims.Observe([new([new("role", "starting")]), Leader]));
+        Assert.Equal(1, _claims.Observe([Leader, Leader]));
+    }
+
+    [Fact]
     public void A_higher_term_wins_over_a_newer_claim()
     {
         static NodeStatus LeaderOf(string term) => new([new("role", "leader"), new("term", term)]);
