@@ -27,9 +27,6 @@ internal sealed partial class ContainerLogins(IServerContainer container)
         return reader._logins;
     }
 
-    /// <summary>Returns Patroni's configuration file, or null.</summary>
-    public Task<ConfiguredValue?> PatroniFileAsync() => ConfigurationAsync(".yml", ".yaml");
-
     public void Add(string? user, ConfiguredValue? password, string? database = null, string? userDatabase = null)
     {
         if (password is not null && !_logins.Exists(each => each.User == user && each.Password == password.Text))

@@ -13,8 +13,6 @@ internal interface IServerContainer
 
     bool IsSentinel { get; }
 
-    bool IsPatroni { get; }
-
     /// <summary>Returns the value of a variable, or null if it is missing or empty.</summary>
     string? Variable(string name);
 

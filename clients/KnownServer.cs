@@ -44,6 +44,14 @@ internal sealed record KnownServer
     /// <summary>Adds the logins that a container configures, the most privileged first.</summary>
     public required Func<ContainerLogins, Task> ReadLoginsAsync { get; init; }
 
+    public required Companions Companions { get; init; }
+
+    /// <summary>
+    /// Patterns for the text before a password in a shell command of the store's own tools. Options and variables
+    /// with a telling name need none.
+    /// </summary>
+    public required string[] ToolPasswords { get; init; }
+
     /// <summary>A pattern for the text before the port in the server's command line.</summary>
     public required string PortPrefix { get; init; }
 
@@ -78,6 +86,9 @@ internal sealed record KnownServer
     /// <summary>The writes per second that a primary admits while only an arbiter supports it, or null.</summary>
     public int? WritesBesideArbiter { get; init; }
 
+    /// <summary>The default operations per second in a run of failovers, or null if the usual rate suits.</summary>
+    public int? FailoverRate { get; init; }
+
     /// <summary>Null unless Sentinels may direct clients to the primary.</summary>
     public SentinelSettings? Sentinels { get; init; }
 
@@ -87,6 +98,9 @@ internal sealed record KnownServer
     /// <summary>Returns true if a client with these settings lets Sentinels choose its server.</summary>
     public bool FollowsSentinels(IReadOnlyDictionary<string, string> settings) =>
         Sentinels is not null && settings.ContainsKey(Sentinels.Addresses);
+
+    /// <summary>Returns a pattern for an option that follows a tool's name within the same shell command.</summary>
+    public static string OptionOf(string tool, string option) => $@"\b{tool}\b[^;|&\n]*\s{option}";
 
     public static string PlaceIn(string container, Func<string, string?> setting, string defaultDatabase) =>
         $"the {container} testbed_kv of database '{setting(RoutingClient.DatabaseSetting) ?? defaultDatabase}'";

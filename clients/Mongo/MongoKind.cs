@@ -16,9 +16,13 @@ internal static partial class MongoKind
 
             // Flow control sets in once the majority's commit point lags. This is flowControlMinTicketsPerSecond.
             WritesBesideArbiter = 100,
+
+            // A write holds its connection until a majority has synced it, which takes long on one small machine.
+            FailoverRate = 50,
             PlaceOf = setting => KnownServer.PlaceIn("collection", setting, MongoStoreClient.DefaultDatabase),
             DescribeAsync = MongoDescriber.DescribeAsync, ClientsFollowMembers = true,
-            ReadLoginsAsync = ReadLoginsAsync,
+            ReadLoginsAsync = ReadLoginsAsync, Companions = new() { BitnamiImages = ["mongodb"] },
+            ToolPasswords = [KnownServer.OptionOf("mongo(?:sh)?", @"-p\s+")],
             PortPrefix = " --port[ =]", PortVariables = ["MONGODB_PORT_NUMBER"], DirectoryPrefix = " --dbpath[ =]",
             DefaultDirectoryOf = command => PlainCommand().IsMatch(command) ? "/data/db" : null,
             DirectSetting = MongoNode.DirectSetting,

@@ -10,7 +10,15 @@ internal static class MySqlKind
         Scheme = MySqlUrls.Scheme, YcsbBindings = ["db", "mysql"], Programs = ["mysqld", "mariadbd"],
         PlaceOf = setting => KnownServer.PlaceIn("table", setting, "test"),
         DescribeAsync = MySqlDescriber.DescribeAsync, NeedsDatabase = true, LacksLeaderProbe = true,
-        ReadLoginsAsync = ReadLoginsAsync,
+        ReadLoginsAsync = ReadLoginsAsync, ToolPasswords = [KnownServer.OptionOf(@"(?:mysql|mariadb)[\w-]*", "-p")],
+        Companions = new()
+        {
+            Proxies = ["proxysql", "maxscale", "mysqlrouter"], Coordinators = ["garbd"],
+
+            // These are the ports of ProxySQL and MySQL Router.
+            ProxyPorts = [6033, 6446],
+            SetUpPrograms = ["mariadb-install-db", "mysql_install_db"], BitnamiImages = ["mysql", "mariadb"],
+        },
         PortPrefix = " --port[ =]", PortVariables = ["MYSQL_TCP_PORT", "MARIADB_PORT_NUMBER", "MYSQL_PORT_NUMBER"],
         DirectoryPrefix = " --datadir[ =]", CatalogDatabase = "information_schema", CommitsAlone = true,
         SourceVariables = ["MARIADB_MASTER_HOST", "MYSQL_MASTER_HOST"],

@@ -12,7 +12,7 @@ internal static partial class PostgresKind
         PlaceOf = setting => KnownServer.PlaceIn("table", setting, setting("user") ?? "postgres"),
         Programs = ["postgres", "postmaster"],
         DescribeAsync = PostgresDescriber.DescribeAsync, NeedsDatabase = true,
-        ReadLoginsAsync = ReadLoginsAsync,
+        ReadLoginsAsync = ReadLoginsAsync, Companions = PostgresCompanions.Describe(), ToolPasswords = [],
         PortPrefix = " --port[ =]| -p | -c ?port=", PortVariables = ["PGPORT", "POSTGRESQL_PORT_NUMBER"],
         DirectoryPrefix = " -D ?", DirectoryVariable = "PGDATA", CommitsAlone = true,
     });
@@ -20,7 +20,7 @@ internal static partial class PostgresKind
     private static async Task ReadLoginsAsync(ContainerLogins logins)
     {
         var database = (await logins.VariableAsync("POSTGRES_DB", "POSTGRESQL_DATABASE", "POSTGRES_DATABASE"))?.Text;
-        var file = logins.Container.IsPatroni ? await logins.PatroniFileAsync() : null;
+        var file = await PostgresCompanions.PatroniFileAsync(logins.Container);
         var block = Superuser().Match(file?.Text ?? "").Value;
         var superuser = await logins.VariableAsync("PATRONI_SUPERUSER_USERNAME", "PGUSER_SUPERUSER")
             ?? file?.Part(YamlUser().Match(block));

@@ -17,8 +17,13 @@ internal static partial class RespKind
             Programs = ["redis-server", "valkey-server", "keydb-server"], SendsPasswordFirst = true,
             Sentinels = new(
                 RespClient.SentinelsSetting, RespClient.ServiceSetting, RespClient.SentinelPasswordSetting,
-                RespClient.AddressMapSetting),
-            ReadLoginsAsync = ReadLoginsAsync,
+                RespClient.AddressMapSetting)
+            {
+                Programs = ["redis-sentinel", "valkey-sentinel"], ModeWords = ["[sentinel]", "--sentinel"],
+                DefaultPort = 26379,
+            },
+            ReadLoginsAsync = ReadLoginsAsync, Companions = new() { BitnamiImages = ["redis", "valkey"] },
+            ToolPasswords = [KnownServer.OptionOf("(?:redis|valkey|keydb)-cli", @"-a\s+"), "(?i:REDISCLI_AUTH)="],
             DirectoryPrefix = " --dir[ =]", CommitsAlone = true,
             IsCache = arguments => !arguments.Contains("appendonly yes", StringComparison.Ordinal),
 

@@ -11,6 +11,9 @@ internal sealed record StoreUrl(
     /// <summary>Tells the user which options have no effect.</summary>
     public IReadOnlyList<string> Notes { get; private init; } = [];
 
+    /// <summary>Stands for a string that <see cref="NeedsStore"/>, until the store is known.</summary>
+    public static StoreUrl Unread => new(UrlScheme.Postgres, [], new Dictionary<string, string>());
+
     /// <summary>Returns true for a connection string of any form, and false for a count or a list of hosts.</summary>
     public static bool IsConnectionString(string text) => ConnectionForms.Of(text) is not null;
 

@@ -30,8 +30,7 @@ internal sealed record NodeChoice(int Count, IReadOnlyList<string> Addresses)
         if (StoreUrl.NeedsStore(text))
         {
             // The string is read once the store is known; see For.
-            var empty = new StoreUrl(UrlScheme.Postgres, [], new Dictionary<string, string>());
-            return new NodeChoice(1, []) { Url = empty, Text = text };
+            return new NodeChoice(1, []) { Url = StoreUrl.Unread, Text = text };
         }
 
         if (StoreUrl.IsConnectionString(text))

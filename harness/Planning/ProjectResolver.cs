@@ -69,9 +69,10 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         var kinds = ClientKind.BuiltIn.Where(kind => kind.Server is { } server
             && all.Any(each => (each.IsChosen || !areChosen) && each.Runs(server.Programs))
             && (!spec.IsMeant(Flags.Strategy) || spec.Get(Flags.Strategy).Client.Kind == kind)).ToList();
-        if (kinds.Count > 1 && await DatabaseSearch.EtcdServesPatroniAsync(all))
+        if (kinds.Count > 1)
         {
-            kinds.Remove(ClientKind.Etcd);
+            var keepers = await DatabaseSearch.StateKeepersAsync(all);
+            kinds.RemoveAll(kind => kind.Server!.Programs.Any(keepers.Contains));
         }
 
         // A setting that only some of the clients have chooses among them.

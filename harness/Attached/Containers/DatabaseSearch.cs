@@ -9,26 +9,14 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
     /// <summary>A port for reads may lead to the primary too, but hardly this often in a row.</summary>
     private const int ProxySamples = 8;
 
-    /// <summary>The ports of Patroni's HAProxy, PgBouncer, ProxySQL and MySQL Router, even if not exposed.</summary>
-    private static readonly int[] UsualProxyPorts = [5000, 6432, 6033, 6446];
-
     private readonly KnownServer _server = system.Client.Kind!.Server!;
     private readonly ServerInquiry _inquiry = new(system.WithRoles(), new ContainerNames(all), null, time);
 
-    /// <summary>Returns true if a Patroni among the containers keeps its state in etcd.</summary>
-    public static async Task<bool> EtcdServesPatroniAsync(IEnumerable<NamedContainer> all)
+    /// <summary>Returns the programs whose servers only keep the state of another store's manager.</summary>
+    public static async Task<string[]> StateKeepersAsync(IEnumerable<NamedContainer> all)
     {
-        foreach (var patroni in all.Where(each => each.IsPatroni))
-        {
-            var file = await new ContainerLogins(patroni).PatroniFileAsync();
-            var texts = patroni.Variables.Append(file?.Text ?? "");
-            if (texts.Any(text => text.Contains("etcd", StringComparison.OrdinalIgnoreCase)))
-            {
-                return true;
-            }
-        }
-
-        return false;
+        var keepers = all.SelectMany(container => Companions.All.Select(each => each.StateKeeperOfAsync(container)));
+        return [.. (await Task.WhenAll(keepers)).OfType<string>()];
     }
 
     /// <summary>Asks the servers and routers, and groups them. The result has no proxies or Sentinels yet.</summary>
@@ -80,10 +68,11 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
             return database;
         }
 
+        var usualPorts = Companions.All.SelectMany(each => each.ProxyPorts).Append(system.Client.DefaultPort ?? 0);
         var ports = (
             from proxy in all
             where proxy.IsProxy && !proxy.Runs(_server.Programs)
-            from port in proxy.Ports.Union([system.Client.DefaultPort ?? 0, .. UsualProxyPorts]).Order()
+            from port in proxy.Ports.Union(usualPorts).Order()
             where port > 0
             select (Proxy: proxy, Port: port)).ToList();
         var samples = database.Members.All(each => each.Leads) ? 1 : ProxySamples;

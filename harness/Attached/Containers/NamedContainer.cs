@@ -45,11 +45,13 @@ internal interface IContainerDoor
 
 /// <summary>A running container that <c>--compose</c> or <c>--containers</c> names.</summary>
 /// <param name="Commands">The command lines of its processes. They may hold passwords, so never show them.</param>
-internal sealed partial record NamedContainer(string Id, string Name, IReadOnlyList<string> Commands) : IServerContainer
+internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<string> Commands) : IServerContainer
 {
     /// <summary>The balancers and poolers that are common in front of databases.</summary>
     public static readonly string[] Proxies =
-        ["haproxy", "pgbouncer", "pgpool", "pgcat", "odyssey", "proxysql", "maxscale", "mysqlrouter"];
+        ["haproxy", .. Companions.All.SelectMany(each => each.Proxies)];
+
+    private static readonly string[] Coordinators = ["consul", .. Companions.All.SelectMany(each => each.Coordinators)];
 
     public IReadOnlyList<string> Commands { get; } = [.. Commands.Select(WithoutEmulator)];
 
@@ -89,20 +91,24 @@ internal sealed partial record NamedContainer(string Id, string Name, IReadOnlyL
 
     public bool IsSentinel => Commands.Any(RunsSentinel);
 
-    public bool IsPatroni => Commands.Any(command => Patroni().IsMatch(command));
+    /// <inheritdoc cref="Companions.RunsMonitor"/>
+    public bool IsMonitor => Companions.All.Any(each => each.RunsMonitor(this));
 
-    /// <summary>True for the monitor of pg_auto_failover, which keeps its state in a PostgreSQL of its own.</summary>
-    public bool IsMonitor => Commands.Append(string.Join(' ', Arguments)).Any(command => Monitor().IsMatch(command));
+    public bool IsCoordinator =>
+        IsSentinel || IsMonitor || Runs(Coordinators) || Mentions("org.apache.zookeeper.server");
 
-    public bool IsCoordinator => IsSentinel || IsMonitor || Commands.Any(command =>
-        ProgramOf(command) is "etcd" or "consul" or "garbd"
-        || command.Contains("org.apache.zookeeper.server", StringComparison.Ordinal));
+    public bool IsProxy => Runs(Proxies) || Companions.All.SelectMany(each => each.InterpretedProxies).Any(Mentions);
 
-    public bool IsProxy => Commands.Any(command =>
-        Proxies.Contains(ProgramOf(command)) || command.Contains("supavisor", StringComparison.Ordinal));
-
-    public int SentinelPort =>
-        PortOf(SettingIn(Commands.Where(RunsSentinel), ClientKind.Resp.Server!.PortPrefix, @"\d+")) ?? 26379;
+    /// <summary>Throws unless <see cref="IsSentinel"/>.</summary>
+    public int SentinelPort
+    {
+        get
+        {
+            var server = Commands.Select(ServerWatchedBy).OfType<KnownServer>().First();
+            return PortOf(SettingIn(Commands.Where(RunsSentinel), server.PortPrefix, @"\d+"))
+                ?? server.Sentinels!.DefaultPort;
+        }
+    }
 
     /// <summary>The server's data directory, if its command line or environment gives one.</summary>
     public string? ConfiguredDirectory(KnownServer server)
@@ -139,13 +145,11 @@ internal sealed partial record NamedContainer(string Id, string Name, IReadOnlyL
         .Select(command => Regex.Match(command, $"(?:{prefix})({value})"))
         .FirstOrDefault(match => match.Success)?.Groups[1].Value;
 
-    private static bool RunsSentinel(string command) =>
-        command.Split(' ').Any(word => word is "[sentinel]" or "--sentinel")
-        || ProgramOf(command) is "redis-sentinel" or "valkey-sentinel";
+    private bool Mentions(string text) => Commands.Any(command => command.Contains(text, StringComparison.Ordinal));
 
-    [GeneratedRegex(@"pg_autoctl(?: create monitor|: monitor listener)")]
-    private static partial Regex Monitor();
+    private static bool RunsSentinel(string command) => ServerWatchedBy(command) is not null;
 
-    [GeneratedRegex(@"(?:^|[ /])patroni(?:\.py)?(?: |$)")]
-    private static partial Regex Patroni();
+    private static KnownServer? ServerWatchedBy(string command) => KnownServer.All.FirstOrDefault(server =>
+        server.Sentinels is { } sentinels
+        && (sentinels.Programs.Contains(ProgramOf(command)) || command.Split(' ').Any(sentinels.ModeWords.Contains)));
 }

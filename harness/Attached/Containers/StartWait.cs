@@ -17,10 +17,6 @@ internal sealed partial class StartWait(TimeProvider time, Action<string> say)
 
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
 
-    /// <summary>Programs that create or copy a server's data before it starts.</summary>
-    private static readonly string[] SetUpPrograms =
-        ["initdb", "pg_basebackup", "pg_autoctl", "repmgr", "mariadb-install-db", "mysql_install_db"];
-
     private readonly long _begun = time.GetTimestamp();
     private readonly HashSet<string> _announced = [];
 
@@ -29,7 +25,8 @@ internal sealed partial class StartWait(TimeProvider time, Action<string> say)
     {
         string[] programs = [.. KnownServer.All.SelectMany(server => server.Programs.Concat(server.Routers))];
         var running = all.Where(each => each.Runs(programs) || each.IsProxy || each.IsCoordinator).ToList();
-        string[] awaited = [.. programs, .. NamedContainer.Proxies, "redis-sentinel", "valkey-sentinel"];
+        var sentinels = KnownServer.All.SelectMany(server => server.Sentinels?.Programs ?? []);
+        string[] awaited = [.. programs, .. NamedContainer.Proxies, .. sentinels];
         return all.Except(running).Where(IsAboutToRun).Select(each => new Latecomer(each, "runs no server yet"));
 
         bool IsAboutToRun(NamedContainer container)
@@ -38,8 +35,7 @@ internal sealed partial class StartWait(TimeProvider time, Action<string> say)
             var executed = container.Arguments.SelectMany(script => Exec().Matches(script))
                 .Select(match => match.Groups[1].Value);
             if (container.Arguments.Take(2).Concat(executed).Select(CommandLines.ProgramOf).Any(awaited.Contains)
-                || container.Arguments.Any(word => BitnamiServer().IsMatch(word))
-                || container.Runs(SetUpPrograms) || container.IsPatroni)
+                || Companions.All.Any(each => PreparesServer(container, each)))
             {
                 return true;
             }
@@ -73,9 +69,19 @@ internal sealed partial class StartWait(TimeProvider time, Action<string> say)
         return true;
     }
 
+    private static bool PreparesServer(NamedContainer container, Companions companions)
+    {
+        var images = container.Arguments.Select(word => BitnamiScript().Match(word).Groups["image"].Value);
+        return container.Runs(companions.SetUpPrograms) || companions.RunsManager(container)
+            || images.Any(IsKnown);
+
+        bool IsKnown(string image) =>
+            companions.BitnamiImages.Any(name => image.StartsWith(name, StringComparison.Ordinal));
+    }
+
     [GeneratedRegex(@"\bexec (\S+)")]
     private static partial Regex Exec();
 
-    [GeneratedRegex(@"^/opt/bitnami/scripts/(?:postgresql|mysql|mariadb|mongodb|redis|valkey|etcd|nats|pgpool|pgbouncer)[\w-]*/run\.sh$")]
-    private static partial Regex BitnamiServer();
+    [GeneratedRegex(@"^/opt/bitnami/scripts/(?<image>[\w-]+)/run\.sh$")]
+    private static partial Regex BitnamiScript();
 }

@@ -1,18 +1,20 @@
 using System.Text.RegularExpressions;
+using Testbed.Clients;
 
 namespace Testbed.Harness.Stores.Redaction;
 
 /// <summary>Does for a shell command what <see cref="Passwords"/> does for a single argument.</summary>
-internal static partial class ShellPasswords
+internal static class ShellPasswords
 {
     /// <summary>The option whose value is a shell command.</summary>
     public const string Option = "--trigger";
 
     private const string Placeholder = "{" + Passwords.Placeholder + "}";
-    private const string InSameCommand = @"\b[^;|&\n]*\s";
 
     /// <summary>A word without its quotes. References to variables and files are no passwords.</summary>
     private const string Value = """(?:'(?<value>[^']+)'|"(?![$`])(?<value>[^"]+)"|(?![$`'"])(?<value>[^\s;|&'"]+))""";
+
+    private static readonly Lazy<Regex> Position = new(DescribePositions);
 
     public static string Hide(string command)
     {
@@ -42,18 +44,15 @@ internal static partial class ShellPasswords
         ? command.Replace(Placeholder, Passwords.Expand(Placeholder), StringComparison.Ordinal)
         : command;
 
-    private static IEnumerable<Group> Find(string command) => Position().Matches(command)
+    private static IEnumerable<Group> Find(string command) => Position.Value.Matches(command)
         .Select(match => match.Groups["value"]).Where(password => password.Value != Placeholder);
 
     // In order: a URL's user:password@, a variable or option with a telling name, and the short options of the
     // stores' tools, sshpass and curl.
-    [GeneratedRegex(
+    private static Regex DescribePositions() => new(
         @"://[^:/\s@]*:(?!\$)(?<value>[^\s/]+)@"
-        + @"|(?<=(?i:" + Secrets.Name + @"|REDISCLI_AUTH)=|\s--(?i:[\w-]*" + Secrets.Name + @")\s+|\b(?:Bearer|Basic)\s+"
-        + @"|\b(?:redis|valkey|keydb)-cli" + InSameCommand + @"-a\s+"
-        + @"|\b(?:mysql|mariadb)" + @"[\w-]*" + InSameCommand + "-p"
-        + @"|\bmongo(?:sh)?" + InSameCommand + @"-p\s+"
+        + @"|(?<=(?i:" + Secrets.Name + @")=|\s--(?i:[\w-]*" + Secrets.Name + @")\s+|\b(?:Bearer|Basic)\s+|"
+        + string.Join('|', KnownServer.All.SelectMany(server => server.ToolPasswords))
         + @"|\bsshpass\s+-p\s*|\s(?:-u[\s=]*|--user[\s=]+)[\w.-]+:)" + Value
-        + @"|\s(?:-u|--user)[\s=]+['""][\w.-]+:(?!\$)(?<value>[^'""]+)")]
-    private static partial Regex Position();
+        + @"|\s(?:-u|--user)[\s=]+['""][\w.-]+:(?!\$)(?<value>[^'""]+)");
 }

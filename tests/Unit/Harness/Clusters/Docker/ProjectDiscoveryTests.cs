@@ -78,7 +78,9 @@ public sealed class ProjectDiscoveryTests
     [InlineData("python3 /patroni.py other.yml", "PATRONI_CONSUL_HOST=a:1", false)]
     [InlineData("postgres -D /home/patroni/data", "ETCD_HOSTS=a:1", false)]
     public async Task An_etcd_is_no_database_if_Patroni_uses_it(string command, string variable, bool serves) =>
-        Assert.Equal(serves, await DatabaseSearch.EtcdServesPatroniAsync([Container("db", command) with { Variables = [variable] }]));
+        Assert.Equal(
+            serves ? ["etcd"] : [],
+            await DatabaseSearch.StateKeepersAsync([Container("db", command) with { Variables = [variable] }]));
 
     [Theory]
     [InlineData("db:5432", "shop-db-1.reached:5432")]
