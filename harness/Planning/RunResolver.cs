@@ -128,7 +128,8 @@ internal static class RunResolver
         Default(Flags.Rate, LoadShape.Of(LowRate), workload.ScanProportion > 0 || (isFast && isThroughApi));
 
         // A run of failovers may take many minutes, and each of its writes adds a record.
-        Default(Flags.Rate, LoadShape.Of(LowRate), run.Faults.Failovers > 0);
+        var failoverRate = run.System.Client.Kind?.Server?.FailoverRate ?? LowRate;
+        Default(Flags.Rate, LoadShape.Of(failoverRate), run.Faults.Failovers > 0);
         Default(Flags.Rate, LoadShape.Max, workload.HasTransactions);
         Default(Flags.Clients, TransactionClients, workload.HasTransactions);
 

@@ -2,6 +2,7 @@
 x-member: &member
   image: ${IMAGE_mysql}
   dns: 127.0.0.1
+  dns_opt: ["timeout:1", "attempts:1"]
   environment: {MYSQL_ROOT_PASSWORD: "${PASSWORD}", MYSQL_DATABASE: shop}
   command:
     - bash

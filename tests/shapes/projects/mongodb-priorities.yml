@@ -3,6 +3,7 @@
 x-member: &member
   image: ${IMAGE_mongo}
   dns: 127.0.0.1
+  dns_opt: ["timeout:1", "attempts:1"]
   # With the image's own value, the server refuses to start on Linux 6.19 and later.
   environment: {GLIBC_TUNABLES: glibc.pthread.rseq=1}
 

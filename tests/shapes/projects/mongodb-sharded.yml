@@ -1,6 +1,7 @@
 # After github.com/minhhungit/mongodb-cluster-docker-compose, reduced to one configuration server and one shard of three.
 x-common: &common
   dns: 127.0.0.1
+  dns_opt: ["timeout:1", "attempts:1"]
   # With the image's own value, the server refuses to start on Linux 6.19 and later.
   environment: {GLIBC_TUNABLES: glibc.pthread.rseq=1}
 
