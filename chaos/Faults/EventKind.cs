@@ -40,7 +40,7 @@ public sealed record ClusterEvent(EventKind Kind, int Node, string Subject = "")
         var subject = string.Concat(Subject.Take(MaxSubjectLength).Select(c => char.IsControl(c) ? '?' : c));
         var clause = Kind switch
         {
-            EventKind.NewLeader => $"{node} was seen as leader",
+            EventKind.NewLeader => $"{node} was seen as primary",
             EventKind.NodeStart => $"{node} was started",
             EventKind.FaultStart => $"a {subject} began",
             EventKind.FaultEnd => $"a {subject} ended",
@@ -62,11 +62,14 @@ public sealed record ClusterEvent(EventKind Kind, int Node, string Subject = "")
 public static class EventKinds
 {
     public const string Forms =
-        "new-leader, node-start, start-of KIND, end-of KIND, log TEXT, sync FILE, rename FILE or removal FILE";
+        "new-primary, node-start, start-of KIND, end-of KIND, log TEXT, sync FILE, rename FILE or removal FILE";
+
+    /// <summary>The keyword of <see cref="EventKind.NewLeader"/> in result files.</summary>
+    internal const string StoredNewLeader = "new-leader";
 
     public static string WordOf(EventKind kind) => kind switch
     {
-        EventKind.NewLeader => "new-leader",
+        EventKind.NewLeader => "new-primary",
         EventKind.NodeStart => "node-start",
         EventKind.FaultStart => "start-of",
         EventKind.FaultEnd => "end-of",
@@ -81,6 +84,6 @@ public static class EventKinds
 
     internal static bool HasSubject(this EventKind kind) => kind is not (EventKind.NewLeader or EventKind.NodeStart);
 
-    public static EventKind? Find(string word) =>
-        Enum.GetValues<EventKind>().Cast<EventKind?>().FirstOrDefault(kind => WordOf(kind!.Value) == word);
+    public static EventKind? Find(string word) => Enum.GetValues<EventKind>().Cast<EventKind?>()
+        .FirstOrDefault(kind => WordOf(kind!.Value) == FaultText.UsualSpelling(word));
 }

@@ -66,7 +66,7 @@ public sealed record FaultPlan
 
                 if (fault.Trigger is { } trigger)
                 {
-                    writer.WriteString("trigger", trigger.ToString());
+                    writer.WriteString("trigger", trigger.ToStoredString());
                 }
 
                 if (fault.FailoverWaitNanos > 0)

@@ -139,9 +139,9 @@ public static class FaultPlanCompiler
         var target = role switch
         {
             "any" => FaultTarget.Any,
-            "leader" => FaultTarget.Leader,
-            "follower" => FaultTarget.Follower,
-            _ => throw new FaultPlanException($"--kill-role must be 'any', 'leader' or 'follower'; got '{role}'"),
+            "primary" => FaultTarget.Leader,
+            "replica" => FaultTarget.Follower,
+            _ => throw new FaultPlanException($"--kill-role must be 'any', 'primary' or 'replica'; got '{role}'"),
         };
         var at = atNanos ?? Round(limits.DurationNanos / 3);
         Refuse(at >= limits.DurationNanos,
@@ -179,7 +179,7 @@ public static class FaultPlanCompiler
         var misfit = target.Misfit(draft.Fault.Kind, limits);
         Refuse(misfit is not null, $"{draft.Source}: {misfit}");
         Refuse(target.Kind is TargetKind.Leader or TargetKind.Follower && !limits.HasLeader,
-            $"{draft.Source}: {limits.Strategy} has no leader and no followers; use 'any' or a node number" + limits.LeaderAdvice);
+            $"{draft.Source}: {limits.Strategy} has no primary; use 'any' or a node number" + limits.LeaderAdvice);
         Refuse(target.Kind == TargetKind.Node && target.Index >= limits.Nodes, FormattableString.Invariant(
             $"{draft.Source}: there is no node {target.Index}; the cluster has n0 to n{limits.Nodes - 1}"));
         Refuse(limits.IsSimulated && draft.Fault.NeedsRealNodes,
@@ -191,7 +191,7 @@ public static class FaultPlanCompiler
     {
         var trigger = draft.Fault.Trigger;
         Refuse(trigger?.Kind == EventKind.NewLeader && !limits.HasLeader,
-            $"{draft.Source}: {limits.Strategy} has no leader; use a different trigger event");
+            $"{draft.Source}: {limits.Strategy} has no primary; use a different trigger event");
         if (trigger is { Kind: EventKind.FaultStart or EventKind.FaultEnd, Pattern: not "*" })
         {
             Refuse(!limits.Described.Concat(FaultKinds.All).Any(kind => kind.Name == trigger.Pattern),
@@ -267,7 +267,7 @@ public static class FaultPlanCompiler
                     && drafts[i].Overlaps(drafts[j]) && !drafts[i].Follows(drafts[j]) && !drafts[j].Follows(drafts[i])
                     && !FaultPairs.GoTogether(drafts[i].Fault.Kind, drafts[j].Fault.Kind))
                 {
-                    throw new FaultPlanException($"{drafts[i].Source}: {drafts[i].Target} is already "
+                    throw new FaultPlanException($"{drafts[i].Source}: {drafts[i].Target.Word} is already "
                         + $"affected by {drafts[j].Source} at that time");
                 }
             }

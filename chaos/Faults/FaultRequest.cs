@@ -8,9 +8,9 @@ public sealed record FaultRequest
     public int Kill { get; init; }
 
     /// <summary>
-    /// The role of the nodes to kill: <c>any</c> (chosen at random), <c>leader</c> or <c>follower</c>.
+    /// The role of the nodes to kill: <c>any</c> (chosen at random), <c>primary</c> or <c>replica</c>.
     /// </summary>
-    public string KillRole { get; init; } = "any";
+    public string KillRole { get; init => field = FaultText.UsualSpelling(value); } = "any";
 
     /// <summary>The time of the first kill. Defaults to one third of the way through the measurement phase.</summary>
     public long? KillAtNanos { get; init; }

@@ -57,12 +57,22 @@ public readonly partial record struct FaultTarget(TargetKind Kind, int Index)
     public static FaultTarget Node(int index) => new(TargetKind.Node, index);
 
     /// <summary>
-    /// Formats the target, such as <c>n2</c>, <c>leader</c>, <c>all</c>, <c>n0,n1|n2,n3,n4</c> or <c>ring</c>.
+    /// The target as users read it: <c>n2</c>, <c>primary</c>, <c>all</c>, <c>n0,n1|n2,n3,n4</c> or <c>ring</c>.
     /// </summary>
+    public string Word => Kind switch
+    {
+        TargetKind.Leader => "primary" + Against,
+        TargetKind.Follower => "replica" + Against,
+        _ => ToString(),
+    };
+
+    private string Against => IsAgainstOthers ? AgainstOthers : "";
+
+    /// <summary>Formats the target for result files, which call the roles leader and follower.</summary>
     public override string ToString() => Kind switch
     {
         TargetKind.Node => FormattableString.Invariant($"n{Index}"),
         TargetKind.Sides => OtherSide == 0 ? Names(Side) : $"{Names(Side)}|{Names(OtherSide)}",
-        _ => Kind.ToString().ToLowerInvariant() + (IsAgainstOthers ? AgainstOthers : ""),
+        _ => Kind.ToString().ToLowerInvariant() + Against,
     };
 }

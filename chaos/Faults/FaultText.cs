@@ -5,14 +5,14 @@ namespace Testbed.Faults;
 
 /// <summary>
 /// Parses and formats the <c>--fault</c> syntax: <c>KIND:TARGET@AT [for DURATION] [WORD NUMBER]</c>, such as
-/// <c>pause:leader@10s for 5s</c>. KIND is one of <see cref="FaultKinds"/>. TARGET is a node (<c>2</c> or <c>n2</c>),
-/// any, all, leader or follower. AT is relative to the start of the measurement phase. Without a duration, a fault
+/// <c>pause:primary@10s for 5s</c>. KIND is one of <see cref="FaultKinds"/>. TARGET is a node (<c>2</c> or <c>n2</c>),
+/// any, all, primary or replica. AT is relative to the start of the measurement phase. Without a duration, a fault
 /// lasts until the phase ends, except for instantaneous faults such as a restart. <see cref="WrittenFault"/> parses the
 /// remaining clauses.
 /// </summary>
 public static partial class FaultText
 {
-    internal const string Form = "expected KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"";
+    internal const string Form = "expected KIND:TARGET@AT [for DURATION], such as \"pause:primary@10s for 5s\"";
 
     /// <summary>
     /// Parses a node, a role or a group. Rejects <c>any</c>, because a compiled plan names a specific node instead.
@@ -32,11 +32,11 @@ public static partial class FaultText
             return isRole;
         }
 
-        target = text switch
+        target = UsualSpelling(text) switch
         {
             "same" => FaultTarget.Same,
-            "leader" => FaultTarget.Leader,
-            "follower" => FaultTarget.Follower,
+            "primary" => FaultTarget.Leader,
+            "replica" => FaultTarget.Follower,
             "all" => FaultTarget.All,
             _ => FaultTarget.Node(-1),
         };
@@ -83,8 +83,8 @@ public static partial class FaultText
         {
             target = TryTarget(targetText, out var known)
                 ? known
-                : throw Bad(text, $"invalid target '{targetText}'; expected a node number, 'any', 'all', 'leader', 'follower' or 'same'"
-                    + (kind.WordBetween is null ? "" : ", or a group such as 'n0,n1|n2,n3,n4', 'leader|others', 'halves', 'bridge' or 'ring'"));
+                : throw Bad(text, $"invalid target '{targetText}'; expected a node number, 'any', 'all', 'primary', 'replica' or 'same'"
+                    + (kind.WordBetween is null ? "" : ", or a group such as 'n0,n1|n2,n3,n4', 'primary|others', 'halves', 'bridge' or 'ring'"));
         }
 
         return new WrittenFault(text, kind, target, words);
@@ -93,7 +93,7 @@ public static partial class FaultText
     /// <summary>Formats a fault in <c>--fault</c> syntax. Parsing the result gives the same fault.</summary>
     public static string Of(PlannedFault fault)
     {
-        List<string> words = [$"{fault.Kind}:{fault.Target}@{DurationText.Format(fault.AtNanos)}"];
+        List<string> words = [$"{fault.Kind}:{fault.Target.Word}@{DurationText.Format(fault.AtNanos)}"];
         words.AddRange(fault.Trigger is { } trigger ? [trigger.ToString()] : []);
         if (fault.HealAtNanos - fault.AtNanos is { } lasts && !(fault.Kind.EndsAtOnce && lasts == 1))
         {
@@ -110,6 +110,15 @@ public static partial class FaultText
         words.AddRange(fault.IfPossible ? ["if possible"] : []);
         return string.Join(' ', words);
     }
+
+    /// <summary>Translates Raft's words for the roles, which result files use and users may type.</summary>
+    public static string UsualSpelling(string word) => word switch
+    {
+        "leader" => "primary",
+        "follower" => "replica",
+        EventKinds.StoredNewLeader => "new-primary",
+        _ => word,
+    };
 
     internal static FaultPlanException Bad(string text, string why) => new($"--fault \"{text}\": {why}");
 

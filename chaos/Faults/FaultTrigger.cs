@@ -36,9 +36,14 @@ public sealed record FaultTrigger(EventKind Kind, string Pattern = "")
     }
 
     /// <summary>Formats the trigger in <c>--fault</c> syntax.</summary>
-    public override string ToString()
+    public override string ToString() => Format(Event);
+
+    /// <summary>Formats the trigger for result files.</summary>
+    internal string ToStoredString() => Format(Kind == EventKind.NewLeader ? EventKinds.StoredNewLeader : Event);
+
+    private string Format(string happening)
     {
-        var text = "on " + Event;
+        var text = "on " + happening;
         if (Nth > 1)
         {
             text += FormattableString.Invariant($" nth {Nth}");

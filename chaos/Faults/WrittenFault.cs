@@ -43,9 +43,9 @@ internal sealed class WrittenFault
                 Target.Kind: TargetKind.Leader, Phase: FaultPhase.Measured, HealAtNanos: not null,
                 Kind: { TakesAway: true, EndsAtOnce: false },
             },
-            "'failover-wait' needs a fault that makes the leader unavailable in the measured time, such as 'kill:leader@5s for 1s'");
+            "'failover-wait' needs a fault that makes the primary unavailable in the measured time, such as 'kill:primary@5s for 1s'");
         Require(target.Kind != TargetKind.Same || First.Trigger is not null,
-            "the target 'same' needs an event; add one, such as 'on new-leader'");
+            "the target 'same' needs an event; add one, such as 'on new-primary'");
         Require(target is { IsGroup: false, IsAgainstOthers: false } || !_amounts.ContainsKey(FaultKinds.NodeRate),
             "'node-rate' cannot be used with a group target; use 'rate' instead");
         First = First with

@@ -212,7 +212,7 @@ public sealed partial class FaultExecutor(
     /// <summary>Names the longest of the steps before an injection, given the times at which they ended.</summary>
     private static string WhyLate(FaultTarget target, long due, long begun, long placed, long admitted)
     {
-        var search = target.Kind == TargetKind.Node ? $"{target} was under another fault" : $"no {target} was found";
+        var search = target.Kind == TargetKind.Node ? $"{target} was under another fault" : $"no {target.Word} was found";
         (long Nanos, string What)[] steps =
         [
             (begun - due, "the harness was held up by its machine or disk"),
@@ -322,8 +322,8 @@ public sealed partial class FaultExecutor(
             if (nowNanos() >= limit)
             {
                 throw new NodeControlException(candidates.Length > 0
-                    ? $"{fault.Target} is already affected by another fault"
-                    : $"no {fault.Target} was found within 5 s" + (control.WhyNoLeader is { } why ? ": " + why : ""));
+                    ? $"{fault.Target.Word} is already affected by another fault"
+                    : $"no {fault.Target.Word} was found within 5 s" + (control.WhyNoLeader is { } why ? ": " + why : ""));
             }
 
             await Task.Delay(Poll, _time, cancel);

@@ -83,7 +83,7 @@ internal static class EtcdDescriber
         Identity = id, Term = term, KeepsLog = true,
         Role = id == leader ? ServerRole.Primary : ServerRole.Replica,
         Primaries = leader == "0" ? [] : [new WritingServer(leader, leader)],
-        Pending = leader == "0" ? "knows no leader" : null,
+        Pending = leader == "0" ? "knows no primary" : null,
     };
 
     private static string ProcessOf(ResponseHeader header) => $"{Hex(header.ClusterId)} {Hex(header.MemberId)}";

@@ -142,7 +142,7 @@ internal sealed class HttpStoreClient : ExternalClient
             {
                 if (await search.FindAsync(deadline) is not { } leader)
                 {
-                    return new ClientAnswer(Outcome.Failed, "no node passes the leader probe");
+                    return new ClientAnswer(Outcome.Failed, "no node passes the 'leader' probe");
                 }
 
                 node = leader;

@@ -47,7 +47,7 @@ internal static class NatsBucket
         const string name = ExternalClientOptions.ReplicaReadsSetting;
         var mayHaveReplicas = isCluster && (int?)config?["num_replicas"] != 1;
         return new UsualSetting(name, "true",
-            $"reads are direct gets, as in NATS's own clients; --client-setting {name}=false sends them to the leader",
+            $"reads are direct gets, as in NATS's own clients; --client-setting {name}=false sends them to the primary",
             mayHaveReplicas ? new Caveat(Weakness.UnsafeReads, "any replica may answer a direct get, so it can be stale") : null);
     }
 

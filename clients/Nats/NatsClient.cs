@@ -42,7 +42,7 @@ internal sealed class NatsClient : RoutingClient
     public static IReadOnlyList<string> Settings { get; } =
         [ReplicasSetting, ExternalClientOptions.ReplicaReadsSetting, .. ClientSecurity.Settings];
 
-    protected override string NoServer => "no node can reach the bucket's leader";
+    protected override string NoServer => "no node can reach the bucket's primary";
 
     protected override string NotServing => "JetStream does not respond";
 

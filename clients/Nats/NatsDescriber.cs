@@ -28,7 +28,7 @@ internal static class NatsDescriber
         server = server with { Writers = WriterLayout.Forwarded };
         if ((string?)info["leader"] is not { } leader)
         {
-            return server with { Role = new Unknown(Gap.NotReported, "the bucket is missing, or has no leader") };
+            return server with { Role = new Unknown(Gap.NotReported, "the bucket is missing, or has no primary") };
         }
 
         var replicas = info["replicas"]?.AsArray().Select(replica => (string)replica!) ?? [];

@@ -20,7 +20,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
             Workload = "cache",
             Records = 1000,
             Duration = TimeSpan.FromSeconds(16),
-            Faults = [$"{fault}:leader@2s for 13s"],
+            Faults = [$"{fault}:primary@2s for 13s"],
             Thresholds = ["downtime < 10s"],
         };
         var result = await Runner.RunAsync(spec, cancel: TestContext.Current.CancellationToken);

@@ -15,7 +15,7 @@ public sealed class StoreTests(ITestOutputHelper output)
     public async Task My_store_survives_the_loss_of_its_leader()
     {
         var result = await Runner.RunAsync(
-            new RunSpec(StoreSpec.FromFile("mystore.json")) { Nodes = 3, Faults = ["kill:leader@2s for 1s"] },
+            new RunSpec(StoreSpec.FromFile("mystore.json")) { Nodes = 3, Faults = ["kill:primary@2s for 1s"] },
             cancel: Cancel);
         result.EnsureValid();
     }
@@ -27,7 +27,7 @@ public sealed class StoreTests(ITestOutputHelper output)
         {
             Nodes = 3,
             Duration = TimeSpan.FromSeconds(4),
-            Faults = ["isolate:leader@1s for 1s"],
+            Faults = ["isolate:primary@1s for 1s"],
             Thresholds = ["goodput > 10"],
         };
         var result = await Runner.RunAsync(spec, output.WriteLine, Cancel);

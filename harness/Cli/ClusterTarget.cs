@@ -20,7 +20,7 @@ internal static class ClusterTarget
 
     public static readonly Flag<string[]?> Nodes = new(
         "--nodes", Forms.Of("host:port,...", Addresses)!,
-        "Connects by address instead of using a state file. Pass the address of one node, which coordinates the operation (for raft, the leader), or "
+        "Connects by address instead of using a state file. Pass the address of one node, which coordinates the operation (for raft, the primary), or "
         + "the addresses of all nodes in order, including removed ones.");
 
     public static readonly Flag<long> Timeout = new("--timeout", Forms.Duration(), "How long to wait for the operation to complete.")

@@ -26,7 +26,7 @@ internal sealed class MemberChanges(
 
     /// <summary>Returns the lowest node number that is unused according to the leader.</summary>
     public async Task<int> FreeNumberAsync(CancellationToken cancel) =>
-        FreeNumber(await UntilAsync(_ => true, "no leader was found", cancel));
+        FreeNumber(await UntilAsync(_ => true, "no primary was found", cancel));
 
     /// <summary>
     /// Adds a node as a learner, and promotes it to voter once it has caught up. Calls <paramref name="start"/> to
@@ -65,7 +65,7 @@ internal sealed class MemberChanges(
         // The leader abandons a transfer if the target lags for too long. Repeating the request is harmless.
         var status = await UntilAsync(
             s => s.KnownLeader == Invariant($"n{node}"),
-            Invariant($"n{node} did not become the leader"), cancel,
+            Invariant($"n{node} did not become the primary"), cancel,
             () => AskAsync(MembersChange.Transfer, node, "", cancel));
         return new LeaderChanged(before?.KnownLeader, before?.Term, node, status.Term, time.GetElapsedTime(begun));
     }
@@ -202,5 +202,5 @@ internal sealed record LeaderChanged(string? Former, long? FormerTerm, int Node,
     : FaultEvidence
 {
     protected override FormattableString Words =>
-        $"leader {Former} in term {FormerTerm}, then n{Node} in term {Term} after {Took.TotalSeconds:F2} s";
+        $"primary {Former} in term {FormerTerm}, then n{Node} in term {Term} after {Took.TotalSeconds:F2} s";
 }

@@ -195,7 +195,7 @@ internal static class Flags
 
     public static readonly Flag<int> Connections = Add(OfLoad, "--connections",
         Forms.Number(1, Load.Connections.Max),
-        "Client instances per generator. They share the load, and each finds the leader independently.", 1);
+        "Client instances per generator. They share the load, and each finds the primary independently.", 1);
 
     public static readonly Flag<bool> PinClients = Add(OfLoad, "--pin-clients", Forms.Switch,
         "Pins each client session to one node, even during faults. Sessions are distributed across "
@@ -257,7 +257,8 @@ internal static class Flags
         "Kills N nodes, at most one second apart, and restarts them.");
 
     public static readonly Flag<string> KillRole = Add(OfFaults, "--kill-role",
-        Forms.Word("any", "leader", "follower"), "Role of the nodes to kill; 'any' picks nodes at random, using the seed.", "any");
+        Forms.Word("any", "primary", "replica").Also("leader", "follower"),
+        "Role of the nodes to kill; 'any' picks nodes at random, using the seed.", "any");
 
     public static readonly Flag<long> KillAt = Add(OfFaults, "--kill-at", Forms.Duration(zeroAllowed: true),
         "Time of the first kill, from the start of the measurement.", text: "a third of the duration");
@@ -279,8 +280,8 @@ internal static class Flags
 
     public static readonly Flag<IReadOnlyList<string>> Fault = Add(OfFaults, "--fault",
         Forms.Text("KIND:TARGET@AT [on EVENT] [for TIME] [every TIME] [in PHASE]").Many(),
-        $"Injects a fault, such as \"pause:leader@10s for 5s\". KIND is {FaultKinds.AllNames} (some for the built-in "
-        + "stores only) or an action from the store description. TARGET is a node number, any, all, leader, follower, a site, or same "
+        $"Injects a fault, such as \"pause:primary@10s for 5s\". KIND is {FaultKinds.AllNames} (some for the built-in "
+        + "stores only) or an action from the store description. TARGET is a node number, any, all, primary, replica, a site, or same "
         + "(the node that triggered the event). EVENT is " + EventKinds.Forms + "; repeatable.", []);
 
     public static readonly Flag<int> Failovers = Add(OfFaults, "--failovers", Forms.Number(0, 1_000),

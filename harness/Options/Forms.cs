@@ -106,6 +106,13 @@ internal static class Forms
     /// <summary>One of the given words, case-insensitive.</summary>
     public static ValueForm<string> Word(params string[] words) => Choice(words, word => word);
 
+    /// <summary>Returns a form that also accepts other spellings, which help and errors do not show.</summary>
+    public static ValueForm<string> Also(this ValueForm<string> form, params string[] hidden) => form with
+    {
+        Read = (text, directory) => Array.Find(hidden, word => word.Equals(text, StringComparison.OrdinalIgnoreCase))
+            ?? form.Read(text, directory),
+    };
+
     public static ValueForm<T> Choice<T>(IReadOnlyList<T> values, Func<T, string> wordOf)
     {
         string[] words = [.. values.Select(wordOf)];

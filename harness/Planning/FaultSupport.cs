@@ -110,7 +110,7 @@ internal static class FaultSupport
             _ when NeedsFilter(kind, system) && cluster == ClusterKind.Kubernetes =>
                 $"cannot intercept the fsync calls of {system.Name} in a Pod; use --cluster process or docker",
             { IsMembership: true } when !system.Admin.ChangesMembers =>
-                $"{system.Name} has fixed membership and no leader; use the 'replace' fault",
+                $"{system.Name} has fixed membership and no primary; use the 'replace' fault",
             _ when NeedsRedirect(kind, system) && cluster != ClusterKind.Process =>
                 $"network faults in containers require {{reach}} or {{peers}} in the store description of {system.Name}; "
                 + "add one of these placeholders, or omit --cluster",

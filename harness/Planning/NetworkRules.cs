@@ -87,7 +87,7 @@ internal static class NetworkRules
         var betweenNodes = written.Where(fault => fault.Target is { Kind: TargetKind.Sides, NamesClients: false });
         if (betweenNodes.FirstOrDefault(fault => SplitsSiteOfClients(fault.Target, sites)) is { } partial)
         {
-            yield return $"{partial.Kind}:{partial.Target} leaves the clients' links alone; to include them, name sites, "
+            yield return $"{partial.Kind}:{partial.Target.Word} leaves the clients' links alone; to include them, name sites, "
                 + $"as in {partial.Kind}:{sites.NameOf(sites.OfClients)}";
         }
 

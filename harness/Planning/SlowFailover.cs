@@ -40,6 +40,6 @@ internal static class SlowFailover
     }
 
     private static bool MayKillLeaderForDefaultTime(FaultRequest faults, StoreFacts store) =>
-        faults is { Kill: > 0, RestartAtNanos: null, NoRestart: false, Pause: 0, Faults: [], KillRole: not "follower" }
+        faults is { Kill: > 0, RestartAtNanos: null, NoRestart: false, Pause: 0, Faults: [], KillRole: not "replica" }
         && faults.Kill <= store.MaxDown && store.MayFailOver;
 }

@@ -78,7 +78,7 @@ public static class GateChecks
             new(Margin: 0.25, Erratic + 1, Millis(250)) { Scope = CheckScope.AllRounds }),
         Check(Recovery, "time to recover", "time to recover", Units.Micros, AtFixedRate(run => run.RecoveryMicros),
             new(Margin: 0.5, Timing, Millis(250))),
-        StallAtKill("follower-stall", "a follower", "the stall at a follower's kill or return",
+        StallAtKill("follower-stall", "a replica", "the stall at a replica's kill or return",
             new(Margin: 0.5, Erratic, Millis(50)) { Scope = CheckScope.FollowerKill }),
         Degraded("degraded-failed", "failed operations after a kill", "failures", Units.Percent, run => run.NotOkShare,
             new(Margin: 1, Erratic, (baseline, _) => Math.Max(0.005, 10.0 / baseline.Attempted))),
@@ -97,9 +97,9 @@ public static class GateChecks
         OfPeriod("kill-memory", "memory growth after a kill", "memory after a kill", Units.Bytes, AtFixedRate(GrowthAfterKill),
             new(Margin: 0.5, Erratic, KillGrowthFloor) { LabelIn = GrowthLabel })
             with { IsOfProcesses = true, Follows = ["memory-growth"] },
-        StallAtKill(LeaderStall, "the leader", "failover",
+        StallAtKill(LeaderStall, "the primary", "failover",
             new(Margin: 0.5, Erratic, Millis(100)) { Scope = CheckScope.LeaderKill }),
-        Check("failover-p50", "p50 under a new leader", "failover", Units.Micros,
+        Check("failover-p50", "p50 under a new primary", "failover", Units.Micros,
             run => run.Latency(LatencyPoint.P50, PhaseNames.Degraded),
             new(Margin: 1, Erratic, Millis(0.2)) { Scope = CheckScope.LeaderKill })
             with { Follows = [MetricOptions.Degraded] },

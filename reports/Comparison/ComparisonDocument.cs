@@ -53,7 +53,7 @@ internal static class ComparisonDocument
             $"The unit of sampling is a run on {RunWords.ClusterOf(model.Runs.Select(run => run.Run.Manifest))}, not an operation: each "
             + "run contributes one value per metric.",
             "The runs of a pair share a seed and are adjacent in time, so slow drift of the machine cancels out.",
-            "A store without a leader loses arbitrary nodes when the other side loses its leader or a follower.",
+            "A store without a primary loses arbitrary nodes when the other side loses its primary or a replica.",
             "A metric is better, worse or equivalent only if the data support that verdict; otherwise it is "
             + "inconclusive, never a silent pass.",
             "p is adjusted for multiple comparisons: a change "

@@ -37,9 +37,9 @@ internal static class Expectations
             + $"{m.Nodes} nodes and Raft for {(raft.Manifest.Nodes / 2) + 1} of {raft.Manifest.Nodes}; a get takes {reads}.";
         if (runs.Any(r => r.Faults.Count > 0))
         {
-            yield return "expected under faults: after losing its leader, Raft is unavailable until "
+            yield return "expected under faults: after losing its primary, Raft is unavailable until "
                 + "it elects another; ECC has no "
-                + "leader, so it needs no election.";
+                + "primary, so it needs no election.";
         }
     }
 }

@@ -77,10 +77,10 @@ internal sealed class FailoverSummary
             .DefaultIfEmpty(side.Runs[0].Faults.Count).Max();
         if (LosesLeader(side))
         {
-            return nodes <= 1 ? "its leader" : $"its leader and {Units.Count(nodes - 1, "other node")}";
+            return nodes <= 1 ? "its primary" : $"its primary and {Units.Count(nodes - 1, "other node")}";
         }
 
-        return Units.Count(nodes, side.Runs.All(run => LeaderKills.AreIn(run) == false) ? "follower" : "node");
+        return Units.Count(nodes, side.Runs.All(run => LeaderKills.AreIn(run) == false) ? "replica" : "node");
     }
 
     private static string Alarms(Side side)

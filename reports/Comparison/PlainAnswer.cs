@@ -36,13 +36,13 @@ internal static class PlainAnswer
             .Select(side => $" (any node of {side.Side})").FirstOrDefault("");
         string cause = model.MetricOf(first).KillsLeader switch
         {
-            true => $"Killing the leader{instead} stalls",
-            false => $"Killing a follower{instead} stalls",
+            true => $"Killing the primary{instead} stalls",
+            false => $"Killing a replica{instead} stalls",
             null => "The faults stall",
         };
         return $"{cause} clients for {Values(model, first)}{Doubt(first)}" + string.Concat(
             stalls.Skip(1).Select(o =>
-                $"; a follower, {Units.Micros(o.BaselineValue)} and {Units.Micros(o.CandidateValue)}{Doubt(o)}"));
+                $"; a replica, {Units.Micros(o.BaselineValue)} and {Units.Micros(o.CandidateValue)}{Doubt(o)}"));
     }
 
     /// <summary>

@@ -178,8 +178,8 @@ internal static class RoundMetrics
         string owner = led is [string only] ? only + "'s " : "";
         Metric[] byRole =
         [
-            Variant(split, "leader", owner + "leader killed") with { KillsLeader = true },
-            Variant(split, "follower", owner + "follower killed") with { KillsLeader = false },
+            Variant(split, "leader", owner + "primary killed") with { KillsLeader = true },
+            Variant(split, "follower", owner + "replica killed") with { KillsLeader = false },
         ];
         return [metric with { IsMixture = true }, .. byRole.Where(each => victims.Contains(each.KillsLeader))];
     }

@@ -188,7 +188,7 @@ public static class FindingReport
         events.AddRange(
             from promotion in finding.Run.Roles().Promotions()
             where clock.Seconds(promotion.FirstNs) < to
-            select (clock.Seconds(promotion.FirstNs), "LEADER", $"{promotion.Node} reports that it is the leader"));
+            select (clock.Seconds(promotion.FirstNs), "PRIMARY", $"{promotion.Node} reports that it is the primary"));
         events.AddRange(faults.Select(f => (clock.Seconds(f.AppliedNs!.Value), "FAULT", $"{f.Kind} {f.Node}: {f.Evidence}")));
         events.AddRange(faults.Where(f => f.HealedNs is not null)
             .Select(f => (clock.Seconds(f.HealedNs!.Value), "HEALED", $"{f.Kind} {f.Node}: {f.HealEvidence}")));

@@ -15,12 +15,12 @@ internal static class HuntCoverage
         Tally("restart", run => run.Restarts);
         if (runs.Any(run => run.LeaderChanges is not null))
         {
-            Tally("leader change", run => run.LeaderChanges ?? 0);
+            Tally("primary change", run => run.LeaderChanges ?? 0);
         }
 
         if (runs.Sum(run => run.KillsWithoutSuccessor) is > 0 and int kills)
         {
-            never.Add($"a successor after {Units.Count(kills, "kill")} of the leader");
+            never.Add($"a successor after {Units.Count(kills, "kill")} of the primary");
         }
 
         // Most stores do not report snapshots, so a count of zero is meaningless.

@@ -126,7 +126,7 @@ internal static class RunTiles
 
         if (network.Leaders is [var first, ..] && NetworkText.AreNamed(network))
         {
-            string name = network.Leaders.Count > 1 ? "first leader" : "leader";
+            string name = network.Leaders.Count > 1 ? "first primary" : "primary";
             yield return new KeyTile(name, first.Node, "at " + NetworkText.Place(network, first));
         }
     }

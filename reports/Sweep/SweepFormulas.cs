@@ -49,15 +49,15 @@ internal static class SweepFormulas
         yield return $"Raft stores n = {p.Nodes} copies. Each copy "
             + $"has {Extra(RecordBytes.Replica(key, 1024) - 1024)} bytes of overhead: a "
             + $"header, the key ({key} bytes) and index entries. A log entry is dropped from memory once every member has it.";
-        yield return $"Raft put: the client sends {WireBytes.Request(key, 0, isWrite: true)} + V bytes to the leader, which sends an entry of "
-            + $"{WireBytes.Entry(key, 0)} + V bytes to each of {p.Nodes - 1} followers, with an append header of "
-            + $"{WireBytes.AppendHead} bytes. Each follower replies "
+        yield return $"Raft put: the client sends {WireBytes.Request(key, 0, isWrite: true)} + V bytes to the primary, which sends an entry of "
+            + $"{WireBytes.Entry(key, 0)} + V bytes to each of {p.Nodes - 1} replicas, with an append header of "
+            + $"{WireBytes.AppendHead} bytes. Each replica replies "
             + $"with {WireBytes.AppendReply} bytes, and the client receives {WireBytes.Reply(0)} bytes.";
         yield return $"Raft get: the client sends {WireBytes.Request(key, 0, isWrite: false)} bytes to the "
-            + $"leader and receives {WireBytes.Reply(0)} + V bytes"
+            + $"primary and receives {WireBytes.Reply(0)} + V bytes"
             + (p.LeaseReads ? ". Lease reads need no heartbeat round."
                 : $". Concurrent reads share a heartbeat round ({WireBytes.Heartbeat} bytes per request, {WireBytes.HeartbeatReply} per reply) with "
-                    + $"{p.AskedFollowers} followers.");
+                    + $"{p.AskedFollowers} replicas.");
     }
 
     private static string Extra(double bytes) => bytes.ToString("0", CultureInfo.InvariantCulture);

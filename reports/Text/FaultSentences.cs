@@ -9,7 +9,7 @@ internal static class FaultSentences
     /// <summary>Describes when a fault was applied, when it was healed, and when the node caught up.</summary>
     public static string Sentence(FaultRow row, FaultMetrics? metrics, ReportClock clock, bool hidesCatchUp = false)
     {
-        string node = row.Node.Length == 0 ? "the cluster" : row.Node;
+        string node = row.Node.Length == 0 ? "the cluster" : FaultText.UsualSpelling(row.Node);
         if (row.AppliedNs is not long applied)
         {
             string evidence = row.Evidence.Length == 0 ? "" : $": {row.Evidence}";

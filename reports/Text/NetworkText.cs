@@ -64,7 +64,7 @@ public static class NetworkText
             IEnumerable<string> places = side.CountBy(network => Place(network, network.Leaders[0]))
                 .OrderBy(place => place.Key, StringComparer.Ordinal)
                 .Select(place => $"{place.Key} in {Units.Count(place.Value, "run")}");
-            yield return $"the first leader of {side.Key} was at {PlainAnswer.List([.. places])}.";
+            yield return $"the first primary of {side.Key} was at {PlainAnswer.List([.. places])}.";
         }
     }
 
@@ -97,7 +97,7 @@ public static class NetworkText
         IEnumerable<string> later = network.Leaders.Skip(1).Take(MaxListed)
             .Select(leader => $", then {Name(leader)} from {Units.Seconds(clock.Seconds(leader.FromNs))}");
         int rest = network.Leaders.Count - 1 - MaxListed;
-        return $"the leader was {Name(first)}{string.Concat(later)}" + (rest > 0 ? $", and {rest} more in summary.json" : "");
+        return $"the primary was {Name(first)}{string.Concat(later)}" + (rest > 0 ? $", and {rest} more in summary.json" : "");
 
         string Name(SiteLeader leader) => AreNamed(network) ? $"{leader.Node} at {Place(network, leader)}" : leader.Node;
     }

@@ -6,9 +6,9 @@ public static partial class FaultKinds
     public static FaultKind Transfer { get; } = new()
     {
         Name = "transfer",
-        Does = "transfers leadership to the node, or to the next node if it is already the leader (raft)",
-        Means = "a request to the leader",
-        Evidence = "the leader and term before and after the transfer",
+        Does = "makes the node the primary, or the next node if it is the primary already (raft)",
+        Means = "a request to the primary",
+        Evidence = "the primary and term before and after the transfer",
         Undo = "nothing to undo",
         Word = "asked to lead",
         Fate = NodeFate.Answers,
@@ -21,7 +21,7 @@ public static partial class FaultKinds
     {
         Name = "remove",
         Does = "the node is removed from the cluster (raft)",
-        Means = "a request to the leader",
+        Means = "a request to the primary",
         Evidence = "no active Raft configuration includes the node",
         Undo = "the node restarts without data, joins as a learner and becomes a voter once it has caught up",
         Word = "taken out of the cluster",

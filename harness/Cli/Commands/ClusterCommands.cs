@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Usage;
@@ -27,7 +28,7 @@ internal static class ClusterCommands
                 "Kills a node, deletes its data and restarts it as a new member; returns once it "
                 + "has caught up." + Refusal,
                 (cluster, node, cancel) => cluster.ReplaceAsync(node, cancel)),
-            NodeCommands.Make(context, "cluster", "transfer", "Transfers leadership to a node." + Members,
+            NodeCommands.Make(context, "cluster", "transfer", "Makes a node the primary." + Members,
                 (cluster, node, cancel) => cluster.TransferAsync(node, cancel), canForce: false),
             Reset(context), ContainerCommands.Image(context), ContainerCommands.Prune(context));
 
@@ -156,7 +157,7 @@ internal static class ClusterCommands
     {
         var (state, (_, statuses)) = (cluster.State, await cluster.LookAsync(cancel));
         var table = new ScreenTable(
-            "node", "address", "pid", "state", "role", "leader", "term", "commit", "applied", "lag", "keys", "bytes",
+            "node", "address", "pid", "state", "role", "primary", "term", "commit", "applied", "lag", "keys", "bytes",
             "caught up", "standing", "slots ready", "bytes rebuilt", "bytes fetched", "rebuild");
         var leader = NodeStatus.Leader(statuses);
         foreach (var (i, member) in state.Members.Index())
@@ -166,7 +167,7 @@ internal static class ClusterCommands
             [
                 $"n{i}", member.Address,
                 member.Pid == 0 ? "" : $"{(state.PidOf(i) is > 0 and var pid ? pid : member.Pid)}", cluster.StateOf(i),
-                Said(Said("part") is "learner" or "joining" or "removed" ? "part" : "role"),
+                FaultText.UsualSpelling(Said(Said("part") is "learner" or "joining" or "removed" ? "part" : "role")),
                 Said("leader") is [>= '0' and <= '9', ..] number ? "n" + number : Said("leader"),
                 Said("term"), Said("commit_index"), Said("applied_index"),
                 leader is not { } leads || statuses[leads]!.AppliedIndex is null

@@ -16,7 +16,7 @@ internal static class RunCommand
                 + "running store, and writes the results to a directory.",
             "harness run --system ecc --workload b --kill 2",
             "harness run --nodes postgres://user@host/db --clean-up",
-            "harness run --system raft --fault \"pause:leader@10s for 5s\"",
+            "harness run --system raft --fault \"pause:primary@10s for 5s\"",
             "harness run --compose shop --failovers 3 --clean-up",
             "harness run --system raft --rate 1000..20000 --duration 60s",
             "harness run --system raft --sites \"n0,n1|n2,n3|n4\" --round-trip 60ms --rate 200",

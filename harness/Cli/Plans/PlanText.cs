@@ -72,7 +72,7 @@ internal static class PlanText
                 continue;
             }
 
-            yield return ("faults", $"{fault.Kind} {fault.Target} at {Seconds(fault.AtNanos)}{PhaseOf(fault)}, undone "
+            yield return ("faults", $"{fault.Kind} {fault.Target.Word} at {Seconds(fault.AtNanos)}{PhaseOf(fault)}, undone "
                 + (fault.HealAtNanos is { } heal ? "at " + Seconds(heal)
                     : fault.Phase == FaultPhase.Measured ? "at " + Seconds(run.Load.DurationNanos) : "at the end of that phase")
                 + (fault.IfPossible ? ", if possible" : ""));

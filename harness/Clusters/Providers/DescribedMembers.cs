@@ -76,7 +76,7 @@ internal sealed class DescribedMembers(Cluster cluster, SystemFile file)
         async _ =>
         {
             var leader = await cluster.LeaderAsync(cancel)
-                ?? throw new NodeControlException("there is no leader");
+                ?? throw new NodeControlException("there is no primary");
             if (leader != node)
             {
                 var id = await FindAsync(leader, node, cancel)
@@ -84,7 +84,7 @@ internal sealed class DescribedMembers(Cluster cluster, SystemFile file)
                 await AskAsync(Steps.Transfer!, leader, node, id, cancel);
             }
 
-            return leader == node ? $"n{node} is the leader" : throw new NodeControlException($"n{leader} is still the leader");
+            return leader == node ? $"n{node} is the primary" : throw new NodeControlException($"n{leader} is still the primary");
         },
         cancel);
 

@@ -89,7 +89,7 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
         {
             return result with
             {
-                WhyNot = "the client does not support local reads, so the leader may have served every read",
+                WhyNot = "the client does not support local reads, so the primary may have served every read",
                 AgreeWithoutLocalReads = true,
             };
         }

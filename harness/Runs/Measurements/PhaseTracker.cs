@@ -269,7 +269,7 @@ internal sealed class PhaseTracker(
     private static string? Describe(FaultRecord r)
     {
         var node = r.Node is { } n
-            ? string.Create(CultureInfo.InvariantCulture, $"n{n}") : r.Fault.Target.ToString();
+            ? string.Create(CultureInfo.InvariantCulture, $"n{n}") : r.Fault.Target.Word;
         var kind = r.Fault.Kind;
         return r.State switch
         {

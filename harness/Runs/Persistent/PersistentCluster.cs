@@ -150,7 +150,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
 
     public async Task<string> TransferAsync(int node, CancellationToken cancel)
     {
-        UsageException.ThrowIf(!System.Facts.HasLeader, $"{System.Cluster} has no leader");
+        UsageException.ThrowIf(!System.Facts.HasLeader, $"{System.Cluster} has no primary");
         return (await (Described("transfer", steps => steps.Transfer)?.TransferAsync(node, cancel)
             ?? Changes().TransferAsync(node, cancel))).ToString();
     }

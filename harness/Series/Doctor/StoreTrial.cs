@@ -208,7 +208,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         Begin(TrialStep.Leader);
         if (!Store.Facts.HasLeader || cluster.Count == 0)
         {
-            Say(Severity.Info, "no leader probe is defined, so faults cannot target 'leader' or 'follower'");
+            Say(Severity.Info, "no 'leader' probe is defined, so faults cannot target 'primary' or 'replica'");
             return;
         }
 
@@ -217,7 +217,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         {
             if (Elapsed >= ElectionTimeout)
             {
-                Limits.WhyNoLeader = Store.Redact($"no node passed the leader probe within {ElectionTimeout.Seconds} s"
+                Limits.WhyNoLeader = Store.Redact($"no node passed the 'leader' probe within {ElectionTimeout.Seconds} s"
                     + (cluster.WhyNoLeader is { } why ? ": " + why : ""));
                 Require(IsForHunt ? null : Limits.WhyNoLeader);
                 Say(Severity.Warn, Limits.WhyNoLeader);
@@ -227,7 +227,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
             await Task.Delay(Poll, request.Time, cancel);
         }
 
-        Say(Severity.Ok, LinkPlan.NodeName(leader.Value) + " is the leader");
+        Say(Severity.Ok, LinkPlan.NodeName(leader.Value) + " is the primary");
     }
 
     private async Task RestartAsync(Cluster cluster, int node, RequestTrial requests)

@@ -66,7 +66,7 @@ internal sealed record GateOptions
         .With(Flags.Warmup, 1_000_000_000)
         .With(Flags.Duration, 6_000_000_000)
         .With(Flags.Kill, 1)
-        .With(Flags.KillRole, "follower")
+        .With(Flags.KillRole, "replica")
         .With(Flags.MaxLag, 25_000_000);
 
     /// <summary>
@@ -218,7 +218,7 @@ internal static class GateFlags
 
     public static readonly Flag<long> Budget = new(
         "--budget", Forms.Duration(),
-        "Time limit, which the soak round and the leader's kill may overrun. Most regressions show within four minutes, and those that need soak rounds later; a noisy store needs the full budget to pass.")
+        "Time limit, which the soak round and the primary's kill may overrun. Most regressions show within four minutes, and those that need soak rounds later; a noisy store needs the full budget to pass.")
     { Default = 600_000_000_000 };
 
     public static readonly Flag<long> Soak = new(

@@ -39,7 +39,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
             if (rounds.CountOf(kind) == 1 && IsTooHardForBaseline(kind, runs))
             {
                 rounds.Drop(kind);
-                var what = kind == RoundKind.LeaderKill ? "the leader's kill" : "many connections";
+                var what = kind == RoundKind.LeaderKill ? "the primary's kill" : "many connections";
                 var why = $"{what} (the baseline's run was {RunSeries.Describe(runs[0].Summary)})";
                 gate = gate with { Unmeasured = [.. gate.Unmeasured, why] };
                 continue;

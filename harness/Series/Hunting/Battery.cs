@@ -150,7 +150,7 @@ internal sealed class Battery(HuntScope scope)
 
         if (lacksElection)
         {
-            yield return "no new leader was seen";
+            yield return "no new primary was seen";
         }
     }
 
@@ -160,7 +160,7 @@ internal sealed class Battery(HuntScope scope)
         {
             { Nodes: <= 1 } => "the node",
             _ when kind.EndsNode => "all nodes",
-            { HasLeader: true } => "the leader",
+            { HasLeader: true } => "the primary",
             _ => "a node",
         };
         var test = new Test(kind, load) { Result = new($"{noun} of {target}", BatteryState.Unfinished, null) };
@@ -214,7 +214,7 @@ internal sealed class Battery(HuntScope scope)
         var at = Second / 2;
         foreach (var length in lengths.TakeWhile(_ => at < LastStartNanos))
         {
-            schedule.Add(kind, "leader", at, length);
+            schedule.Add(kind, "primary", at, length);
             at += length + (Second / 2) + (failover / 2);
         }
 

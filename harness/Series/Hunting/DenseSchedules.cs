@@ -59,7 +59,7 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
         {
             var every = schedule.Between(0.15, 0.4, pace.RunNanos);
             var first = schedule.Between(0.2, 1, every);
-            schedule.Add(action, schedule.Any("leader", "follower"), first, 0, "every " + Schedule.Time(every));
+            schedule.Add(action, schedule.Any("primary", "replica"), first, 0, "every " + Schedule.Time(every));
         }
     }
 

@@ -40,7 +40,7 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
     public long Single(FaultKind? kind, long atNanos)
     {
         string[] targets = kind?.WordBetween is null || schedule.Limits.Nodes < 3
-            ? ["leader", "leader", "follower"] : ["leader", "leader", "follower", "halves", "bridge", "ring"];
+            ? ["primary", "primary", "replica"] : ["primary", "primary", "replica", "halves", "bridge", "ring"];
         var lasts = schedule.OneIn(3) ? Failovers(0.1, 0.8) : Failovers(1.2, 3);
         Add(kind, schedule.Any(targets), atNanos, lasts, ArgumentsOf(kind));
         return atNanos + (kind is { EndsAtOnce: true } ? 0 : lasts);
@@ -94,9 +94,9 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         }
 
         var lasts = Failovers(1.5, 4);
-        TakeAway(kind, "follower", atNanos, lasts);
+        TakeAway(kind, "replica", atNanos, lasts);
         var action = schedule.AnyKind([.. schedule.Kinds.Where(each => each.IsAction)]);
-        schedule.Add(action, "leader", atNanos + (3 * lasts / 4), 0);
+        schedule.Add(action, "primary", atNanos + (3 * lasts / 4), 0);
         if (schedule.OneIn(2))
         {
             var after = Failovers(0.2, 1.2);
@@ -110,7 +110,7 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         var back = atNanos + lasts + (kind.EndsNode ? pace.RestartNanos / 2 : 0);
         var next = back + Failovers(-0.3, 0.5);
         var nextLasts = Failovers(1, 2.5);
-        TakeAway(schedule.AnyKind(Kill, Partition, Pause, PowerOff), "leader", next, nextLasts);
+        TakeAway(schedule.AnyKind(Kill, Partition, Pause, PowerOff), "primary", next, nextLasts);
         return next + nextLasts;
     }
 
@@ -137,11 +137,11 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         var usesRoles = last == LastToFail.Leader && schedule.Limits.HasLeader;
         for (var others = 1; others < nodes; others++)
         {
-            schedule.Add(kind, usesRoles ? "follower" : "any", atNanos, DownNanos, arguments);
+            schedule.Add(kind, usesRoles ? "replica" : "any", atNanos, DownNanos, arguments);
         }
 
         var lasts = (3 * DownNanos) + (3 * pace.FailoverNanos / 2) + (pace.RestartNanos / 2);
-        Add(kind, usesRoles ? "leader" : "any", atNanos + (DownNanos / 2), lasts, arguments);
+        Add(kind, usesRoles ? "primary" : "any", atNanos + (DownNanos / 2), lasts, arguments);
         return atNanos + (DownNanos / 2) + lasts + pace.RestartNanos;
     }
 
@@ -160,7 +160,7 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
     public long InterruptedRecovery(long atNanos)
     {
         var lasts = Failovers(0.1, 1.5);
-        Add(schedule.AnyKind(Kill, PowerOff), schedule.Any("leader", "follower"), atNanos, lasts, "");
+        Add(schedule.AnyKind(Kill, PowerOff), schedule.Any("primary", "replica"), atNanos, lasts, "");
         var after = schedule.Between(0.2, 1.3, pace.RestartNanos);
         var wait = $"on node-start after {Time(after)} within {Time(lasts + pace.FailoverNanos)}";
         schedule.Add(schedule.AnyKind(Kill, PowerOff), "same", atNanos, 50 * Milli, wait);
@@ -182,9 +182,9 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         // Choose the second delay so that, added to the first, it makes the delayed responses arrive just after the
         // pause ends.
         var longerDelay = paused + pause + Failovers(0, 0.25) - slower - delay;
-        schedule.Add(schedule.AnyKind(SlowLink), "leader|others", atNanos, end - atNanos, "delay " + Time(delay));
-        schedule.Add(schedule.AnyKind(SlowLink), "leader|others", slower, end - slower, "delay " + Time(longerDelay));
-        schedule.Add(schedule.AnyKind(Pause), "leader", paused, pause);
+        schedule.Add(schedule.AnyKind(SlowLink), "primary|others", atNanos, end - atNanos, "delay " + Time(delay));
+        schedule.Add(schedule.AnyKind(SlowLink), "primary|others", slower, end - slower, "delay " + Time(longerDelay));
+        schedule.Add(schedule.AnyKind(Pause), "primary", paused, pause);
         return end;
     }
 
@@ -225,15 +225,15 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
         // A new leader's first steps follow each other closely, so early moments are tried more densely.
         var after = (long)(moment * moment * pace.FailoverNanos / 2);
         var secondLasts = back - elected + Failovers(1.2, 1.6);
-        if (pair.First.Target != "leader")
+        if (pair.First.Target != "primary")
         {
             return (elected + after, AddHalf(pair.Second, elected + after, secondLasts));
         }
 
         // Elections vary too much to hit their end by the clock. The wait begins once the first fault is in place.
         var from = atNanos + (pace.FailoverNanos / 10);
-        var second = pair.Second.Target == "leader" ? pair.Second with { Target = "same" } : pair.Second;
-        var end = AddHalf(second, from, secondLasts, $"on new-leader after {Time(after)} within {Time(lasts)}");
+        var second = pair.Second.Target == "primary" ? pair.Second with { Target = "same" } : pair.Second;
+        var end = AddHalf(second, from, secondLasts, $"on new-primary after {Time(after)} within {Time(lasts)}");
 
         // The link proxy would deliver a dead successor's messages after the partition, and so repair the old leader.
         var isHeld = pair.First.Kind == Partition && second == new PairedFault(Kill, "same");
@@ -247,7 +247,7 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
     {
         // The schedule replaces a role by an arbitrary node if the store has no leader.
         var lasts = fault.HitsAll ? DownNanos : lastsNanos;
-        TakeAway(fault.Kind, fault.Target == "any" ? "follower" : fault.Target, atNanos, lasts, words);
+        TakeAway(fault.Kind, fault.Target == "any" ? "replica" : fault.Target, atNanos, lasts, words);
         return atNanos + lasts + (fault.Kind.EndsNode ? pace.RestartNanos : 0);
     }
 
@@ -267,7 +267,7 @@ internal sealed class Episodes(Schedule schedule, Pace pace)
     /// </summary>
     private void Add(FaultKind? kind, string target, long atNanos, long lastsNanos, string words)
     {
-        var crashesLeader = target == "leader" && kind is { EndsNode: true, EndsAtOnce: false };
+        var crashesLeader = target == "primary" && kind is { EndsNode: true, EndsAtOnce: false };
         if (crashesLeader && pace.FailoverWaitNanos > 0 && lastsNanos >= pace.FailoverNanos)
         {
             words = $"{words} failover-wait {Time(pace.FailoverWaitNanos)}".TrimStart();

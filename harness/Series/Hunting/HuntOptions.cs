@@ -199,7 +199,7 @@ internal sealed class HuntOptions
 
         if (_limits.WhyNoLeader is { } noLeader)
         {
-            NoteRefusal("faults that target the leader", noLeader);
+            NoteRefusal("faults that target the primary", noLeader);
         }
 
         // An unsupported compare-and-set or delete does not rule out a workload, because updates can be used instead.

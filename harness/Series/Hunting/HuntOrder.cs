@@ -140,7 +140,7 @@ internal sealed class HuntOrder
             episodes.SlowAllLinks(0, pace.RunNanos);
         }
 
-        return Loaded(cluster, known, schedule, "lagging follower", load);
+        return Loaded(cluster, known, schedule, "lagging replica", load);
     }
 
     /// <summary>
@@ -205,7 +205,7 @@ internal sealed class HuntOrder
         var form = _damages.Deal();
         var kind = schedule.AnyKind(form.Length == 0 ? FaultKinds.DiskError : FaultKinds.Corrupt)
             ?? schedule.AnyKind(FaultKinds.Corrupt, FaultKinds.DiskError);
-        schedule.Add(kind, "follower", Second, Second, kind == FaultKinds.Corrupt ? form : "");
+        schedule.Add(kind, "replica", Second, Second, kind == FaultKinds.Corrupt ? form : "");
 
         // Use a closed loop to measure throughput again, because the machine may have been busy during the first run.
         return schedule.Faults.Count == 0 ? null : Loaded(cluster, known, schedule) with { Shape = LoadShape.Max };
@@ -228,7 +228,7 @@ internal sealed class HuntOrder
         // disk-full uses a special volume, which rules out faults that need the data in a local directory.
         if ((kind.Empties && !cluster.CanRejoin) || kind == FaultKinds.DiskFull)
         {
-            schedule.Add(kind, schedule.Any("leader", "follower"), Second, Second);
+            schedule.Add(kind, schedule.Any("primary", "replica"), Second, Second);
             return Loaded(cluster, known, schedule) with { DurationNanos = 6 * Second };
         }
 

@@ -49,8 +49,8 @@ internal sealed class PairSearch(HuntCluster cluster)
 {
     private static readonly PairedFault[] Faults =
     [
-        new(Kill, "all"), new(Kill, "leader"), new(Partition, "leader"), new(Pause, "leader"),
-        new(PowerOff, "all"), new(Kill, "follower"), new(Partition, "follower"),
+        new(Kill, "all"), new(Kill, "primary"), new(Partition, "primary"), new(Pause, "primary"),
+        new(PowerOff, "all"), new(Kill, "replica"), new(Partition, "replica"),
     ];
 
     private readonly OrderedDictionary<OrderedPair, int> _runs =
@@ -80,7 +80,7 @@ internal sealed class PairSearch(HuntCluster cluster)
     /// has. A restart of all nodes then tests what they stored, and the loss of its successor tests whom they elect.
     /// </summary>
     private static bool IsClassic(OrderedPair pair) =>
-        pair is { First.Target: "leader", Second.Target: "leader" or "all" } && pair.First.Kind == Partition
+        pair is { First.Target: "primary", Second.Target: "primary" or "all" } && pair.First.Kind == Partition
         && (pair.Second.Kind == Kill || pair.Second.Kind == Partition);
 
     private static List<OrderedPair> PairsOf(HuntCluster cluster)

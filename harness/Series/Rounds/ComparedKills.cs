@@ -36,13 +36,13 @@ internal sealed record ComparedKills(int Sides, string KillRole, bool HasLeader,
         Planned = HitsBothRoles ? FollowerRounds[^1] + 1 : MinRounds, Required = 1,
     };
 
-    public bool HitsLeader => KillRole != "follower" && HasLeader;
+    public bool HitsLeader => KillRole != "replica" && HasLeader;
 
     private bool HitsBothRoles => HitsLeader && KillRole == "any";
 
     /// <summary>Returns true if waves can hit the requested role. A wave kills at most one leader.</summary>
     public static bool CanHitRole(IReadOnlyList<FaultRequest> sides) => sides.All(side =>
-        side.KillRole == sides[0].KillRole && side is not { KillRole: "leader", Kill: > 1 });
+        side.KillRole == sides[0].KillRole && side is not { KillRole: "primary", Kill: > 1 });
 
     /// <summary>Returns the new value of <see cref="WaveNanos"/> after the round with the given index.</summary>
     public long? WaveNanosAfter(int index, IEnumerable<RunData> round) =>

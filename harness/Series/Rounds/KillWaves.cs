@@ -97,7 +97,7 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
         {
             for (var i = 0; i < kills; i++)
             {
-                var role = killsLeader && i == kills - 1 ? "leader" : "follower";
+                var role = killsLeader && i == kills - 1 ? "primary" : "replica";
                 var target = hasLeader ? role : "any";
                 var at = DurationText.Format(FirstKillNanos + (wave * PeriodNanos(kills)) + (i * BetweenKillsNanos));
 

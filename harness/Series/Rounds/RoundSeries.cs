@@ -279,7 +279,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
     private string Words(RoundKind kind) => kind switch
     {
         RoundKind.Kill => " with kills",
-        RoundKind.LeaderKill => " with the leader killed",
+        RoundKind.LeaderKill => " with the primary killed",
         RoundKind.Connections => Invariant($" over {_plan.Connections} connections"),
         RoundKind.Saturation => " at saturation",
         RoundKind.Soak => _plan.Soak!.IsSideBySide ? " in real time (soak, side by side)" : " in real time (soak)",

@@ -159,7 +159,7 @@ internal sealed record SoakPlan(long Nanos)
     /// </summary>
     private RunSpec WithKill(RunSpec spec, StoreSetup store)
     {
-        var target = store.Tolerance > 0 && store.System.Facts.HasLeader ? "follower" : "any";
+        var target = store.Tolerance > 0 && store.System.Facts.HasLeader ? "replica" : "any";
         spec = spec.WithFaults([$"kill:{target}@{DurationText.Format(Nanos)}"]).With(Flags.Duration, Nanos + AfterKillNanos);
         return store.Tolerance > 0 ? spec : spec.With(Flags.AllowOutage, true);
     }

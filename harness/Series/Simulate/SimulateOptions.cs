@@ -89,7 +89,7 @@ internal sealed class SimulateOptions
             Flags.Fault with
             {
                 Typed = Flags.Fault.Typed with { Placeholder = "FAULT" },
-                Help = "Injects this fault instead of random faults, for example \"kill:leader@2s for 1s\"; repeatable.",
+                Help = "Injects this fault instead of random faults, for example \"kill:primary@2s for 1s\"; repeatable.",
             },
             Flags.Chaos with { Help = "Uses the random fault schedule of 'harness run --chaos' instead of the simulator's." },
             Run,
@@ -143,7 +143,7 @@ internal sealed class SimulateOptions
             fault.Kind.IsMembership || fault.Target.Kind is TargetKind.Leader or TargetKind.Follower);
         var other = Systems.FirstOrDefault(system => isLed && !system.Facts.HasLeader);
         ThrowIf(other is not null,
-            $"--plan: {manifest.RunId} had faults that need a leader, but {other?.Name} has none; use --system {manifest.Strategy}");
+            $"--plan: {manifest.RunId} had faults that need a primary, but {other?.Name} has none; use --system {manifest.Strategy}");
         ThrowIf(plan.Faults.Count == 0, $"--plan: {manifest.RunId} had no faults");
         return plan;
     }

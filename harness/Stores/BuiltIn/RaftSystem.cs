@@ -13,10 +13,10 @@ internal sealed class RaftSystem : OwnNodeSystem
     {
         Name = "--reads",
         Key = "reads",
-        Help = "How a raft leader serves reads: 'index' checks with a quorum first; 'lease' skips the check while the leader's lease "
+        Help = "How a raft primary serves reads: 'index' checks with a quorum first; 'lease' skips the check while the primary's lease "
             + "is valid, and requires clock rates within 10 % of each other.",
         Words = ["index", "lease"],
-        Refusal = "--reads lease is for --system raft: ecc has no leader that could hold a lease",
+        Refusal = "--reads lease is for --system raft: ecc has no primary that could hold a lease",
         OnAttach = AttachRule.MustAgree,
     };
 

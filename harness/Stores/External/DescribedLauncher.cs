@@ -143,7 +143,7 @@ internal sealed class DescribedLauncher(SystemFile file) : NodeLauncher
         var asked = beforeReady || file.Leader is not { } leader || !file.Values(places).Covers(leader.Texts) ? null
             : await file.Time.WithinAsync(
                 ProbeTimeout, token => leader.AskAsync(transport, file.Values(places), token), cancel);
-        return asked?.Failure is { IsFinal: true } wrong ? "invalid leader probe: " + wrong.Why : null;
+        return asked?.Failure is { IsFinal: true } wrong ? "invalid 'leader' probe: " + wrong.Why : null;
     }
 
     public override async Task<(long Position, ProbeFailure? Failure)> PositionAsync(

@@ -17,7 +17,7 @@ internal sealed class ExternalProbe(
     ClientSecurity? security, TimeProvider time) : INodeProbe, IDisposable
 {
     private static readonly Probe Connects = new();
-    private static readonly ProbeFailure LeaderLate = new("the leader probe timed out; raise probe_timeout_ms in the store description");
+    private static readonly ProbeFailure LeaderLate = new("the 'leader' probe timed out; raise probe_timeout_ms in the store description");
 
     private readonly ProbeTransport _transport = new(security);
     private readonly ConcurrentDictionary<string, ProbeFailure?> _failures = new();

@@ -30,7 +30,7 @@ internal abstract record HttpSection : JsonSection
     [Key("For HTTP clients: responses that prove a request had no effect and never will. The request is retried.")]
     public IReadOnlyList<AnswerSection> NoEffect { get; init; } = [];
 
-    [Key("For HTTP clients: whether to send writes to the node that passes the leader probe.")]
+    [Key("For HTTP clients: whether to send writes to the node that passes the 'leader' probe.")]
     public bool WritesToLeader { get; init; }
 
     [Key("For HTTP clients: the encoding of keys. Default: raw.")]

@@ -23,7 +23,7 @@ internal sealed record MembersSection : JsonSection
     [Key("A request that is sent to the new member once it is ready.")]
     public ClusterStep? Join { get; init; }
 
-    [Key("Tells the leader to transfer leadership to the member.")]
+    [Key("Tells the primary to hand over to the member.")]
     public ClusterStep? Transfer { get; init; }
 
     public override void Check(JsonPart part)

@@ -69,7 +69,7 @@ internal sealed record SystemFile : JsonSection
     [Key("How clients talk to the store.")]
     public ClientSection Client { get; init; } = null!;
 
-    [Key(@"A probe that succeeds only on the leader. If its pattern captures (?<term>\d+), the node with the highest term is the leader.")]
+    [Key(@"A probe that succeeds only on the primary. If its pattern captures (?<term>\d+), the node with the highest term is the primary.")]
     public LeaderProbe? Leader { get; init; }
 
     [Key(@"A probe that identifies the running store for reports, using the capture groups (?<version>...) and (?<store>...).")]
@@ -102,13 +102,13 @@ internal sealed record SystemFile : JsonSection
     [Key("The port of a host that --nodes names without one.", Min = 1, Max = 65_535)]
     public int? DefaultPort { get; init; }
 
-    [Key("The longest time in seconds that the store may take to replace its leader. Kills without a given length wait that long for a successor.", Min = 1, Max = 3600)]
+    [Key("The longest time in seconds that the store may take to replace its primary. Kills without a given length wait that long for a successor.", Min = 1, Max = 3600)]
     public int? MaxFailover { get; init; }
 
     [Key("The configured election timeout, such as '1 s', which comparisons quote. It is not inherited by a file that changes 'start' or 'variables'.")]
     public string? ElectionTimeout { get; init; }
 
-    [Key("The timeout in milliseconds of the leader and readiness probes during a run. Default: 250, or 2000 if either is a command.", Min = 1, Max = 60_000)]
+    [Key("The timeout in milliseconds of the probes 'leader' and 'ready' during a run. Default: 250, or 2000 if either is a command.", Min = 1, Max = 60_000)]
     public int? ProbeTimeoutMs { get; init; }
 
     [Key("A built-in store description, or a .json file in the same directory, to inherit from. This file overrides only the keys that it sets.")]

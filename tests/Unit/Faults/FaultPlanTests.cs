@@ -204,7 +204,7 @@ public sealed class FaultPlanTests
         },
         {
             new FaultRequest { Kill = 1, KillRole = "leader" },
-            "--kill 1: ecc has no leader and no followers; use 'any' or a node number"
+            "--kill 1: ecc has no primary; use 'any' or a node number"
         },
         {
             new FaultRequest { Faults = ["kill:n5@1s"] },

@@ -111,7 +111,7 @@ public sealed class FaultTimingTests
     [Fact]
     public void A_wait_for_a_successor_is_kept_in_text_and_in_JSON()
     {
-        const string Text = "kill:leader@1s for 2s failover-wait 30s if possible";
+        const string Text = "kill:primary@1s for 2s failover-wait 30s if possible";
 
         var saved = Assert.Single(FaultPlan.FromJson(Compile(Text).ToJson()).Faults);
 

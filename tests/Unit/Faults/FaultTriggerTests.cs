@@ -11,19 +11,30 @@ public sealed class FaultTriggerTests
     };
 
     [Theory]
-    [InlineData("kill:same@1s on new-leader nth 2 after 50ms within 3s for 1s")]
+    [InlineData("kill:same@1s on new-primary nth 2 after 50ms within 3s for 1s")]
     [InlineData("kill:same@0s on log 'took a snapshot at *' for 1s if possible")]
     [InlineData("kill:same@0s on log \"can't vote\" for 1s")]
     [InlineData("power-off:same@2s on rename snap/*.tmp for 100ms losing 1ms")]
-    [InlineData("pause:leader@0s on start-of compact for 1s")]
+    [InlineData("pause:primary@0s on start-of compact for 1s")]
     [InlineData("partition:same|others@0s on end-of kill for 1s")]
-    [InlineData("compact:follower@3s")]
+    [InlineData("compact:replica@3s")]
     public void A_fault_at_an_event_is_the_same_after_its_text_and_after_its_plan_was_stored(string text)
     {
         var plan = Compile(text);
 
         Assert.Equal(text, FaultText.Of(Assert.Single(plan.Faults)));
         Assert.Equal(text, FaultText.Of(Assert.Single(FaultPlan.FromJson(plan.ToJson()).Faults)));
+    }
+
+    [Theory]
+    [InlineData("kill:leader@1s for 1s", "kill:primary@1s for 1s", "\"leader\"")]
+    [InlineData("pause:follower@1s for 1s", "pause:replica@1s for 1s", "\"follower\"")]
+    [InlineData("partition:leader|others@1s for 1s", "partition:primary|others@1s for 1s", "\"leader|others\"")]
+    [InlineData("kill:same@1s on new-leader for 1s", "kill:same@1s on new-primary for 1s", "\"on new-leader\"")]
+    public void Released_words_mean_the_same_and_stay_in_the_stored_plan(string released, string usual, string stored)
+    {
+        Assert.Equal(usual, FaultText.Of(Assert.Single(Compile(released).Faults)));
+        Assert.Contains(stored, Compile(usual).ToJson(), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -220,11 +220,11 @@ public sealed class RunOptionTests
             "--kill 3: 3 of 5 nodes would be down at once, but raft (5 nodes) tolerates "
             + "at most 2; use --allow-outage to run it anyway"
         },
-        { "--kill-role boss", "--kill-role: 'boss' is not valid; expected any, leader or follower" },
+        { "--kill-role boss", "--kill-role: 'boss' is not valid; expected any, primary or replica" },
         { "--kill-at 5s", "--kill-at needs --kill N" },
         { "--kill 1 --kill-at 31s", "--kill-at 31s is not within the 30s measurement phase" },
         { "--fault kill@5s",
-            "--fault \"kill@5s\": expected KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"" },
+            "--fault \"kill@5s\": expected KIND:TARGET@AT [for DURATION], such as \"pause:primary@10s for 5s\"" },
         { "--workload z",
             "--workload: 'z' is neither a bundled workload (a, b, c, d, e, f, cas, set, append, cache) nor a readable file" },
         { "-p recordcont=5", "-p recordcont=5: unknown property 'recordcont'; did you mean 'recordcount'?" },

@@ -89,7 +89,7 @@ public sealed class ValueTests
     {
         var options = await Run("--strategy", "Raft", "--durability", "FSync", "--kill", "1", "--kill-role", "Leader",
             "--workload", "A", "--fault", "Pause:Leader@10 for 5");
-        Assert.Equal(("raft", "fsync", "leader"),
+        Assert.Equal(("raft", "fsync", "primary"),
             (options.System.Name, options.Store.Level.Word(), options.Faults.Request.KillRole));
         Assert.Equal(2, options.CompileFaults().Faults.Count);
         using var cli = new CliRun();

@@ -14,7 +14,7 @@ public sealed class GateCommandTests
         var gate = cli.Gate!;
         Assert.Equal(("old/testbed-node", null, 600_000_000_000, 0.1),
             (gate.Baseline, gate.Candidate, gate.BudgetNanos, gate.Allowed));
-        Assert.Equal(("a", 1000, 1000L, 6_000_000_000, 1, "follower"),
+        Assert.Equal(("a", 1000, 1000L, 6_000_000_000, 1, "replica"),
             (gate.Run.Data.WorkloadName, gate.Run.RatePerSecond, gate.Run.Data.Records, gate.Run.Load.DurationNanos,
                 gate.Run.Faults.Request.Kill, gate.Run.Faults.Request.KillRole));
         Assert.Equal((200_000_000, false), (gate.Run.Context.QuietNanos, gate.AsksForRuns));

@@ -22,7 +22,7 @@ public sealed class StoreGateTests : IDisposable
 
     [Theory]
     [InlineData("", 1, "any")]
-    [InlineData(""" "leader": { "http": "/" }, """, 1, "follower")]
+    [InlineData(""" "leader": { "http": "/" }, """, 1, "replica")]
     [InlineData(""" "leader": { "http": "/" }, "nodes": 1, """, 0, "any")]
     public async Task Its_runs_kill_a_node_only_where_the_store_tolerates_it(string keys, int kills, string role)
     {

@@ -15,9 +15,9 @@ public sealed class BatteryTests
     private static readonly HuntRow Counted = new("3 nodes", "cas", "pinned");
 
     [Theory]
-    [InlineData("raft", 3, DurabilityLevel.Fsync, "partition of the leader, pause of the leader, kill of all nodes, power failure of all nodes")]
-    [InlineData("raft", 2, DurabilityLevel.Os, "partition of the leader, pause of the leader, kill of all nodes")]
-    [InlineData("raft", 3, DurabilityLevel.Memory, "partition of the leader, pause of the leader")]
+    [InlineData("raft", 3, DurabilityLevel.Fsync, "partition of the primary, pause of the primary, kill of all nodes, power failure of all nodes")]
+    [InlineData("raft", 2, DurabilityLevel.Os, "partition of the primary, pause of the primary, kill of all nodes")]
+    [InlineData("raft", 3, DurabilityLevel.Memory, "partition of the primary, pause of the primary")]
     [InlineData("raft", 1, DurabilityLevel.Fsync, "pause of the node, kill of the node, power failure of the node")]
     [InlineData("ecc", 5, DurabilityLevel.Fsync, "partition of a node, pause of a node, kill of all nodes, power failure of all nodes")]
     public void A_store_gets_each_test_that_it_must_survive_and_a_reason_for_the_others(
@@ -65,7 +65,7 @@ public sealed class BatteryTests
         var longer = battery.Next(known, 1)!;
         battery.Record(longer, Run(), Counted, known);
 
-        Assert.Matches("^partition:leader.* for 15s", Assert.Single(longer.Faults));
+        Assert.Matches("^partition:primary.* for 15s", Assert.Single(longer.Faults));
         Assert.Equal(30_000_000_000, Options().RunOf(longer).Faults.FailoverWaitNanos);
         Assert.True(battery.Results[0] is { State: BatteryState.Passed, Remark: not null });
     }
@@ -153,7 +153,7 @@ public sealed class BatteryTests
         Assert.Equal(BatteryState.Passed, battery.Results[0].State);
         Assert.Equal(
             "with anomalies that break no promise; not every promise could be checked; 1 of 2 faults were not injected; "
-                + "the workload has no writes; no new leader was seen",
+                + "the workload has no writes; no new primary was seen",
             battery.Results[0].Remark);
     }
 

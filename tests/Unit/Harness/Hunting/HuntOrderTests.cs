@@ -141,9 +141,9 @@ public sealed class HuntOrderTests
     public void A_lagging_follower_misses_an_action_of_the_leader_and_restarts_after_its_return()
     {
         var faults = Trials(Options(KnownSystems.Of("etcd")).Scope, 12)
-            .Where(trial => trial.Theme == "lagging follower").SelectMany(trial => trial.Faults);
+            .Where(trial => trial.Theme == "lagging replica").SelectMany(trial => trial.Faults);
 
-        Assert.Matches(@"(compact|defragment):leader.*\n(kill|power-off):same\S+ on end-of", string.Join('\n', faults));
+        Assert.Matches(@"(compact|defragment):primary.*\n(kill|power-off):same\S+ on end-of", string.Join('\n', faults));
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class PairSearchTests
         {
             Assert.Equal(49, round.Distinct().Count());
             Assert.Equal(
-                ["partition:leader kill:all", "partition:leader kill:leader", "partition:leader partition:leader"],
+                ["partition:primary kill:all", "partition:primary kill:primary", "partition:primary partition:primary"],
                 round[..3]);
         });
         Assert.NotEqual(names[..49], names[49..]);
@@ -104,10 +104,10 @@ public sealed class PairSearchTests
     [InlineData(2500, 3500, null)]
     public void A_pair_counts_as_it_really_happened(int killMillis, int? lastKillMillis, bool? overlaps)
     {
-        var request = new FaultRequest { Faults = ["partition:leader|others@1s for 1s", "kill:all@3s for 300ms"] };
+        var request = new FaultRequest { Faults = ["partition:primary|others@1s for 1s", "kill:all@3s for 300ms"] };
         var limits = Etcd.Scope.Clusters[0].Limits with { DurationNanos = 5000 * Milli, AllowOutage = true };
         int?[] millis = [1000, killMillis, killMillis, lastKillMillis];
-        var pair = new OrderedPair(new(FaultKinds.Partition, "leader"), new(FaultKinds.Kill, "all"), CanOverlap: true)
+        var pair = new OrderedPair(new(FaultKinds.Partition, "primary"), new(FaultKinds.Kill, "all"), CanOverlap: true)
         {
             Starts = [(1000 * Milli, 3000 * Milli)],
         };
@@ -124,11 +124,11 @@ public sealed class PairSearchTests
     {
         var request = new FaultRequest
         {
-            Faults = ["partition:leader|others@1s for 2s", "partition:follower|others@2s for 2s"],
+            Faults = ["partition:primary|others@1s for 2s", "partition:replica|others@2s for 2s"],
         };
         var limits = Etcd.Scope.Clusters[0].Limits with { DurationNanos = 5000 * Milli, AllowOutage = true };
-        var first = new PairedFault(FaultKinds.Partition, "leader");
-        var pair = new OrderedPair(first, first with { Target = "follower" }, CanOverlap: true)
+        var first = new PairedFault(FaultKinds.Partition, "primary");
+        var pair = new OrderedPair(first, first with { Target = "replica" }, CanOverlap: true)
         {
             Starts = [(1000 * Milli, 2000 * Milli)],
         };

@@ -46,7 +46,7 @@ public sealed partial class WholeRunTests
         var (summary, directory) = Run(With("kill:leader@5s for 1s"));
 
         Assert.Equal(expected, summary.Verdict);
-        Assert.Contains("because no leader was found for", SummaryForms.Render(RunData.Load(directory.FullPath), width: 999),
+        Assert.Contains("because no primary was found for", SummaryForms.Render(RunData.Load(directory.FullPath), width: 999),
             StringComparison.Ordinal);
     }
 

@@ -236,7 +236,7 @@ public sealed partial class GateExecutorTests : IDisposable
             WithoutCounters,
             run => run.Context.Round == RoundKind.LeaderKill && (both || IsCandidate(run)) ? [CauseKind.LoadShed] : [],
             "--strategy=raft"));
-        Assert.Equal(both, Read("gate.md").Contains("the leader's kill", StringComparison.Ordinal));
+        Assert.Equal(both, Read("gate.md").Contains("the primary's kill", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed partial class ComparisonChartTests
     private static readonly Document Page = ComparisonDocument.Of(Model);
 
     [Theory]
-    [InlineData("compare-timeline", "stall, Raft's leader killed", "stall, Raft's follower killed")]
+    [InlineData("compare-timeline", "stall, Raft's primary killed", "stall, Raft's replica killed")]
     [InlineData("compare-latency", "reads p99", "updates p99")]
     [InlineData("compare-bytes", "stored / logical, payload")]
     public void The_numbers_in_a_title_are_those_of_the_table(string chart, params string[] rows) => Assert.Equal(
@@ -32,7 +32,7 @@ public sealed partial class ComparisonChartTests
 
         Assert.Equal(
             [
-                "stall, Raft's leader killed", "time to catch up",
+                "stall, Raft's primary killed", "time to catch up",
                 "memory of all nodes", "node CPU per operation", "reads p50", "reads p99", "updates p50", "updates p99",
             ],
             rows);
@@ -41,8 +41,8 @@ public sealed partial class ComparisonChartTests
     }
 
     [Theory]
-    [InlineData("Slowest write, Raft's leader killed", 200)]
-    [InlineData("Slowest write, Raft's follower killed", 1131)]
+    [InlineData("Slowest write, Raft's primary killed", 200)]
+    [InlineData("Slowest write, Raft's replica killed", 1131)]
     public void Kills_at_different_times_meet_at_zero(string panel, double medianMillis)
     {
         LineMark raft = TimelinePanel(panel).Marks.OfType<LineMark>().Single(line => line.Name == "Raft");
@@ -56,7 +56,7 @@ public sealed partial class ComparisonChartTests
     [Fact]
     public void Random_arrivals_do_not_look_like_dips_in_goodput()
     {
-        BandMark band = TimelinePanel("Goodput, Raft's leader killed").Marks.OfType<BandMark>().First();
+        BandMark band = TimelinePanel("Goodput, Raft's primary killed").Marks.OfType<BandMark>().First();
 
         Assert.Equal([100], band.Lows.Concat(band.Highs).Distinct());
     }
@@ -75,12 +75,12 @@ public sealed partial class ComparisonChartTests
         Table table = Assert.IsAssignableFrom<Table>(Block.Shown(Page.Blocks, Media.Page).First());
 
         Assert.StartsWith(
-            "Clients stall for 200 ms when Raft loses its leader, and for 60.0 ms when ECC loses 1 node:", Page.Answer,
+            "Clients stall for 200 ms when Raft loses its primary, and for 60.0 ms when ECC loses 1 node:", Page.Answer,
             StringComparison.Ordinal);
         Assert.Equal(
             ["failover time", "lost writes", "killed", "measured", "nodes", "version", "election timeout"],
             table.Columns(Media.Page)[0].Cells);
-        Assert.Matches("\nkilled +its leader +1 node", PlainWriter.Write(ShortComparison.Of(Model, Page), 100));
+        Assert.Matches("\nkilled +its primary +1 node", PlainWriter.Write(ShortComparison.Of(Model, Page), 100));
     }
 
     [Fact]

@@ -70,8 +70,8 @@ public sealed class RecoveryCheckTests
         Failed(WithNode(node: null, row => row.TNs < 20 * Second ? row with { RssBytes = 40 * Mega } : row)));
 
     [Theory]
-    [InlineData(17, "stall when a follower dies")]
-    [InlineData(27, "stall when a follower returns")]
+    [InlineData(17, "stall when a replica dies")]
+    [InlineData(27, "stall when a replica returns")]
     public void A_stall_is_named_by_its_time(int seconds, string label)
     {
         Outage outage = new(seconds * Second, (seconds + 1) * Second, Second, Second) { FaultIds = [1] };

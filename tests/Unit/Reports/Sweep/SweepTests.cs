@@ -48,7 +48,7 @@ public sealed class SweepTests : IDisposable
             [new FakeRun { Seconds = 6, Strategy = "raft" }.Build()], [new FakeRun { Seconds = 6 }.Build()],
             new ComparisonRules());
         Assert.Contains(CompareText.Notes(killed),
-            n => n.EndsWith("ECC has no leader, so it needs no election.", StringComparison.Ordinal));
+            n => n.EndsWith("ECC has no primary, so it needs no election.", StringComparison.Ordinal));
     }
 
     [Fact]
