@@ -34,6 +34,11 @@ internal static class RequestText
             line += $", and {Units.Count(fresh.Requests)} more over new connections";
         }
 
+        if (Sum(run, each => each.Shed) is > 0 and long shed)
+        {
+            line += $"; {Units.Count(shed)} shed before an attempt";
+        }
+
         if (unsent > 0)
         {
             line += $"; {Units.Count(unsent)} never left the client";

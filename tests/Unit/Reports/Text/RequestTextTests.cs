@@ -32,6 +32,10 @@ public sealed class RequestTextTests
         Assert.Equal((200, 0, null), (metrics.Operations[^1].Attempts, metrics.Outages?.Count, metrics.PoolWait));
         Assert.Equal(
             ["400 sent for 400 operations, including 200 resends; 600 never left the client"], RequestText.Lines(summary));
+        var overrun = summary with { Operations = [.. metrics.Operations.Select(each => each with { Shed = 50 })] };
+        Assert.Contains(
+            "450 operations, including 200 resends; 50 shed before an attempt; 600 never",
+            Assert.Single(RequestText.Lines(overrun)), StringComparison.Ordinal);
         Assert.StartsWith("The client shed 50", RequestText.Shedding(summary), StringComparison.Ordinal);
     }
 
