@@ -192,7 +192,9 @@ internal sealed class SimClient : SimProcess, IClientOutput
         if (ended.StartMicros >= Cluster.ServingSince)
         {
             ServedLate += definite ? 1 : 0;
-            LateFailure ??= definite
+
+            // Simulated nodes have small limits, so even a healed one can be busy. Client 0 waits for it.
+            LateFailure ??= definite || result.Reason == KvReply.NodeBusy
                 ? null
                 : $"client {_number}: {ended.Kind} of "
                 + $"key {ended.Key} ended with outcome {result.Outcome} ({result.Reason})";
@@ -285,6 +287,9 @@ internal sealed class SimClient : SimProcess, IClientOutput
         {
             ExpectsValue = slot.Expected != 0,
             Expected = expected,
+
+            // A workload spares busy nodes, but the gateway and the reads that verify a run do not.
+            SparesBusyNodes = _number % 2 == 1,
         };
     }
 
