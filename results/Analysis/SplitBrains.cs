@@ -55,6 +55,25 @@ public static class SplitBrains
     }
 
     /// <summary>
+    /// Returns when a node that was ready at the given time had caught up, or null if it never did. A second primary
+    /// says that it is ready, but lacks the writes of the other until one of them becomes a replica.
+    /// </summary>
+    public static long? CaughtUpAt(string node, long? readyNanos, IEnumerable<SplitBrain> splits, RoleTimeline roles)
+    {
+        // The probe of the role may come a little later than that of the readiness.
+        var split = splits.FirstOrDefault(each =>
+            each.Nodes.Contains(node) && each.StartNs - MinLengthNanos <= readyNanos && readyNanos < each.EndNs);
+        if (split is null)
+        {
+            return readyNanos;
+        }
+
+        return split.Nodes.SelectMany(roles.Of)
+            .Where(span => span.Role == NodeRole.Replica && span.FirstNs > split.EndNs)
+            .Min(span => (long?)span.FirstNs);
+    }
+
+    /// <summary>
     /// Returns true if a write was lost although a later one was kept. One primary can lose only the end of its log,
     /// so two primaries accepted these writes. Reads during the rivalry prove nothing, since either node may answer.
     /// </summary>

@@ -42,7 +42,8 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
         // With concurrent runs, the CPU time of the harness and of other programs cannot be attributed to one run.
         var cpus = IsSideBySide ? null : found.Cpus;
         var conditions = metrics.Conditions(found.MeasuredFromNanos, cpus?.Disturbance);
-        var (faults, recoveries) = Incidents(directory, disk, found, conditions);
+        var splits = RunFailovers.SplitBrainsOf(store.RoleRules(), found, directory, disk);
+        var (faults, recoveries) = Incidents(directory, disk, found, conditions, splits ?? []);
         List<SpikeMetrics> spikes = [.. recoveries.Where(each => each.FaultId is null).Select(each => each.ToSpike())];
         var keyOutage = KeyOutage(disk, found, metrics, rows);
         var outsideOutages = OutsideOutages(directory, disk, found, metrics);
@@ -126,7 +127,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             DeclaredLost = loss,
             Nodes = Nodes(found),
             Neighbours = found.Neighbours,
-            SplitBrains = RunFailovers.SplitBrainsOf(store.RoleRules(), found, directory, disk),
+            SplitBrains = splits,
             FinalState = found.FinalState,
             ClientCounters = found.ClientCounters,
             Notes = [.. notes.Select(store.System.Redact)],
@@ -191,7 +192,8 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             : null;
 
     private (IReadOnlyList<FaultMetrics> Faults, IReadOnlyList<RecoveryMetrics> Recoveries) Incidents(
-        RunDirectory directory, DiskGuard disk, RunFindings found, RunConditions conditions)
+        RunDirectory directory, DiskGuard disk, RunFindings found, RunConditions conditions,
+        IReadOnlyList<SplitBrain> splits)
     {
         if (found.FaultRows is not { } rows)
         {
@@ -207,6 +209,8 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
 
         FaultMetrics Completed(FaultMetrics fault) => fault with
         {
+            CaughtUpNs = SplitBrains.CaughtUpAt(fault.Node, fault.CaughtUpNs, splits, found.Roles),
+
             // Attribute the snapshot to this fault only if the node restarted. Otherwise it may predate the fault.
             BySnapshot = FaultKinds.Find(fault.Kind) is { EndsNode: true }
                 && found.CatchUps.GetValueOrDefault(fault.Id).BySnapshot,

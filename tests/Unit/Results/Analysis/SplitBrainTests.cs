@@ -49,6 +49,24 @@ public sealed class SplitBrainTests
         Assert.Equal(bothAccepted, splits.SingleOrDefault()?.BothAcceptedWrites);
     }
 
+    [Theory]
+    [InlineData(Split, "n0", 2, 6)]
+    [InlineData(Split, "n0", 4, 6)]
+    [InlineData(Split, "n0", 0, 0)]
+    [InlineData(Split, "n0", 6, 6)]
+    [InlineData(Split, "n0", null, null)]
+    [InlineData("Prr dPr PPr PPr PPr rPr", "n2", 3, 3)]
+    [InlineData("Pr dP PP PP PP Pr", "n0", 2, 5)]
+    [InlineData("Pr dP PP PP PP PP", "n0", 2, null)]
+    public void A_second_primary_has_not_caught_up_until_one_of_the_two_yields(
+        string sketch, string node, int? readyAt, int? caughtUpAt)
+    {
+        var roles = Timeline(sketch);
+        var splits = SplitBrains.Find(roles, Unfenced, []);
+
+        Assert.Equal(caughtUpAt * Second, SplitBrains.CaughtUpAt(node, readyAt * Second, splits, roles));
+    }
+
     [Fact]
     public void Shards_and_stores_with_several_writable_nodes_have_no_split_brain() =>
         Assert.Empty(SplitBrains.Find(Timeline(Split), Unfenced with { HasOnePrimary = false }, [Writes("lklk")]));
