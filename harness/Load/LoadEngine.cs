@@ -47,7 +47,7 @@ internal sealed class LoadEngine
     {
         _client = client;
         _sink = sink;
-        _reporter = new OperationReporter(sink);
+        _reporter = new OperationReporter(sink, options.RecordsNodes);
         _options = options;
         Clock = clock;
         Slices = clock as SliceClock;

@@ -33,6 +33,9 @@ internal sealed record LoadOptions
     /// </summary>
     public int PinnedNodes { get; init; }
 
+    /// <summary>False if the history must name no nodes, because a client knows only its addresses' numbers.</summary>
+    public bool RecordsNodes { get; init; } = true;
+
     /// <summary>True if replicas may serve the workload's reads. This never applies to the final read.</summary>
     public bool ReadsReplicas { get; init; }
 

@@ -7,7 +7,7 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Load;
 
 /// <summary>Records requests and completed operations in the counters, the metrics and the history.</summary>
-internal sealed class OperationReporter(IOperationSink sink)
+internal sealed class OperationReporter(IOperationSink sink, bool recordsNodes)
 {
     private const string NeverEnded = "the client never completed the operation";
     private const int BatchLength = 128;
@@ -175,13 +175,14 @@ internal sealed class OperationReporter(IOperationSink sink)
 
         // Only a successful read has a value.
         var value = kind == HistoryKind.Read && type != HistoryEventType.Ok ? 0 : slot.Identity;
+        var hasNode = recordsNodes && type != HistoryEventType.Invoke && !slot.Abandoned;
         NextEvent() = new HistoryEvent(slot.Process, type, kind, slot.Work.Key, value, nanos)
         {
             Expected = slot.ExpectedIdentity,
             Steps = slot.Work.Steps is not null && type == HistoryEventType.Ok ? slot.Steps : slot.Work.Steps,
             Scan = kind == HistoryKind.Scan && type == HistoryEventType.Ok ? slot.Scanned : null,
             Session = slot.Session,
-            Node = (byte?)(type == HistoryEventType.Invoke || slot.Abandoned ? null : slot.Node),
+            Node = hasNode ? (byte?)slot.Node : null,
             IsCorrupt = type == HistoryEventType.Fail && slot.Check != RecordCheck.Whole,
         };
     }

@@ -79,6 +79,7 @@ internal sealed record RunPlan : SurveyedRun
         Clients = Load.Clients,
         Connections = Load.Connections,
         PinnedNodes = Load.PinsClients ? cluster.Addresses.Count : 0,
+        RecordsNodes = Store.Containers?.AreNumberedLike(cluster.Addresses) != false,
         ReadsReplicas = System.Client.ReadsReplicas,
         TimeoutMicros = Load.TimeoutNanos / 1000,
         Retries = Load.Retries,

@@ -46,6 +46,10 @@ internal sealed record FoundContainers(
         return index >= 0 && Nodes.Count > 1 ? index : null;
     }
 
+    /// <summary>Returns true if each address leads to the node with the same number, unlike that of a proxy.</summary>
+    public bool AreNumberedLike(IReadOnlyList<string> addresses) =>
+        Nodes.Take(addresses.Count).Select(node => node.Address).SequenceEqual(addresses);
+
     public string Describe()
     {
         var nodes = Nodes.Select((node, index) => $"n{index} is {node.Name}" + (node.Role == Membership.Primary ? " (primary)" : ""));

@@ -99,6 +99,14 @@ public sealed class WorkloadTests
     }
 
     [Fact]
+    public void The_history_names_no_node_if_the_addresses_are_not_those_of_the_nodes()
+    {
+        var entries = Run(new Bench("a", Options with { Clients = 6, PinnedNodes = 3, RecordsNodes = false })).Sink.Entries;
+
+        Assert.Null(Assert.Single(entries.Select(entry => entry.Node).Distinct()));
+    }
+
+    [Fact]
     public void An_open_loop_opens_more_sessions_rather_than_let_one_have_two_operations()
     {
         var bench = new Bench("c", Options with { Clients = 2, PinnedNodes = 3, Part = 1, Parts = 3 });

@@ -178,6 +178,19 @@ public sealed class ProjectDiscoveryTests
         Assert.Equal(only, found.OnlyEntrance(addresses.Split(' ')));
     }
 
+    [Theory]
+    [InlineData("a:1 b:1", "a:1 b:1", true)]
+    [InlineData("a:1", "a:1 -", true)]
+    [InlineData("b:1", "- b:1", false)]
+    [InlineData("proxy:1", "- -", false)]
+    [InlineData("a:1 proxy:1", "a:1", false)]
+    public void The_number_of_an_address_names_a_node_only_if_it_leads_to_that_node(
+        string addresses, string nodes, bool areAlike)
+    {
+        var found = new FoundContainers([.. nodes.Split(' ').Select(address => new FoundNode("", "", 1, address == "-" ? null : address))], 0, [], []);
+        Assert.Equal(areAlike, found.AreNumberedLike(addresses.Split(' ')));
+    }
+
     [Fact]
     public void A_found_login_is_used_literally_and_is_not_among_the_saved_options()
     {
