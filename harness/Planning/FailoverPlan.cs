@@ -112,7 +112,8 @@ internal static class FailoverPlan
                 + $"after a kill; {limit}";
         }
 
-        return $"{Units.Count(faults.Failovers, "failover")}: each {Action(faults, store)}, and waits up to "
+        var subject = faults.Failovers == 1 ? "it" : "each";
+        return $"{Units.Count(faults.Failovers, "failover")}: {subject} {Action(faults, store)}, and waits up to "
             + $"{DurationText.Format(faults.FailoverWaitNanos)} for another node to take over, and again for the "
             + $"old one to rejoin, if that can be seen (--failover-wait); {limit}";
     }

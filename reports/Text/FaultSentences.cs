@@ -168,7 +168,7 @@ internal static class FaultSentences
         string doubt = Doubt(isDisturbed || worst.UndisturbedNs is not null);
         return worst.State switch
         {
-            RecoveryState.Unnoticed => "clients noticed nothing, so there was nothing to recover from",
+            RecoveryState.Unnoticed => "goodput and latency stayed normal, so there was nothing to recover from",
             RecoveryState.Recovered => $"goodput and latency recovered {WithinWindow(worst.TookNs)} of the fault{doubt}",
             RecoveryState.NoBaseline => $"{Unmeasured}: it needs a baseline of more than {Units.Nanos(RecoveryMetrics.MinBaselineNanos)} before the first fault",
             RecoveryState.TooShort => $"{Unmeasured}: the run must continue for {Units.Nanos(RecoveryMetrics.MinObservedNanos)} after the last node rejoins",

@@ -7,7 +7,7 @@ namespace Testbed.Results;
 [JsonConverter(typeof(RecoveryStateConverter))]
 public enum RecoveryState
 {
-    /// <summary>Clients noticed nothing, so there was nothing to recover from.</summary>
+    /// <summary>Goodput and latency stayed normal, so there was nothing to recover from.</summary>
     Unnoticed,
 
     Recovered,

@@ -10,7 +10,7 @@ public static partial class FaultKinds
         Means = "a request to the primary",
         Evidence = "the primary and term before and after the transfer",
         Undo = "nothing to undo",
-        Word = "asked to lead",
+        Word = "chosen for a transfer",
         Fate = NodeFate.Answers,
         EndsAtOnce = true,
         IsMembership = true,

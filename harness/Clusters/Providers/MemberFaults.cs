@@ -24,7 +24,7 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
         new(
             FaultKinds.Transfer,
             (_, node, cancel) => OneAtATimeAsync(() => TransferAsync(node, cancel), cancel),
-            (_, _, _) => Task.FromResult<FaultEvidence>("the node remains the primary until the next election")),
+            (_, _, _) => Task.FromResult<FaultEvidence>("the new primary stays until the next election")),
         new(
             FaultKinds.Remove,
             (_, node, cancel) => OneAtATimeAsync(() => Changes.RemoveAsync(node, cancel), cancel),
