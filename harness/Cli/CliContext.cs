@@ -119,6 +119,9 @@ internal sealed record CliContext
         return await make(view);
     }
 
+    /// <summary>True if a person reads standard output on a terminal, with or without colours.</summary>
+    public bool IsScreen { get; init; }
+
     public IRunView CreateView(bool quiet, bool verbose = false)
     {
         // Never wrap quiet output: it is a single line, and wrapping would cut off its end.
@@ -134,8 +137,8 @@ internal sealed record CliContext
         }
 
         return Interactive
-            ? new LiveView(Out) { Width = width, IsScreen = !Console.IsOutputRedirected }
-            : new PlainView(Out, Error) { Width = width };
+            ? new LiveView(Out) { Width = width, IsScreen = IsScreen }
+            : new PlainView(Out, Error) { Width = width, IsScreen = IsScreen };
     }
 
     public static CliContext OfProcess(IReadOnlyList<string> argv)
@@ -151,6 +154,7 @@ internal sealed record CliContext
             ReadAnswer = Console.IsInputRedirected || Console.IsErrorRedirected ? null : Console.ReadLine,
             Interactive = !Console.IsErrorRedirected && (Variable("NO_COLOR") ?? Variable("CI")) is null
                 && Variable("TERM") != "dumb",
+            IsScreen = !Console.IsOutputRedirected && Variable("CI") is null,
             NodeProgram = Variable(RunEnvironment.NodeProgramVariable),
             OffersNativeNodes = Variable("HARNESS_SH_OFFERS_NATIVE") is not null,
             SetVariable = Environment.SetEnvironmentVariable,

@@ -13,6 +13,9 @@ internal static class TimelineChart
     /// <summary>The maximum number of bars in the failure panel. Adjacent windows are merged for longer runs.</summary>
     private const int MaxBars = 400;
 
+    /// <summary>The height of a panel that only says that nothing happened.</summary>
+    private const int EmptyHeight = 20;
+
     private const string Windows = "100 ms windows";
     private const string Mean = "1 s mean";
     private const string Outage = "none succeeded";
@@ -36,8 +39,8 @@ internal static class TimelineChart
             panels.Add(roles);
         }
 
-        panels.Add(Goodput(frame, findings, findings.Reads, "reads", Tone.Blue));
-        panels.Add(Goodput(frame, findings, findings.Writes, "writes", Tone.Orange));
+        panels.Add(UnlessFlat(Goodput(frame, findings, findings.Reads, "reads", Tone.Blue), findings.Reads, findings));
+        panels.Add(UnlessFlat(Goodput(frame, findings, findings.Writes, "writes", Tone.Orange), findings.Writes, findings));
         if (findings.Run.Summary.KeyAvailability is { } keys)
         {
             panels.Add(KeySharePanel.Of(keys, findings.Clock, frame));
@@ -48,13 +51,28 @@ internal static class TimelineChart
             panels.Add(HitRatioPanel.Of(cache, findings, frame));
         }
 
-        panels.Add(Latency(frame, findings));
+        bool isLatencyFirst = findings.Question == RunQuestion.Faults;
+        Panel latency = Latency(frame, findings);
+        panels.AddRange(isLatencyFirst ? [] : [latency]);
         panels.AddRange(PausePanel.Of(findings, frame));
         panels.AddRange(MachinePanel.Of(findings, frame));
         panels.Add(Failures(frame, findings));
+
+        // A panel with its own copy of the axis gets its own time labels, which the first screen needs.
+        Panel[] all = isLatencyFirst
+            ? [.. frame.WithFaultNames([latency with { X = frame.X with { } }]), frame.Lane(), .. panels]
+            : [frame.Lane(), .. frame.WithFaultNames(panels)];
         return new Chart(
             "timeline", Finding(findings), RunWords.Line(findings.Run.Manifest),
-            [frame.Lane(), .. frame.WithFaultNames(panels)]);
+            [.. all.Select(panel => panel.Empty is null ? panel : panel with { Height = EmptyHeight })]);
+    }
+
+    /// <summary>Replaces a goodput that is 100 % of the offered load in every window with a sentence.</summary>
+    private static Panel UnlessFlat(Panel goodput, WindowSeries series, Findings findings)
+    {
+        bool isFlat = !series.IsEmpty && GoodputScale.For(findings).IsShare
+            && series.Delivered.SequenceEqual(series.All);
+        return isFlat ? goodput with { Empty = "100 % of the offered load throughout", Legend = [] } : goodput;
     }
 
     public static string Finding(Findings findings)

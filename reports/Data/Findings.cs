@@ -69,6 +69,7 @@ internal sealed class Findings
         { Spikes.Count: > 0 } when !new StageSteps(Run.Summary).RampsToLimit => RunQuestion.Recovery,
         { Stages.Count: > 0 } when Faults.All(fault => fault.End <= 0) => RunQuestion.Capacity,
         { Stages: null, Network: not null } when Outages.Count == 0 && Good > 0 => RunQuestion.Sites,
+        _ when Faults.Count > 0 && Run.Summary.Verdict.Counts() => RunQuestion.Faults,
         _ => RunQuestion.None,
     };
 

@@ -25,10 +25,7 @@ internal static class RunDocument
         RunHeadline headline = RunHeadline.Of(findings);
         string?[] remarks = [headline.Reason, findings.Shortened, .. NoiseText.Cautions(summary)];
         Block[] charts = Draw(DetailCharts);
-        Block counterexample = summary.Isolation is { } isolation ? AnomalyBlocks.Of(isolation) : new Section(
-            "Counterexample", new Listing("counterexample", summary.Check.Counterexample ?? ""),
-            new LinkList(Has(run, "checks/timeline.html")
-                ? [("Counterexamples as timelines", "../checks/timeline.html")] : []));
+        Block counterexample = Counterexample(run);
         Block reactions = Reactions(summary.Reactions ?? []);
         Block newsOfPromises = promises with { In = arePromisesNews ? Media.All : Media.Brief };
         Block tiles = RunTiles.Of(findings);
@@ -41,13 +38,14 @@ internal static class RunDocument
             new Paragraphs(SummaryTerms.Counts(findings), ParagraphStyle.Notes) { In = Media.Page },
         ];
 
-        // After an outage, the reader wants its length and its losses first. The first chart is the timeline.
+        // After an outage, the reader wants its length and its losses first, and then the timeline.
+        int timelines = findings.Question == RunQuestion.Faults ? 0 : 1;
         Block[] first = findings.Outages.Count == 0
             ? [counterexample, reactions, Setting(findings), newsOfPromises, .. figures, .. charts]
             :
             [
-                Setting(findings), OutageBlocks.Of(findings, MaxSentences), reactions, .. figures, .. charts.Take(1),
-                counterexample, newsOfPromises, .. charts.Skip(1),
+                Setting(findings), OutageBlocks.Of(findings, MaxSentences), reactions, .. figures,
+                .. charts.Take(timelines), counterexample, newsOfPromises, .. charts.Skip(timelines),
             ];
         return new Document($"{RunWords.Store(m)}, {RunWords.Workload(m)}", headline.Answer)
         {
@@ -105,16 +103,25 @@ internal static class RunDocument
         RunQuestion.Capacity => [.. StageCharts.Ramp(findings), .. RecoveryChart.Build(findings)],
         RunQuestion.Recovery => [.. RecoveryChart.Build(findings)],
         RunQuestion.Sites => [SiteChart.Build(findings)],
+        RunQuestion.Faults => [TimelineChart.Build(findings) with { OmitsTitleOnPage = true }],
         _ => [],
     };
 
     private static IReadOnlyList<Chart> DetailCharts(Findings findings) =>
     [
-        TimelineChart.Build(findings), .. findings.Question == RunQuestion.None ? StageCharts.Ramp(findings) : [],
+        .. findings.Question == RunQuestion.Faults ? Array.Empty<Chart>() : [TimelineChart.Build(findings)],
+        .. findings.Question is RunQuestion.None or RunQuestion.Faults ? StageCharts.Ramp(findings) : [],
         .. AnomalyCharts.Staleness(findings), LatencySpectrumChart.Build(findings),
         .. BytesChart.Build(findings),
         .. findings.Run.Manifest.Nodes == 0 ? Array.Empty<Chart>() : [ResourcesChart.Build(findings)],
     ];
+
+    internal static Section Counterexample(RunData run) => run.Summary.Isolation is { } isolation
+        ? AnomalyBlocks.Of(isolation)
+        : new Section(
+            "Counterexample", new Listing("counterexample", run.Summary.Check.Counterexample ?? ""),
+            new LinkList(Has(run, "checks/timeline.html")
+                ? [("Counterexamples as timelines", "../checks/timeline.html")] : []));
 
     internal static Paragraphs Setting(Findings findings, bool explains = true)
     {
@@ -156,7 +163,7 @@ internal static class RunDocument
 
     // Nodes that stop together usually log the same lines, so show the log of only one node. summary.json contains the
     // lines of all nodes.
-    private static Section Reactions(IReadOnlyList<Reaction> reactions) => new("What the store did",
+    internal static Section Reactions(IReadOnlyList<Reaction> reactions) => new("What the store did",
     [
         new LabelledList(new Labelled("reaction", [.. Few(reactions, each => each.ToString(), "summary.json")])),
         .. reactions.Where(each => each.IsStop).DistinctBy(each => each.Kind).Select(each =>

@@ -10,6 +10,9 @@ internal enum NewsRank
     WrongAnswer,
     NotTested,
     MissedLimit,
+
+    /// <summary>The faults that were injected, and that no operation failed.</summary>
+    Faults,
     Outage,
     Stall,
 
@@ -45,8 +48,9 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         OverloadNews.Of,
         OverloadNews.Shedding,
         SiteNews.Of,
-        ContainerNews.Target,
+        FaultNews.Injected,
         OutageNews.Of,
+        FaultNews.Cost,
         FailoverNews.OfKills,
         RoleNews.Of,
         ContainerNews.Effects,
@@ -88,7 +92,8 @@ internal sealed record RunHeadline(string Answer, string? Reason)
 
         bool isDespiteOutage = summary.ExitCode == 0 && news.Exists(each => each.Rank == NewsRank.Outage);
         string lead = isDespiteOutage ? "The verdict judges the answers, not the downtime" : "The reason for the verdict";
-        return From(news, $"{lead}: {reason}", findings);
+        string rest = WithoutNews(reason, news, findings);
+        return From(news, rest.Length == 0 ? null : $"{lead}: {rest}", findings);
     }
 
     /// <summary>
@@ -100,6 +105,31 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         bool isChosen = findings.Series is not null || new StageSteps(findings.Run.Summary).IsOverloadedWithoutFault;
         return !isChosen && findings.Attempted - findings.Good > NotableFailures * findings.Attempted
             ? $"{SuccessRule.FailedPercent(findings.Good, findings.Attempted)} of the operations did not succeed" : null;
+    }
+
+    /// <summary>Removes the clauses that the news has already given from the reason for a verdict.</summary>
+    private static string WithoutNews(string reason, List<News> news, Findings findings)
+    {
+        Summary summary = findings.Run.Summary;
+        List<string> clauses = [.. reason.Split("; ")];
+
+        // The detail of an allowed anomaly begins with the count of lost writes or stale reads.
+        bool isCounted = summary is { Isolation: null, Causes: [{ Kind: CauseKind.AllowedAnomaly }, ..] }
+            && (findings.LostWrites > 0 ? summary.Check.LostWrites : summary.Check.StaleReads) > 0
+            && news.Exists(each => each.Rank == NewsRank.WrongAnswer);
+        if (isCounted && clauses.Count > 1)
+        {
+            clauses.RemoveAt(0);
+        }
+
+        if (FailedShare(findings) is not null)
+        {
+            clauses.Remove(SuccessRule.Failures(summary.Operations) ?? "");
+        }
+
+        clauses.RemoveAll(clause =>
+            news.Exists(each => each.Text.Contains(clause, StringComparison.OrdinalIgnoreCase)));
+        return string.Join("; ", clauses);
     }
 
     private static RunHeadline Leading(string reason, List<News> further, Findings findings) =>
@@ -131,6 +161,8 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         RunQuestion.Failovers => FailoverNews.OfSeries(findings).Concat(AnswerNews.Of(findings)),
         RunQuestion.Capacity or RunQuestion.Recovery => OverloadNews.Of(findings),
         RunQuestion.Sites => SiteNews.Of(findings),
+        RunQuestion.Faults => FaultNews.Injected(findings).Concat(FaultNews.Cost(findings))
+            .Concat(OutageNews.Of(findings).Where(each => each.Rank != NewsRank.Aftermath)),
         _ => [],
     };
 

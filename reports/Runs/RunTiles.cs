@@ -33,10 +33,11 @@ internal static class RunTiles
         FailoverMetrics series = findings.Series!;
         if (series.WorstWritesDownNs is long worst)
         {
-            bool haveEnded = series.Completed.SelectMany(each => each.Outages).All(i => findings.Outages[i].HasEnded);
-            string bound = haveEnded ? "" : "at least ";
+            Outage[] outages = [.. series.Completed.SelectMany(each => each.Outages).Select(i => findings.Outages[i])];
+            string name = outages.All(outage => outage.IsStall) ? "writes waited" : "writes down";
+            string bound = outages.All(outage => outage.HasEnded) ? "" : "at least ";
             string context = series.Completed.Count > 1 ? $"median; {bound}{Units.Nanos(worst)} at worst" : bound.Trim();
-            yield return new KeyTile("writes down", Units.Nanos(series.MedianWritesDownNs), context);
+            yield return new KeyTile(name, Units.Nanos(series.MedianWritesDownNs), context);
         }
     }
 
@@ -188,7 +189,20 @@ internal static class RunTiles
         return new("lost writes", LossText.Count(findings), context);
     }
 
+    /// <summary>Returns the longest incident, unless the banner opens with it, and the availability of keys.</summary>
     private static IEnumerable<KeyTile> Incidents(Findings findings)
+    {
+        IEnumerable<KeyTile> tiles = findings.Question == RunQuestion.Faults ? [] : Longest(findings);
+        if (findings.Run.Summary.KeyAvailability is not { } keys)
+        {
+            return tiles;
+        }
+
+        return tiles.Append(
+            new KeyTile("keys available", Units.Percent(keys.LowestShare), $"in the worst second; mean {Units.Percent(keys.MeanShare)}"));
+    }
+
+    private static IEnumerable<KeyTile> Longest(Findings findings)
     {
         if ((findings.Downs.Count > 0 ? findings.Downs : findings.Stalls).MaxBy(each => each.LengthNs) is { } longest)
         {
@@ -197,15 +211,8 @@ internal static class RunTiles
         }
         else if (findings.Deepest is not null)
         {
-            yield return new("no response for", Units.Nanos(new[] { findings.ReadStallNs, findings.WriteStallNs }.Max()),
-                "of the few requests that met a fault: " + string.Join(", ", FaultSentences.Stalls(findings))
-                + FaultSentences.Doubt(findings.AreFaultsDisturbed));
-        }
-
-        if (findings.Run.Summary.KeyAvailability is { } keys)
-        {
-            yield return new("keys available", Units.Percent(keys.LowestShare),
-                $"in the worst second; mean {Units.Percent(keys.MeanShare)}");
+            yield return new("longest stall", Units.Nanos(new[] { findings.ReadStallNs, findings.WriteStallNs }.Max()),
+                "at a fault" + FaultSentences.Doubt(findings.AreFaultsDisturbed));
         }
     }
 

@@ -8,6 +8,9 @@ internal static class ScreenSummary
     /// <summary>A screen has 30 lines, and the summary is followed by a blank line and the run's path.</summary>
     public const int MaxLines = 28;
 
+    /// <summary>The limit if evidence is shown too. With the blank line and the path, that makes 35.</summary>
+    public const int MaxLinesWithEvidence = 33;
+
     private const int MaxSentences = 3;
     private const int MaxStages = 8;
     private const int MaxFailovers = 6;
@@ -25,32 +28,52 @@ internal static class ScreenSummary
         OutageRemarks,
         FurtherNotes,
 
+        /// <summary>The tables of a run with evidence, which matters more than its speed.</summary>
+        Measurements,
+        Promises,
+        Evidence,
+
         /// <summary>The parts that are never left out.</summary>
         Essentials,
     }
-
-    /// <summary>
-    /// Returns false if the reader needs the evidence of the full summary: the run proves nothing, the store broke a
-    /// promise, or a node stopped.
-    /// </summary>
-    public static bool Suffices(Summary summary) =>
-        summary.Verdict.Counts() && summary.Reactions?.Any(reaction => reaction.IsStop) != true;
 
     public static string Of(RunData run, int width)
     {
         Findings findings = new(run);
         Document full = RunDocument.Of(run, withCharts: false);
+        int maxLines = NeedsEvidence(run.Summary) ? MaxLinesWithEvidence : MaxLines;
         string text = "";
         foreach (Part first in Enum.GetValues<Part>())
         {
             text = PlainWriter.Write(full with { Blocks = Blocks(findings, part => part >= first) }, width);
-            if (text.Count(c => c == '\n') <= MaxLines)
+            if (text.Count(c => c == '\n') <= maxLines)
             {
                 break;
             }
         }
 
         return text;
+    }
+
+    /// <summary>Returns true if the run proves nothing, the store broke a promise, or a node stopped.</summary>
+    private static bool NeedsEvidence(Summary summary) =>
+        !summary.Verdict.Counts() || summary.Reactions?.Any(reaction => reaction.IsStop) == true;
+
+    private static IEnumerable<Block> Evidence(Findings findings, Func<Part, bool> has)
+    {
+        Summary summary = findings.Run.Summary;
+        if (has(Part.Evidence))
+        {
+            yield return RunDocument.Counterexample(findings.Run);
+            yield return RunDocument.Reactions(summary.Reactions ?? []);
+        }
+
+        if (has(Part.Promises))
+        {
+            yield return PromiseBlocks.Promises([.. summary.Promises
+                .Where(each => each is { IsPromised: true, Held: not true })
+                .Select(each => LossText.Qualified(each, findings))]);
+        }
     }
 
     private static Block[] Blocks(Findings findings, Func<Part, bool> has)
@@ -62,7 +85,10 @@ internal static class ScreenSummary
         IEnumerable<string> faults = RunDocument.FaultLines(findings, events)
             .Concat(has(Part.FaultCosts) ? FaultSentences.Costs(findings, isBrief: true) : []);
         int notes = has(Part.FurtherNotes) ? summary.Notes.Count : MaxSentences - 1;
-        string more = summary.Check.Counterexample is null ? "" : ", has a counterexample";
+        bool needsEvidence = NeedsEvidence(summary);
+        bool hasTables = !needsEvidence || has(Part.Measurements);
+        bool isAllShown = summary.Check.Counterexample is null || (needsEvidence && has(Part.Evidence));
+        string more = isAllShown ? "" : ", has a counterexample";
         bool hasFailoverTable = findings.Series is not null;
         Labelled?[] facts =
         [
@@ -83,11 +109,12 @@ internal static class ScreenSummary
         ];
         return
         [
+            .. needsEvidence ? Evidence(findings, has) : [],
             FailoverBlocks.Of(findings, has(Part.FurtherEvents) ? MaxFailovers : MaxSentences),
             has(Part.Setting) ? RunDocument.Setting(findings, explains: has(Part.Explanations)) : new Paragraphs([]),
             RunDocument.Limits(summary),
-            .. StageBlocks.ForScreen(findings, has(Part.FurtherEvents) ? MaxStages : MaxSentences),
-            .. OperationBlocks.ForScreen(findings),
+            .. hasTables ? StageBlocks.ForScreen(findings, has(Part.FurtherEvents) ? MaxStages : MaxSentences) : [],
+            .. hasTables ? OperationBlocks.ForScreen(findings) : [],
             OutageBlocks.Latencies(has(Part.LatencyAroundOutages) ? summary.OutsideOutages ?? [] : []),
             new LabelledList([.. facts.OfType<Labelled>()]),
         ];

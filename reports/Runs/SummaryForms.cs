@@ -24,9 +24,8 @@ public static class SummaryForms
         };
     }
 
-    /// <summary>Renders the summary for a terminal: on one screen, unless the reader needs the evidence.</summary>
-    public static string ForScreen(RunData run, int width) => ScreenSummary.Suffices(run.Summary)
-        ? ScreenSummary.Of(run, Math.Max(60, width)) : Render(run, SummaryForm.Text, width);
+    /// <summary>Renders the summary for a terminal: on one screen.</summary>
+    public static string ForScreen(RunData run, int width) => ScreenSummary.Of(run, Math.Max(60, width));
 
     /// <summary>Writes a run's JUnit report. Throws <see cref="ResultsException"/> on failure.</summary>
     public static void WriteJUnit(RunData run, string path) => ResultsException.Guard(path, () =>

@@ -18,6 +18,8 @@ internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvide
 
     public int Width { get; init; } = 100;
 
+    public bool IsScreen { get; init; }
+
     public ChartPainter? Painter => new PngRenderer();
 
     /// <summary>Whether to print the details of every step.</summary>

@@ -55,12 +55,28 @@ public sealed class ScreenSummaryTests
         "while 1 node was down (the 10.0 s until a restart began)",
         SummaryForms.Render(new FakeRun { Kills = 1 }.Build()), StringComparison.Ordinal);
 
-    [Fact]
-    public void A_run_that_went_wrong_is_shown_in_full()
-    {
-        var run = new FakeRun { Verdict = VerdictKind.Invalid }.Build();
+    public static MatrixTheoryData<VerdictKind, int> Verdicts => new(Enum.GetValues<VerdictKind>(), [80, 120]);
 
-        Assert.Equal(SummaryForms.Render(run), SummaryForms.ForScreen(run, 100));
+    [Theory]
+    [MemberData(nameof(Verdicts))]
+    public void Every_verdict_fits_35_lines_with_its_reason_its_warnings_and_its_evidence(VerdictKind verdict, int width)
+    {
+        var run = new FakeRun { Verdict = verdict, Gap = true }.Build();
+        run = run with
+        {
+            Summary = run.Summary with
+            {
+                Complete = false, VerdictReason = "its_reason", Notes = [.. Enumerable.Repeat("a note", 20)],
+            },
+        };
+
+        var text = SummaryForms.ForScreen(run, width);
+
+        // A blank line and the run's path follow.
+        Assert.True(text.Count(c => c == '\n') + 2 <= 35, text);
+        Assert.All(["its_reason", "did not finish"], words => Assert.Contains(words, text, StringComparison.Ordinal));
+        Assert.Equal(!verdict.Counts(), text.Contains("read of w0", StringComparison.Ordinal));
+        Assert.Equal(20, Regex.Count(SummaryForms.Render(run), "a note"));
     }
 
     [Fact]

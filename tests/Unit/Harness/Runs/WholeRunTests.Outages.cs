@@ -31,7 +31,7 @@ public sealed partial class WholeRunTests
         Assert.Equal(findings.Attempted - findings.Good, outage.Failed);
         Assert.Contains("after kill n1; n1 not answering", OutageText.Sentence(outage, 0, findings.Run.Faults),
             StringComparison.Ordinal);
-        Assert.Matches(@"^VALID  Down for 1\.\d\d s at \d\d:\d\d:\d\d UTC\. \d+ % of the operations did not succeed\. "
+        Assert.Matches(@"^VALID  1 of 3 nodes was killed\. Down for 1\.\d\d s at \d\d:\d\d:\d\d UTC\. \d+ % of the operations did not succeed\. "
             + @"No lost write was seen\. The p99 of \w+ was ", SummaryForms.Render(findings.Run, width: 999));
     }
 

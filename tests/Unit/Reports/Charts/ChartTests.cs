@@ -100,7 +100,7 @@ public class ChartTests
         foreach (Chart chart in (Chart[])[TimelineChart.Build(findings), ResourcesChart.Build(findings)])
         {
             Panel[] panels = [.. chart.Panels.Where(p => p.Empty is null)];
-            Assert.InRange(panels.Length, 4, 10);
+            Assert.InRange(panels.Length, 3, 10);
             Assert.All(panels, p => Assert.Contains(p.Marks, mark => mark is BoxMark { Tone: Tone.Vermilion }));
             Assert.All(["kill n1", "kill n3"], name => Assert.Equal(panels[..2], panels.Where(
                 p => p.Marks.OfType<TextMark>().Any(t => t.Text.Contains(name, StringComparison.Ordinal)))));
@@ -110,7 +110,7 @@ public class ChartTests
     [Fact]
     public void The_fault_budget_stands_below_the_faults_where_it_is_known()
     {
-        Panel panel = TimelineChart.Build(new Findings(Run("fault budget"))).Panels[1];
+        Panel panel = TimelineChart.Build(new Findings(Run("fault budget"))).Panels[2];
 
         Wording.Hold(panel.Title);
         LineMark[] lines = [.. panel.Marks.OfType<LineMark>().Where(line => line.Name is not null)];
@@ -130,7 +130,7 @@ public class ChartTests
         {
             Id = i, AppliedNs = run.Faults[0].AppliedNs + (i * 200_000_000L), HealedNs = null,
         })];
-        Panel panel = TimelineChart.Build(new Findings(run with { Faults = faults })).Panels[1];
+        Panel panel = TimelineChart.Build(new Findings(run with { Faults = faults })).Panels[0];
         TextMark[] names = [.. panel.Marks.OfType<TextMark>().OrderBy(t => t.X)];
         Assert.InRange(names.Length, 2, 12);
         Assert.Contains(names, n => n.Text.EndsWith(" more", StringComparison.Ordinal));

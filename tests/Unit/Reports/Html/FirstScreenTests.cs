@@ -17,6 +17,7 @@ public sealed class FirstScreenTests
     [InlineData("ramp", @"^The store kept up with (9\d|10\d)/s", "capacity", "capacity ")]
     [InlineData("recovery", @"recovered within \d", "recovery", "recovered within ")]
     [InlineData("sites", @"^The median latency was .* 2\.10 kB per operation", "between sites", "2.10 kB")]
+    [InlineData("timeline", @"^2 of 5 nodes were killed\. No operation failed, and", "p99 of reads", "Latency")]
     public void The_largest_text_is_the_answer_and_the_first_chart_shows_it(
         string chart, string answer, string tile, string mark)
     {
@@ -29,7 +30,8 @@ public sealed class FirstScreenTests
         Assert.StartsWith($"{Standing.Of(run.Summary).Word}  {largest}",
             SummaryForms.Render(run, width: 1000), StringComparison.Ordinal);
         Assert.Contains(tile, Texts("tiles"));
-        Assert.DoesNotContain("goodput", Texts("tiles"));
+        Assert.Equal(chart == "timeline", Texts("tiles").Contains("goodput"));
+        Assert.Equal(2, (int)screen["smallLines"]!);
         Assert.Equal((chart, true), ((string)screen["chart"]!, (bool)screen["isPlotSeen"]!));
         Assert.Contains(Texts("chartTexts"), text => text.Contains(mark, StringComparison.Ordinal));
         Assert.Equal(!run.Manifest.Load.HasStages, Texts("labels").Contains(PhaseNames.Steady));
@@ -54,6 +56,7 @@ public sealed class FirstScreenTests
             ("ramp", VirtualRuns.OfQueue(10, 1, "--rate=0..200 for 20s")),
             ("recovery", VirtualRuns.OfQueue(10, 1, VirtualRuns.Spike)),
             ("sites", AcrossSites()),
+            ("timeline", new FakeRun { HasWrites = false }.Build()),
         ];
         using ScratchDirectory temporary = new();
         string[] pages =

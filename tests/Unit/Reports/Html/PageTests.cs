@@ -123,7 +123,7 @@ public sealed class PageTests : IDisposable
     {
         Findings findings = new(new FakeRun { Seconds = 20, Gap = true }.Build());
         JsonNode data = JsonNode.Parse(ChartData.Json(TimelineChart.Build(findings))!)!;
-        JsonNode goodput = data["panels"]![2]!;
+        JsonNode goodput = data["panels"]![3]!;
         JsonNode windows = goodput["series"]![0]!;
         Assert.Equal(
             findings.Writes.Good.Zip(findings.Writes.All, (good, all) => Math.Round(100.0 * good / all)),

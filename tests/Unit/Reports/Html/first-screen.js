@@ -15,6 +15,8 @@ function look() {
   return {
     largest: texts.filter(element => size(element) === largest).map(element => element.textContent).join('|'),
     tiles: [...document.querySelectorAll('.card span')].filter(isSeen).map(element => element.textContent),
+    smallLines: Math.max(...[...document.querySelectorAll('.card')].map(card => [...card.querySelectorAll('span, i')]
+      .reduce((sum, text) => sum + Math.round(text.offsetHeight / parseFloat(getComputedStyle(text).lineHeight)), 0))),
     chart: chart.id,
     isPlotSeen: isSeen(chart.querySelector('.plot')),
     labels: [...document.querySelectorAll('svg text, .key')].map(element => element.textContent),
