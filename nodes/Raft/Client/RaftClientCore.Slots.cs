@@ -25,7 +25,7 @@ public sealed partial class RaftClientCore
         _draining = true;
         while (_queued > 0 && _target != NoTarget && !_suspected && _nodes[_target].Up)
         {
-            var slot = _reads.Head >= 0 ? _reads.Head : MayWrite(output) ? _writes.Head : -1;
+            var slot = NextToSend(output);
             if (slot < 0)
             {
                 break;
@@ -36,6 +36,17 @@ public sealed partial class RaftClientCore
         }
 
         _draining = false;
+    }
+
+    /// <summary>Returns the queued operation to send next, or -1 if none may be sent now.</summary>
+    private int NextToSend(IClientOutput output)
+    {
+        if (HeadFits(_reads))
+        {
+            return _reads.Head;
+        }
+
+        return HeadFits(_writes) && MayWrite(output) ? _writes.Head : -1;
     }
 
     private void Send(int slot, IClientOutput output)
@@ -56,6 +67,8 @@ public sealed partial class RaftClientCore
         _counters.Resends += it.CorrelationId != 0 ? 1 : 0;
         it.State = SlotState.Sent;
         it.SentTo = it.IsRead ? ReadFrom() : _target;
+        it.SentBytes = SizeOf(it);
+        LineOf(slot).SentBytes += it.SentBytes;
         it.CorrelationId = (++_sends << SlotBits) | (uint)slot;
         it.Rounds += it.Rounds < byte.MaxValue ? (byte)1 : (byte)0;
         Expect(it.SentTo);
@@ -139,11 +152,17 @@ public sealed partial class RaftClientCore
         {
             Complete(slot, Outcome.Unknown, "no answer before the deadline", output);
         }
+        else if (it.State == SlotState.Sent)
+        {
+            Complete(slot, Outcome.Failed, "no answer before the deadline; a read has no effect", output);
+        }
+        else if (!Searching && SizeOf(it) > SmallBytes)
+        {
+            Complete(slot, Outcome.Failed, "the request waited behind other large requests until its deadline", output);
+        }
         else
         {
-            Complete(slot, Outcome.Failed, it.State == SlotState.Sent
-                ? "no answer before the deadline; a read has no effect"
-                : "no leader accepted the request before the deadline", output);
+            Complete(slot, Outcome.Failed, "no leader accepted the request before the deadline", output);
         }
     }
 
@@ -245,6 +264,7 @@ public sealed partial class RaftClientCore
         else if (it.State == SlotState.Sent)
         {
             _nodes[it.SentTo].Outstanding--;
+            LineOf(slot).SentBytes -= it.SentBytes;
         }
     }
 

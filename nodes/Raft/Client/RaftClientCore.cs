@@ -214,6 +214,11 @@ public sealed partial class RaftClientCore : IClientCore
         }
 
         Heard(from);
+        if (it.IsRead && reply.Status is KvStatus.Ok or KvStatus.More)
+        {
+            NoteResponse(reply.Value.Length + reply.Entries.Length);
+        }
+
         switch (reply.Status)
         {
             case KvStatus.Ok or KvStatus.More when page is not null:
@@ -254,7 +259,7 @@ public sealed partial class RaftClientCore : IClientCore
                 FollowHint(from, reply.LeaderHint);
                 Search(output);
                 break;
-            case KvStatus.Busy when reply.IsOverloaded && it.Operation.SparesBusyNodes:
+            case KvStatus.Busy when reply.IsOverloaded && FailsInOverload(it):
                 _counters.Busy++;
                 Complete(slot, it.IsDoubtful ? Outcome.Unknown : Outcome.Failed, KvReply.NodeBusy, output);
                 break;
@@ -278,6 +283,9 @@ public sealed partial class RaftClientCore : IClientCore
         /// </summary>
         public ulong CorrelationId;
         public int SentTo;
+
+        /// <summary>The size with which the latest attempt counts in <see cref="Line.SentBytes"/>.</summary>
+        public int SentBytes;
         public long NotBefore;
         public byte Rounds;
         public byte Refusals;
@@ -304,6 +312,9 @@ public sealed partial class RaftClientCore : IClientCore
     {
         public int Head = -1;
         public int Tail = -1;
+
+        /// <summary>The total size of the operations that were sent from this queue and await a reply.</summary>
+        public long SentBytes;
     }
 
     private struct Node
