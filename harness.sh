@@ -1,9 +1,9 @@
 #!/bin/sh
 # Starts the harness, and builds it first if a source file has changed.
 #   ./harness.sh [--native] [COMMAND ...]
-# For comparisons, and with --native, it also builds the nodes with Native AOT if this machine can. `run` uses those
-# nodes if they are up to date, but does not wait for them. Set TESTBED_NODE_PROGRAM, even to an empty value, to skip
-# all that.
+# For comparisons, for a run that names a built-in store, and with --native, it also builds the nodes with Native AOT if
+# this machine can. Other nodes would JIT-compile at every fault and restart. Any other run uses native nodes if they
+# are up to date, but does not wait for them. Set TESTBED_NODE_PROGRAM, even to an empty value, to skip all that.
 set -e
 root=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 program=$root/harness/bin/Release/net10.0/harness
@@ -32,26 +32,29 @@ can_build_native() {
   [ -z "${TESTBED_NODE_PROGRAM+set}" ] && [ "$(uname -s)" = Linux ] && { command -v clang || command -v gcc; } >/dev/null
 }
 
+names_built_in_store() { printf '%s\n' " $* " | grep -Eq ' --(system|strategy)[ =](raft|ecc) '; }
+
 # Prints what a command does about native nodes: "build" them, "reuse" existing ones, or "ignore" them.
 native_policy() {
   case " $* " in
     *" --help "* | *" -h "* | *" --dry-run "*) echo ignore ;;
     " compare "[!-]*) echo ignore ;; # Finished runs need no nodes.
     " compare "* | " find-rate "*) echo build ;;
-    " run "*) echo reuse ;;
+    " run "*) if names_built_in_store "$@"; then echo build; else echo reuse; fi ;;
     *) echo ignore ;;
   esac
 }
 
 # The compilers are .NET programs that run for only seconds here. PGO, recompilation and server GC would take more than
-# half of that time. Analyzers run only in a normal `dotnet build`.
+# half of that time. Analyzers and the analysis of null references run only in a normal `dotnet build`.
 # quick_dotnet NICENESS ARGUMENT...
 quick_dotnet() {
   niceness=$1
   shift
   DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=1000 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=10000000 \
     nice -n "$niceness" dotnet "$@" -c Release -nodeReuse:false -v m -tl:off --nologo -p:RunAnalyzers=false \
-    -p:EnableNETAnalyzers=false -p:EnforceCodeStyleInBuild=false -p:GenerateDocumentationFile=false
+    -p:EnableNETAnalyzers=false -p:EnforceCodeStyleInBuild=false -p:GenerateDocumentationFile=false \
+    -p:Features=run-nullable-analysis=never
 }
 
 progress() { printf '%4d s  %s\n' $(($(date +%s) - began)) "$1" >&2; }
@@ -81,7 +84,7 @@ build_harness() {
 # Links the assemblies that the harness's build has compiled. A failed build is not retried until the sources change.
 build_native() {
   is_old "$native/tried" nodes || return 0
-  progress "compiling the node with Native AOT, 2 to 3 minutes on two CPUs (set TESTBED_NODE_PROGRAM= to skip)"
+  progress "compiling the node with Native AOT, about a minute on two CPUs (set TESTBED_NODE_PROGRAM= to skip)"
   mkdir -p "$native"
   rm -f "$native/tried" "$native/testbed-node"
   touch "$native/begun"

@@ -57,8 +57,22 @@ public sealed class LauncherTests : IDisposable
         Assert.Equal((Native, "build publish"), Start("compare"));
     }
 
+    [Theory]
+    [InlineData("run --system ecc --workload b --kill 2")]
+    [InlineData("run --workload b --strategy raft")]
+    [InlineData("run --system=raft")]
+    public void A_run_that_names_a_built_in_store_gets_native_nodes(string words) =>
+        Assert.Equal((Native, "build publish"), Start(words));
+
+    [Theory]
+    [InlineData("run --system redis")]
+    [InlineData("run --system raft.json")]
+    [InlineData("run --compose ecc")]
+    public void A_run_of_another_store_builds_no_native_nodes(string words) =>
+        Assert.Equal((DefaultsWithOffer, "build"), Start(words));
+
     [Fact]
-    public void A_run_never_waits_for_native_nodes_and_uses_them_only_while_they_are_up_to_date()
+    public void A_run_that_names_no_store_uses_native_nodes_only_while_they_are_up_to_date()
     {
         Assert.Equal((DefaultsWithOffer, "build"), Start("run"));
         Assert.Equal((Native, "publish"), Start("--native"));
