@@ -11,7 +11,7 @@ public sealed class CiMapTests
     {
         var classes = Directory.GetFiles(Repository.Of("tests"), "*Tests.cs", SearchOption.AllDirectories)
             .Select(file => $"{NamespaceOf(file)}.{Path.GetFileNameWithoutExtension(file)}.").ToList();
-        var lines = File.ReadLines(Repository.Of(".ci", "map")).Where(line => !line.StartsWith('#'))
+        var lines = File.ReadLines(Repository.Of(".ci", "map")).Where(line => line is not ([] or ['#', ..]))
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToList();
 
         var directories = lines.Select(words => words[0]).Except(["always"]);
