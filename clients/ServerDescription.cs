@@ -1,3 +1,5 @@
+using Testbed.Operations;
+
 namespace Testbed.Clients;
 
 /// <summary>
@@ -13,23 +15,6 @@ internal enum Detail
     Role,
 
     Full,
-}
-
-internal enum ServerRole
-{
-    /// <summary>The server claims to accept writes, or to lead. It may have been deposed without knowing it.</summary>
-    Primary,
-
-    Replica,
-
-    /// <summary>The server only votes, and holds no data.</summary>
-    Arbiter,
-
-    /// <summary>The server holds no data, and passes requests on to its members.</summary>
-    Router,
-
-    /// <summary>The server is loading or copying its data, or has yet to join its cluster.</summary>
-    Starting,
 }
 
 /// <summary>The nodes of one store that accept writes.</summary>
@@ -61,7 +46,7 @@ internal sealed record ServerDescription
     /// <summary>Differs between any two running servers, and may change with a restart.</summary>
     public Fact<string> Process { get; init; }
 
-    public Fact<ServerRole> Role { get; init; }
+    public Fact<NodeRole> Role { get; init; }
 
     /// <summary>The term, timeline or epoch. Of two servers that claim one role, the higher one is newer.</summary>
     public Fact<long> Term { get; init; }
@@ -94,6 +79,11 @@ internal sealed record ServerDescription
     /// <summary>Set if the server describes itself to anybody, but would refuse this client's requests.</summary>
     public Unknown? Refusal { get; init; }
 
+    public RoleObservation Observation => new(Role.Value)
+    {
+        Term = Term.IsKnown ? Term.Value : null, Identity = Process.Value ?? "", Why = Role.Why?.Words,
+    };
+
     /// <summary>Describes a server whose answer to the first question was an error.</summary>
     public static ServerDescription Of(Unknown why)
     {
@@ -104,7 +94,7 @@ internal sealed record ServerDescription
         };
         return why.Gap switch
         {
-            Gap.Starting => silent with { Role = ServerRole.Starting, Pending = $"is still starting ({why.Words})" },
+            Gap.Starting => silent with { Role = NodeRole.Starting, Pending = $"is still starting ({why.Words})" },
             Gap.Unreachable or Gap.LoginRefused => silent with { Silence = why },
             _ => silent,
         };

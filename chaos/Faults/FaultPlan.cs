@@ -26,15 +26,10 @@ public sealed record FaultPlan
     public required IReadOnlyList<PlannedFault> Faults { get; init; }
 
     /// <summary>
-    /// If set, the faults are steps that run one after another from this time on, and their own times are only
-    /// estimates. Like the waits, this follows from the run's options, and is not saved.
+    /// True if a driver injects the faults one after another, so that their times are only estimates. This follows from
+    /// the run's options, and is not saved.
     /// </summary>
-    public long? SequenceFromNanos { get; init; }
-
-    public bool IsSequence => SequenceFromNanos is not null;
-
-    /// <summary>The wait that follows the planned end of the measurement, or null.</summary>
-    public StepWait? LastWait { get; init; }
+    public bool IsSequence { get; init; }
 
     /// <summary>Serializes the plan as indented JSON with a trailing newline.</summary>
     public string ToJson()

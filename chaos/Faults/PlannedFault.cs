@@ -33,12 +33,6 @@ public sealed record PlannedFault
     /// </summary>
     public long FailoverWaitNanos { get; init; }
 
-    /// <summary>The states of the cluster for which this step waits, in order.</summary>
-    public IReadOnlyList<StepWait> Waits { get; init; } = [];
-
-    /// <summary>For how long a healing that fails is tried again.</summary>
-    public long HealPatienceNanos { get; init; }
-
     /// <summary>The argument values, in the order of <c>Kind.Arguments</c>.</summary>
     public IReadOnlyList<double> Amounts { get; init; } = [];
 

@@ -1,8 +1,5 @@
 namespace Testbed.Injectors;
 
-/// <summary>An effect of a fault, and the time at which it was observed.</summary>
-public sealed record LateEffect(long Nanos, string Evidence);
-
 /// <summary>
 /// The evidence that a fault took effect or was healed. Code should inspect its properties; <see cref="ToString"/>
 /// produces the human-readable text for the fault record.
@@ -17,9 +14,6 @@ public abstract record FaultEvidence
     /// only on the evidence returned when the fault is healed.
     /// </summary>
     public virtual string? Refutation => null;
-
-    /// <summary>The effect of a fault that showed only after its injection. It is reported at the healing.</summary>
-    public virtual LateEffect? LateEffect => null;
 
     /// <summary>The time spent collecting this evidence after the fault had already been healed.</summary>
     public virtual TimeSpan Lag => TimeSpan.Zero;

@@ -2,124 +2,68 @@ using Testbed.Faults;
 
 namespace Testbed.Injectors;
 
-/// <content>The order within a step: its waits, its fault and the healing.</content>
+/// <content>The executor either follows the plan's times, or a driver calls it for each step.</content>
 public sealed partial class FaultExecutor
 {
-    private static readonly TimeSpan HealRetry = TimeSpan.FromSeconds(1);
-
-    /// <summary>After a failover that failed, the load continues until this much service has shown the end.</summary>
-    private static readonly StepWait EndOfOutage = new(StepStage.AfterHealing, Milestone.Service)
-    {
-        SteadyNanos = 1_000_000_000,
-    };
-
-    /// <summary>Performs the waits of the steps. It is required if the plan has any, or is a sequence.</summary>
+    /// <summary>Performs the waits of <c>--failover-wait</c>. Null if the plan keeps its times.</summary>
     public ScheduleWaiter? Waiter { get; init; }
 
-    /// <summary>The reason why a sequence ended early, or null.</summary>
-    public ScheduleStop? Stop { get; private set; }
+    /// <summary>The time by which waits have postponed the schedule.</summary>
+    public long HeldNanos => Waiter?.HeldNanos ?? 0;
 
-    /// <summary>The time by which waits have postponed the schedule. A sequence has no times to postpone.</summary>
-    public long HeldNanos => plan.IsSequence ? 0 : Waiter?.HeldNanos ?? 0;
+    public long OriginNanos => originNanos;
+
+    public IReadOnlyList<PlannedFault> Planned => plan.Faults;
 
     /// <summary>
     /// Runs the whole plan. Cancellation leaves active faults in place, so always call <see cref="HealAllAsync"/>
-    /// afterwards. A plan with a <see cref="FaultPlan.LastWait"/> completes only at the postponed end of the phase.
+    /// afterwards. With a <see cref="Waiter"/>, it completes only at the postponed end of the phase.
     /// </summary>
     public async Task RunAsync(CancellationToken cancel)
     {
-        if (plan.SequenceFromNanos is { } from)
-        {
-            await WaitUntilAsync(originNanos + from, cancel);
-            foreach (var fault in plan.Faults.TakeWhile(_ => Stop is null))
-            {
-                await RunStepAsync(fault, cancel);
-            }
-        }
-        else
-        {
-            // Faults run concurrently, so that a slow restart does not delay the next fault.
-            await Task.WhenAll(plan.Faults.Select(async fault =>
-            {
-                await WaitUntilAsync(() => originNanos + fault.AtNanos + HeldNanos, cancel);
-                await RunStepAsync(fault, cancel);
-            }));
-        }
-
-        if (plan.LastWait is { } last)
+        // Faults run concurrently, so that a slow restart does not delay the next fault.
+        await Task.WhenAll(plan.Faults.Select(fault => RunFaultAsync(fault, cancel)));
+        if (Waiter is not null)
         {
             await WaitUntilAsync(EndNanos, cancel);
-            await AwaitAsync([last], cancel);
+            await Waiter.AwaitRecoveryAsync(long.MaxValue, cancel);
         }
     }
 
-    private static List<StepWait> WaitsOf(PlannedFault fault, StepStage stage) =>
-        [.. fault.Waits.Where(wait => wait.Stage == stage)];
+    /// <summary>Returns the record of a step of a sequence that is due now.</summary>
+    /// <param name="node">The node that the step hits, or null if that is unknown.</param>
+    public FaultRecord RequestNow(PlannedFault fault, int? node) =>
+        Request(fault with { AtNanos = nowNanos() - originNanos, HealAtNanos = null }) with { Node = node };
 
-    private async Task RunStepAsync(PlannedFault fault, CancellationToken cancel)
+    /// <summary>Injects a step of a sequence. The record says whether that has succeeded.</summary>
+    public Task<FaultRecord> InjectNowAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+        ApplyAsync(RequestNow(fault, node), null, null, cancel);
+
+    /// <summary>Heals a step of a sequence. After a failure, it may be called again.</summary>
+    public Task<FaultRecord> HealNowAsync(FaultRecord record, CancellationToken cancel)
     {
-        await AwaitAsync(WaitsOf(fault, StepStage.BeforeFault), cancel);
-        if (plan.IsSequence && nowNanos() >= EndNanos)
-        {
-            Stop ??= new ScheduleStop.OutOfTime();
-        }
-
-        if (Stop is not null)
-        {
-            return;
-        }
-
-        var record = await BeginAsync(fault, cancel);
-        if (record.State == FaultState.Applied && (plan.IsSequence || record.HealRequestedNanos is not null))
-        {
-            record = await AwaitHealTimeAsync(record, cancel);
-            record = await HealPatientlyAsync(record, cancel);
-        }
-
-        var isHealed = record is { State: FaultState.Healed, IsRefuted: false };
-        if (!plan.IsSequence)
-        {
-            return;
-        }
-
-        if (!isHealed)
-        {
-            // A fault without an effect explains an expired wait. A failed healing does not.
-            Stop = record.IsRefuted || Stop is null ? new ScheduleStop.FaultFailed(record) : Stop;
-        }
-        else if (Stop is ScheduleStop.WaitExpired)
-        {
-            await AwaitAsync([EndOfOutage with { LimitNanos = fault.Waits.Max(wait => wait.LimitNanos) }], cancel);
-        }
-        else
-        {
-            await AwaitAsync(WaitsOf(fault, StepStage.AfterHealing), cancel);
-        }
+        record = record with { HealRequestedNanos = record.HealRequestedNanos ?? nowNanos() };
+        Update(record);
+        return HealAsync(record, cancel);
     }
 
-    private async Task<FaultRecord> BeginAsync(PlannedFault fault, CancellationToken cancel)
+    private async Task RunFaultAsync(PlannedFault fault, CancellationToken cancel)
     {
-        if (plan.IsSequence)
-        {
-            var node = await Waiter!.Watch.BeginStepAsync(fault, cancel);
-            var step = Request(fault with { AtNanos = nowNanos() - originNanos, HealAtNanos = null });
-            return await ApplyAsync(step with { Node = node }, null, null, cancel);
-        }
-
+        await WaitUntilAsync(() => originNanos + fault.AtNanos + HeldNanos, cancel);
+        await (Waiter?.AwaitRecoveryAsync(fault.AtNanos, cancel) ?? Task.CompletedTask);
         fault = fault.Later(HeldNanos);
-        return fault.Trigger is { } trigger
+        var record = fault.Trigger is { } trigger
             ? await ApplyAtEventAsync(fault, trigger, cancel)
             : await ApplyAsync(Request(fault), null, null, cancel);
-    }
-
-    private async Task<FaultRecord> AwaitHealTimeAsync(FaultRecord record, CancellationToken cancel)
-    {
-        var heal = record.HealRequestedNanos ?? nowNanos();
-        await WaitUntilAsync(heal, cancel);
-        var waits = WaitsOf(record.Fault, StepStage.BeforeHealing);
-        if (waits.Count > 0 || plan.IsSequence)
+        if (record is not { State: FaultState.Applied, HealRequestedNanos: { } heal })
         {
-            await AwaitAsync(waits, cancel);
+            return;
+        }
+
+        await WaitUntilAsync(heal, cancel);
+        if (Waiter?.SuccessorLimitOf(fault) > 0)
+        {
+            await Waiter.AwaitSuccessorAsync(fault, cancel);
             var waited = nowNanos() - heal;
             heal += waited;
             record = record with { HealRequestedNanos = heal, PlannedHealNanos = record.PlannedHealNanos + waited };
@@ -128,30 +72,6 @@ public sealed partial class FaultExecutor
 
         // Never schedule healing before the fault was observed. A restart has zero duration, so it is healed as soon as
         // the node has stopped.
-        return record with { HealRequestedNanos = Math.Max(heal, record.ObservedNanos ?? 0) };
-    }
-
-    private async Task<FaultRecord> HealPatientlyAsync(FaultRecord record, CancellationToken cancel)
-    {
-        var deadline = Math.Min(nowNanos() + record.Fault.HealPatienceNanos, EndNanos);
-        record = await HealAsync(record, cancel);
-        while (record.State == FaultState.NotHealed && nowNanos() < deadline)
-        {
-            await Task.Delay(HealRetry, _time, cancel);
-            record = await HealAsync(record, cancel);
-        }
-
-        return record;
-    }
-
-    private async Task AwaitAsync(List<StepWait> waits, CancellationToken cancel)
-    {
-        if (waits.Count == 0)
-        {
-            return;
-        }
-
-        var expired = await Waiter!.AwaitAsync(waits, plan.IsSequence ? EndNanos : long.MaxValue, cancel);
-        Stop ??= expired;
+        await HealAsync(record with { HealRequestedNanos = Math.Max(heal, record.ObservedNanos ?? 0) }, cancel);
     }
 }

@@ -1,11 +1,12 @@
+using System.Diagnostics.CodeAnalysis;
 using Testbed.Faults;
 
 namespace Testbed.Injectors;
 
 /// <summary>
-/// Executes a fault plan on a cluster. Each fault is injected at its scheduled time, at its trigger event or after the
-/// previous step, and healed on schedule or after its waits. The evidence of its effect is recorded. Use one instance
-/// per run. If a fault cannot be injected, the failure is recorded. A sequence then stops, and other plans continue.
+/// Executes a fault plan on a cluster. Each fault is injected at its scheduled time, at its trigger event or when a
+/// driver asks for it, and is healed likewise. The evidence of its effect is recorded. Use one instance per run. If a
+/// fault cannot be injected, the failure is recorded, and the plan continues.
 /// </summary>
 /// <param name="log">Receives every change of a fault's state.</param>
 /// <param name="originNanos">The start of the measurement on the run's clock. The plan's times are relative to
@@ -46,6 +47,10 @@ public sealed partial class FaultExecutor(
     /// </summary>
     public long EndNanos { get => field + HeldNanos; init; } = long.MaxValue;
 
+    /// <summary>Finds the leader in place of the cluster, which has no memory of earlier claims.</summary>
+    [AllowNull]
+    public Func<CancellationToken, Task<int?>> LeaderAsync { get => field ?? control.LeaderAsync; init; }
+
     /// <summary>The current record of each fault, ordered by id. Faults that are not due yet are omitted.</summary>
     public IReadOnlyList<FaultRecord> Records
     {
@@ -65,6 +70,17 @@ public sealed partial class FaultExecutor(
         var now = nowNanos();
         await Task.WhenAll(open.Select(r => HealAsync(
             r with { HealRequestedNanos = r.HealRequestedNanos ?? now }, cancel)));
+    }
+
+    /// <summary>Stores and logs a fault's new state. A driver calls this for a fault that it causes itself.</summary>
+    public void Update(FaultRecord record)
+    {
+        lock (_lock)
+        {
+            _records[record.Fault.Id] = record;
+            guard?.Updated(record);
+            log.Updated(record);
+        }
     }
 
     private FaultRecord Request(PlannedFault fault) => new()
@@ -136,11 +152,11 @@ public sealed partial class FaultExecutor(
     /// <summary>Polls the cluster and raises a <c>NewLeader</c> event whenever a new leader appears.</summary>
     private async Task WatchLeadersAsync(EventWait wait, CancellationToken cancel)
     {
-        var former = await control.LeaderAsync(cancel);
+        var former = await LeaderAsync(cancel);
         while (true)
         {
             await Task.Delay(LeaderPoll, _time, cancel);
-            if (await control.LeaderAsync(cancel) is { } leader && leader != former)
+            if (await LeaderAsync(cancel) is { } leader && leader != former)
             {
                 former = leader;
                 _ = wait.Offer(new ClusterEvent(EventKind.NewLeader, leader));
@@ -203,7 +219,7 @@ public sealed partial class FaultExecutor(
         }
 
         // If the healing waits for the cluster, its time is not known yet.
-        var isHealTimeOpen = WaitsOf(record.Fault, StepStage.BeforeHealing).Count > 0;
+        var isHealTimeOpen = Waiter?.SuccessorLimitOf(record.Fault) > 0;
         Update(isHealTimeOpen ? record with { HealRequestedNanos = null } : record);
         RaiseIf(record.State == FaultState.Applied, EventKind.FaultStart, record);
         return record;
@@ -276,8 +292,7 @@ public sealed partial class FaultExecutor(
                 HealedNanos = Math.Max(begunNanos, nowNanos() - (long)evidence.Lag.TotalNanoseconds),
                 HealEvidence = evidence.ToString(),
                 IsRefuted = evidence.Refutation is not null,
-                ObservedNanos = evidence.LateEffect?.Nanos ?? record.ObservedNanos,
-                Evidence = evidence.Refutation ?? evidence.LateEffect?.Evidence ?? record.Evidence,
+                Evidence = evidence.Refutation ?? record.Evidence,
             };
             _claims.Free(record.Fault);
         }
@@ -332,7 +347,7 @@ public sealed partial class FaultExecutor(
 
     private async Task<int[]> CandidatesAsync(FaultTarget target, CancellationToken cancel) =>
         target.Kind == TargetKind.Node ? [target.Index]
-            : await control.LeaderAsync(cancel) is not { } leader ? []
+            : await LeaderAsync(cancel) is not { } leader ? []
             : target.Kind == TargetKind.Leader ? [leader]
             : [.. Enumerable.Range(0, control.Count).Where(n => n != leader)];
 
@@ -352,16 +367,6 @@ public sealed partial class FaultExecutor(
             }
 
             await Task.Delay(Poll, _time, cancel);
-        }
-    }
-
-    private void Update(FaultRecord record)
-    {
-        lock (_lock)
-        {
-            _records[record.Fault.Id] = record;
-            guard?.Updated(record);
-            log.Updated(record);
         }
     }
 

@@ -1,15 +1,32 @@
 using Testbed.Faults;
-using static Testbed.Injectors.ScheduleStop;
 
 namespace Testbed.Injectors;
 
-/// <summary>Performs the waits of a schedule's steps, and adds up the time that they take.</summary>
-public sealed class ScheduleWaiter(IScheduleWatch watch, Func<long> nowNanos, TimeProvider time)
+/// <summary>
+/// Performs the waits of <c>--failover-wait</c> in a schedule with fixed times, and adds up the time that they take. A
+/// node stays down until it has a successor, and later faults and the end wait for the recovery.
+/// </summary>
+/// <param name="limitNanos">The longest wait. If 0, only faults with a limit of their own wait.</param>
+/// <param name="mayFailOver">False if the cluster elects no leader.</param>
+public sealed class ScheduleWaiter(
+    FaultPlan plan, long limitNanos, bool mayFailOver, Func<long> nowNanos, TimeProvider time)
 {
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
+
+    private readonly List<PlannedFault> _faults = [.. plan.Faults.Where(fault => fault.Phase == FaultPhase.Measured)];
     private readonly Lock _lock = new();
     private long _heldNanos;
     private long _sinceNanos;
     private volatile int _waits;
+
+    /// <summary>Returns the number of successful operations so far.</summary>
+    public required Func<long> Successes { get; init; }
+
+    /// <summary>Returns true if each primary that a fault has taken away has a successor.</summary>
+    public required Func<bool> HasSuccessor { get; init; }
+
+    /// <summary>Given the id of a fault, returns true if there is nothing left to wait for.</summary>
+    public required Func<int, bool> HasRecovered { get; init; }
 
     public bool IsHolding => _waits > 0;
 
@@ -25,74 +42,48 @@ public sealed class ScheduleWaiter(IScheduleWatch watch, Func<long> nowNanos, Ti
         }
     }
 
-    internal IScheduleWatch Watch => watch;
+    /// <summary>The most time that the waits can add to the schedule.</summary>
+    public long MaxNanos => _faults.Sum(fault => limitNanos + SuccessorLimitOf(fault)) + limitNanos;
 
-    /// <summary>Performs waits in order, until a required one expires. Returns that expiry, or null.</summary>
-    /// <param name="endNanos">The time at which all waits expire.</param>
-    internal async Task<WaitExpired?> AwaitAsync(IEnumerable<StepWait> waits, long endNanos, CancellationToken cancel)
+    /// <summary>Returns for how long the healing of a fault waits for a successor.</summary>
+    internal long SuccessorLimitOf(PlannedFault fault) =>
+        mayFailOver && fault.Kind is { TakesAway: true, EndsAtOnce: false }
+            ? Math.Max(fault.FailoverWaitNanos, limitNanos) : 0;
+
+    /// <summary>Waits until the nodes have recovered from the faults that the plan heals by the given time.</summary>
+    internal Task AwaitRecoveryAsync(long atNanos, CancellationToken cancel)
+    {
+        // An earlier fault has already waited for those that the plan heals before it.
+        var previous = _faults.Select(each => each.AtNanos).Where(at => at < atNanos).DefaultIfEmpty().Max();
+        var healed = _faults.FindAll(
+            each => each.Kind.TakesAway && each.HealAtNanos > previous && each.HealAtNanos <= atNanos);
+        return HoldAsync(() => healed.TrueForAll(each => HasRecovered(each.Id)), nowNanos() + limitNanos, cancel);
+    }
+
+    internal async Task AwaitSuccessorAsync(PlannedFault fault, CancellationToken cancel)
+    {
+        var deadline = nowNanos() + SuccessorLimitOf(fault);
+        await HoldAsync(HasSuccessor, deadline, cancel);
+
+        // One success is enough, since other faults of the schedule may let many operations fail.
+        var before = Successes();
+        await HoldAsync(() => Successes() > before, deadline, cancel);
+    }
+
+    private async Task HoldAsync(Func<bool> isOver, long deadline, CancellationToken cancel)
     {
         CountWaits(1);
         try
         {
-            var deadline = endNanos;
-            foreach (var wait in waits)
+            while (!isOver() && nowNanos() < deadline)
             {
-                if (wait.LimitNanos is { } limit)
-                {
-                    deadline = Math.Min(nowNanos() + limit, endNanos);
-                }
-
-                if (await AwaitOneAsync(wait, deadline, cancel) is { } expired && wait.IsRequired)
-                {
-                    return expired with { IsAtEnd = nowNanos() >= endNanos };
-                }
+                await Task.Delay(Poll, time, cancel);
             }
-
-            return null;
         }
         finally
         {
             CountWaits(-1);
         }
-    }
-
-    private async Task<WaitExpired?> AwaitOneAsync(StepWait wait, long deadline, CancellationToken cancel)
-    {
-        while (true)
-        {
-            var isService = wait.For == Milestone.Service;
-            if (!isService && await PollAsync(wait, deadline, cancel) is { } obstacle)
-            {
-                return new WaitExpired(wait, wait.For, obstacle, IsAtEnd: false);
-            }
-
-            var since = nowNanos();
-            var mustServe = isService || wait.SteadyNanos > 0;
-            if (mustServe && !await watch.AwaitServiceAsync(wait.SteadyNanos, deadline, cancel))
-            {
-                return new WaitExpired(wait, Milestone.Service, Obstacle.NotYet, IsAtEnd: false);
-            }
-
-            // The milestone must outlast the service. A switchover may take the old primary down after the handover.
-            if (isService || !mustServe || await watch.CheckAsync(wait, cancel) is null)
-            {
-                await watch.ReachedAsync(wait, since, cancel);
-                return null;
-            }
-        }
-    }
-
-    /// <summary>Checks until the milestone is reached. Returns the last obstacle if the deadline is first.</summary>
-    private async Task<Obstacle?> PollAsync(StepWait wait, long deadline, CancellationToken cancel)
-    {
-        var obstacle = await watch.CheckAsync(wait, cancel);
-        while (obstacle is { IsFinal: false } && nowNanos() < deadline)
-        {
-            await Task.Delay(watch.Poll, time, cancel);
-            obstacle = await watch.CheckAsync(wait, cancel);
-        }
-
-        return obstacle;
     }
 
     private void CountWaits(int change)

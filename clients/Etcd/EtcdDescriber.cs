@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Testbed.Operations;
 
 namespace Testbed.Clients.Etcd;
 
@@ -81,7 +82,7 @@ internal static class EtcdDescriber
     private static ServerDescription InRaft(string id, string leader, long term) => new()
     {
         Identity = id, Term = term, KeepsLog = true,
-        Role = id == leader ? ServerRole.Primary : ServerRole.Replica,
+        Role = id == leader ? NodeRole.Primary : NodeRole.Replica,
         Primaries = leader == "0" ? [] : [new WritingServer(leader, leader)],
         Pending = leader == "0" ? "knows no primary" : null,
     };

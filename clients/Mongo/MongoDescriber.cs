@@ -1,4 +1,5 @@
 using MongoDB.Bson;
+using Testbed.Operations;
 
 namespace Testbed.Clients.Mongo;
 
@@ -23,18 +24,18 @@ internal static class MongoDescriber
         }
 
         var server = new MongoHello(BsonDocument.Parse(hello.Value)).Describe();
-        if (detail == Detail.Role || server.Role.Is(ServerRole.Starting))
+        if (detail == Detail.Role || server.Role.Is(NodeRole.Starting))
         {
             return server;
         }
 
         // An arbiter has no users.
-        if (!server.Role.Is(ServerRole.Arbiter) && (await ask(Access)).Why is { Gap: Gap.Denied } denied)
+        if (!server.Role.Is(NodeRole.Arbiter) && (await ask(Access)).Why is { Gap: Gap.Denied } denied)
         {
             server = server with { Refusal = denied with { Gap = Gap.LoginRefused } };
         }
 
-        if (server.Role.Is(ServerRole.Router))
+        if (server.Role.Is(NodeRole.Router))
         {
             var members = (await ask(Shards)).Then(ServersOfShards);
             return server with { Members = members, Pending = members.Value is [] ? "is a router without a shard" : null };

@@ -58,18 +58,18 @@ internal sealed class MongoHello(BsonDocument response)
 
     private string? Process => response.GetValue("topologyVersion", null)?["processId"].ToString();
 
-    private ServerRole Role => this switch
+    private NodeRole Role => this switch
     {
-        { IsRouter: true } => ServerRole.Router,
-        { IsPrimary: true } => ServerRole.Primary,
-        { IsArbiter: true } => ServerRole.Arbiter,
-        _ => response.GetValue("secondary", false).ToBoolean() ? ServerRole.Replica : ServerRole.Starting,
+        { IsRouter: true } => NodeRole.Router,
+        { IsPrimary: true } => NodeRole.Primary,
+        { IsArbiter: true } => NodeRole.Arbiter,
+        _ => response.GetValue("secondary", false).ToBoolean() ? NodeRole.Replica : NodeRole.Starting,
     };
 
     private string? Pending => Role switch
     {
-        ServerRole.Starting => IsUninitiated ? NotInitiated : "is still copying or recovering its data",
-        ServerRole.Replica when Primary is null => "knows no primary",
+        NodeRole.Starting => IsUninitiated ? NotInitiated : "is still copying or recovering its data",
+        NodeRole.Replica when Primary is null => "knows no primary",
         _ => null,
     };
 

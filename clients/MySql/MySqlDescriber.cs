@@ -1,4 +1,5 @@
 using Testbed.Clients.Sql;
+using Testbed.Operations;
 
 namespace Testbed.Clients.MySql;
 
@@ -54,7 +55,7 @@ internal static class MySqlDescriber
         var server = new ServerDescription
         {
             Cluster = galera ?? group, Identity = identity, Process = process, DataDirectory = directory,
-            KeepsLog = true, Role = isPrimary ? ServerRole.Primary : ServerRole.Replica,
+            KeepsLog = true, Role = isPrimary ? NodeRole.Primary : NodeRole.Replica,
             Writers = allWrite ? WriterLayout.All : WriterLayout.One,
             Primaries = takesWrites ? [new WritingServer($"{host}:{port}", identity, process, Number("Uptime"))] : [],
         };
@@ -105,7 +106,7 @@ internal static class MySqlDescriber
     }
 
     private static ServerDescription Starting(ServerDescription server, string pending) =>
-        server with { Role = ServerRole.Starting, Pending = pending, Primaries = [] };
+        server with { Role = NodeRole.Starting, Pending = pending, Primaries = [] };
 
     private static Fact<string[]> Unnamed(double? count) =>
         count >= 0 ? Enumerable.Repeat(ServerDescription.Unnamed, (int)count).ToArray() : null;

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Testbed.Operations;
 
 namespace Testbed.Clients.Nats;
 
@@ -34,7 +35,7 @@ internal static class NatsDescriber
         var replicas = info["replicas"]?.AsArray().Select(replica => (string)replica!) ?? [];
         return server with
         {
-            Role = leader == name ? ServerRole.Primary : ServerRole.Replica,
+            Role = leader == name ? NodeRole.Primary : NodeRole.Replica,
             Members = replicas.Append(leader).Where(member => member != name).ToArray(),
         };
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Clients.Sql;
+using Testbed.Operations;
 
 namespace Testbed.Clients.Postgres;
 
@@ -37,7 +38,7 @@ internal static class PostgresDescriber
         var address = $"{host}:{port}";
         var server = new ServerDescription
         {
-            Identity = address, Process = started, Role = ServerRole.Replica, KeepsLog = true,
+            Identity = address, Process = started, Role = NodeRole.Replica, KeepsLog = true,
         };
         if (recovers == "false")
         {
@@ -46,7 +47,7 @@ internal static class PostgresDescriber
             {
                 Timeline = timeline.IsKnown ? timeline.Value : null,
             };
-            server = server with { Role = ServerRole.Primary, Term = timeline, Primaries = [primary] };
+            server = server with { Role = NodeRole.Primary, Term = timeline, Primaries = [primary] };
         }
 
         if (detail == Detail.Role)
@@ -61,7 +62,7 @@ internal static class PostgresDescriber
                 text => Array.ConvertAll(SqlAnswers.RowsOf(text), row => row[^1])),
             DataDirectory = (await ask(Directory)).Column(0),
         };
-        if (server.Role.Is(ServerRole.Primary))
+        if (server.Role.Is(NodeRole.Primary))
         {
             return server;
         }

@@ -1,3 +1,5 @@
+using Testbed.Operations;
+
 namespace Testbed.Clients.Resp;
 
 /// <summary>Describes a Redis server, alone, with replicas or in a Redis Cluster.</summary>
@@ -56,17 +58,17 @@ internal static class RespDescriber
         };
         if (info.Number("loading") == 1)
         {
-            return server with { Role = ServerRole.Starting, Pending = "is still loading its data" };
+            return server with { Role = NodeRole.Starting, Pending = "is still loading its data" };
         }
 
-        if (server.Role.Is(ServerRole.Primary) && process is { Length: >= 6 })
+        if (server.Role.Is(NodeRole.Primary) && process is { Length: >= 6 })
         {
             var name = $"{process[..6]}:{info.Text("tcp_port")}";
             return server with { Primaries = [new WritingServer(name, "", process, info.Number("uptime_in_seconds"))] };
         }
 
         // For the question of who leads, a replica without a copy is a replica too.
-        if (detail == Detail.Role || !server.Role.Is(ServerRole.Replica) || info.Text("master_link_status") != "down")
+        if (detail == Detail.Role || !server.Role.Is(NodeRole.Replica) || info.Text("master_link_status") != "down")
         {
             return server;
         }
@@ -77,7 +79,7 @@ internal static class RespDescriber
             return server with
             {
                 Cluster = new Unknown(Gap.Starting, "it has no copy of its primary's data yet"),
-                Role = ServerRole.Starting, Pending = "is still waiting for a copy of its primary's data",
+                Role = NodeRole.Starting, Pending = "is still waiting for a copy of its primary's data",
             };
         }
 
@@ -109,13 +111,13 @@ internal static class RespDescriber
         static string AddressIn(string[] line) => line[1].Split('@')[0];
     }
 
-    private static Fact<ServerRole> RoleIn(Fact<string> hello) =>
+    private static Fact<NodeRole> RoleIn(Fact<string> hello) =>
         hello.Then(text => RoleCalled(text.Split('\n').SkipWhile(line => line != "role").ElementAtOrDefault(1)));
 
-    private static Fact<ServerRole> RoleCalled(string? word) => word switch
+    private static Fact<NodeRole> RoleCalled(string? word) => word switch
     {
-        "master" => ServerRole.Primary,
-        "slave" or "replica" => ServerRole.Replica,
-        _ => default(Fact<ServerRole>),
+        "master" => NodeRole.Primary,
+        "slave" or "replica" => NodeRole.Replica,
+        _ => default(Fact<NodeRole>),
     };
 }

@@ -23,7 +23,6 @@ internal sealed class AttachedCluster : ICluster
     private readonly INodeProbe _probe;
     private readonly IDisposable? _ownProbe;
     private readonly NodeStatus?[] _said;
-    private readonly LeaderClaims _leaderClaims = new();
 
     /// <summary>Attaches to the nodes at the given addresses.</summary>
     /// <param name="addresses">The host:port of each node, in node order.</param>
@@ -81,10 +80,6 @@ internal sealed class AttachedCluster : ICluster
 
     public Task UndoFaultsAsync() => Commands?.UndoAllAsync() ?? Task.CompletedTask;
 
-    public async Task<int?> LeaderAsync(CancellationToken cancel) =>
-        _leaderClaims.Observe(await Task.WhenAll(
-            Enumerable.Range(0, Count).Select(i => StatusAsync(i, cancel))));
-
     public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
     {
         var (status, _) = await AskAsync(Addresses[node], _statusTimeout, cancel);
@@ -117,7 +112,7 @@ internal sealed class AttachedCluster : ICluster
         using var limit = new TimeLimit(timeout, _time, cancel);
         try
         {
-            var status = NodeStatus.Of(await _probe.StatusAsync(address, limit.Token));
+            var status = await _probe.StatusAsync(address, limit.Token);
             return (status, status is null ? "down" : "up");
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)

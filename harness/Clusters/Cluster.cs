@@ -22,7 +22,6 @@ internal sealed class Cluster : IStartedCluster
 
     private readonly ClusterNode[] _nodes;
     private readonly NodeStatus?[] _said;
-    private readonly LeaderClaims _leaderClaims = new();
     private readonly Dictionary<FaultKind, FaultProvider> _providers;
     private readonly ConcurrentQueue<string> _crashes = new();
     private readonly List<string> _setupNotes = [];
@@ -214,12 +213,15 @@ internal sealed class Cluster : IStartedCluster
 
     public void UseProgram(int node, string program) => _nodes[node].Program = program;
 
-    public async Task<int?> LeaderAsync(CancellationToken cancel) => _leaderClaims.Observe(
-        await Task.WhenAll(_nodes.Select(node => StatusIfUpAsync(node.Index, cancel))));
+    public async Task<int?> LeaderAsync(CancellationToken cancel) =>
+        NodeStatus.Leader(await Task.WhenAll(_nodes.Select(node => QuickStatusAsync(node.Index, cancel))));
+
+    public async Task<NodeStatus?> QuickStatusAsync(int node, CancellationToken cancel) =>
+        _nodes[node].State == NodeState.Up ? await AskAsync(node, cancel) : null;
 
     public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
     {
-        var status = await StatusIfUpAsync(node, cancel);
+        var status = await QuickStatusAsync(node, cancel);
         return status is null || Options.System.Admin.ReportsProgress ? status
             : await status.WithReadinessAsync(
                 Probe, Site.Nodes[node].Address, Options.ProbeTimeout, Options.Time, cancel);
@@ -229,7 +231,7 @@ internal sealed class Cluster : IStartedCluster
     {
         var sampled = _nodes[node];
         await sampled.CheckSilenceAsync(cancel);
-        var status = _said[node] = await StatusIfUpAsync(node, cancel);
+        var status = _said[node] = await QuickStatusAsync(node, cancel);
         var use = Site.IsRemote ? status?.Use ?? default : sampled.Running?.Sample() ?? default;
         if (use.DiskWriteBytes is null && status?.Use is { } reported)
         {
@@ -470,10 +472,6 @@ internal sealed class Cluster : IStartedCluster
 
         return status;
     }
-
-    private async Task<NodeStatus?> StatusIfUpAsync(
-        int node, CancellationToken cancel) =>
-        _nodes[node].State == NodeState.Up ? await AskAsync(node, cancel) : null;
 
     private Task<NodeStatus?> AskAsync(int node, CancellationToken cancel) =>
         NodeStatus.AskAsync(Probe, Site.Nodes[node].Address, Options.ProbeTimeout, Options.Time, cancel);

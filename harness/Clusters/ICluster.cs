@@ -1,5 +1,6 @@
 using Testbed.Harness.Clusters.Disks;
 using Testbed.Harness.Machine.Processes;
+using Testbed.Harness.Stores;
 using Testbed.Injectors;
 using Testbed.Results;
 
@@ -101,6 +102,12 @@ internal interface ICluster : INodeControl, IAsyncDisposable
 
     /// <summary>Returns a node's status (role, term, keys, counters), or null if the node does not respond.</summary>
     Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel);
+
+    /// <summary>Like <see cref="StatusAsync"/>, but need not find out whether the node has caught up.</summary>
+    Task<NodeStatus?> QuickStatusAsync(int node, CancellationToken cancel) => StatusAsync(node, cancel);
+
+    async Task<int?> INodeControl.LeaderAsync(CancellationToken cancel) =>
+        NodeStatus.Leader(await Task.WhenAll(Enumerable.Range(0, Count).Select(node => StatusAsync(node, cancel))));
 }
 
 /// <summary>A cluster whose nodes the harness has started, and can therefore restart outside of faults.</summary>

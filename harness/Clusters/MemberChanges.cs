@@ -1,4 +1,5 @@
 using Testbed.Client;
+using Testbed.Harness.Stores;
 using Testbed.Injectors;
 using static System.FormattableString;
 

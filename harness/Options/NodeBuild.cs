@@ -1,5 +1,6 @@
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Stores;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Options;

@@ -20,7 +20,6 @@ internal static class FailoverPlan
     /// <summary>The time to plan for one failover and its pause.</summary>
     public const long TypicalNanos = 3 * PauseNanos;
 
-    private const long SecondNanos = 1_000_000_000;
     private const long StartedWaitNanos = 30_000_000_000;
 
     /// <summary>Patroni and Sentinel wait 30 s by default before they act, and clouds may take longer.</summary>
@@ -83,12 +82,8 @@ internal static class FailoverPlan
         {
             Id = i + 1, Kind = isTriggered ? Trigger : faults.FailoverBy, Target = FaultTarget.Leader,
             AtNanos = ((3 * i) + 1) * step, HealAtNanos = ((3 * i) + 3) * step,
-            Waits = [.. WaitsOf(faults, store, isFirst: i == 0)],
-
-            // A user's container may need longer than its start timeout, for example to rewind its log.
-            HealPatienceNanos = store.Containers is null ? 0 : faults.FailoverWaitNanos,
         });
-        return new FaultPlan { Seed = seed, Faults = [.. planned], SequenceFromNanos = 0 };
+        return new FaultPlan { Seed = seed, Faults = [.. planned], IsSequence = true };
     }
 
     /// <summary>Returns true if the harness can ask each node for its role.</summary>
@@ -142,37 +137,5 @@ internal static class FailoverPlan
         var managers = store.Containers?.Others.Where(each => store.Containers.Coordinators.Contains(each.Id)) ?? [];
         var names = string.Join(", ", managers.Select(each => each.ShortName));
         return $"cuts {victim} off{times} from the other nodes" + (names.Length == 0 ? "" : " and from " + names);
-    }
-
-    private static IEnumerable<StepWait> WaitsOf(FaultSettings faults, StoreFacts store, bool isFirst)
-    {
-        if (isFirst)
-        {
-            yield return Required(StepStage.BeforeFault, Milestone.Service, PauseNanos);
-        }
-
-        yield return Required(StepStage.BeforeFault, Milestone.CompleteCluster);
-        if (faults.Trigger is not null || HasRoles(store))
-        {
-            // The fault lasts until clients have moved, or the old primary's return could end their outage. Clients
-            // still reach a primary that is cut off, so it gets the time to show whether it goes on accepting writes.
-            var isCutOff = faults.Trigger is null && faults.FailoverBy == FaultKinds.Partition;
-            yield return Required(StepStage.BeforeHealing, Milestone.Successor);
-            yield return new StepWait(StepStage.BeforeHealing, Milestone.Service)
-            {
-                SteadyNanos = isCutOff ? PauseNanos : SecondNanos, IsRequired = faults.Trigger is null,
-            };
-        }
-        else if (store.Nodes > 1)
-        {
-            yield return Required(StepStage.BeforeHealing, Milestone.Service, PauseNanos);
-        }
-
-        yield return Required(StepStage.AfterHealing, Milestone.CompleteCluster, PauseNanos);
-
-        StepWait Required(StepStage stage, Milestone milestone, long steadyNanos = 0) => new(stage, milestone)
-        {
-            LimitNanos = faults.FailoverWaitNanos, SteadyNanos = steadyNanos, IsRequired = true,
-        };
     }
 }

@@ -1,6 +1,7 @@
 using Testbed.Clients.Connections;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Budgets;
@@ -28,7 +29,7 @@ internal sealed class ClusterWatch : IDisposable
     private readonly FaultPlan _plan;
     private readonly ICluster _cluster;
     private readonly ScheduleWaiter? _waiter;
-    private readonly FailoverRounds? _failovers;
+    private readonly FailoverSeries? _failovers;
     private readonly RollingUpgrade? _upgrade;
     private readonly bool _watchesPeaks;
     private readonly RunRecording _recording;
@@ -37,13 +38,13 @@ internal sealed class ClusterWatch : IDisposable
     private readonly OutageWatch _outages;
     private readonly TimeLimit _catchUpEnd;
     private readonly CancellationTokenSource _samplingEnd = new();
-    private FaultExecutor? _executor;
     private Task _sampling = Task.CompletedTask;
 
     public ClusterWatch(
         RunPlan run, ICluster cluster, RunRecording recording, OutageWatch outages, IRunView view)
     {
-        var plan = _plan = StepsOf(run);
+        var plan = _plan = run.Faults.UpgradeAtNanos is { } upgradeAt
+            ? RollingUpgrade.PlanOf(run.Store.Nodes, upgradeAt, run.Seed) : run.Schedule;
         _run = run;
         _recording = recording;
         _view = view;
@@ -73,10 +74,10 @@ internal sealed class ClusterWatch : IDisposable
         };
         _budget = new BudgetWatch(run.Store, () => cluster.LastStatuses, () => Tracker.Records);
         Network = cluster.Network is not { } links ? null : new NetworkMeter(
-            cluster, links, clock, recorder.CountSuccesses, run.SteadyNanos, run.System.Facts.IsSharded);
+            links, clock, recorder.CountSuccesses, run.SteadyNanos, run.System.Facts.IsSharded);
         Sampler = new NodeSampler(cluster, clock, rows =>
         {
-            Network?.AddSample();
+            Network?.AddSample(Sampler!.Roles.Timeline);
             _budget.Add(rows);
             outages.Add(rows);
             recording.Add(rows);
@@ -85,33 +86,33 @@ internal sealed class ClusterWatch : IDisposable
         var guard = run.Faults.AllowOutage ? null : new ToleranceGuard(
             run.Store.MaxDown, run.Store.Level == Durability.Memory,
             id => CatchUp.CaughtUpNanos(id) is not null);
-        INodeControl control = cluster;
-        IScheduleWatch? steps = null;
         if (run.Faults.Failovers > 0)
         {
             var witness = new FailoverWitness(
                 run.Store, cluster, Sampler.Roles, isTriggered: run.Faults.Trigger is not null);
             var trigger = new TriggerCommand(run.Faults, run.System, run.Context, recording.DirectoryPath);
-            _failovers = new FailoverRounds(
-                run.Store, run.Faults, run.Load.DurationNanos, witness, trigger, cluster, recording, view);
-            control = _failovers;
-            steps = _failovers;
+            _failovers = new FailoverSeries(
+                run.Store, run.Faults, run.Load.DurationNanos, witness, trigger, recording, view);
         }
         else if (run.Faults.UpgradeTo is { } program)
         {
             _upgrade = new RollingUpgrade(run.Store, program, (IStartedCluster)cluster, Tracker, CatchUp, clock);
-            control = _upgrade;
-            steps = _upgrade;
         }
         else if (run.WaitsForFailovers)
         {
-            steps = new SampledWatch(
-                () => clock.NowNanos, clock.Time, recorder.CountSuccesses, HasSuccessor,
-                fault => HasFailed(fault) || HasRecovered(fault));
+            _waiter = new ScheduleWaiter(
+                plan, run.Faults.FailoverWaitNanos, run.Store.MayFailOver, () => clock.NowNanos, clock.Time)
+            {
+                Successes = recorder.CountSuccesses, HasSuccessor = HasSuccessor,
+                HasRecovered = fault => HasFailed(fault) || HasRecovered(fault),
+            };
         }
 
-        _waiter = steps is null ? null : new ScheduleWaiter(steps, () => clock.NowNanos, clock.Time);
-        Faults = new PhaseFaults(plan, control, () => clock.NowNanos, Tracker, guard, Healed, clock.Time);
+        var control = (INodeControl?)_upgrade ?? cluster;
+        Faults = new PhaseFaults(plan, control, () => clock.NowNanos, Tracker, guard, Healed, clock.Time)
+        {
+            LeaderAsync = Sampler.Roles.PrimaryAsync,
+        };
         Slices = clock is SliceClock sliced
             ? new SlicedRun(run.Load, run.Schedule, run.Context.Round, sliced, this) : null;
     }
@@ -130,14 +131,14 @@ internal sealed class ClusterWatch : IDisposable
     public NetworkMeter? Network { get; }
 
     /// <summary>The most time that waits can add to the measurement.</summary>
-    public long MaxHeldNanos => _failovers is null ? StepWaits.MaxNanos(_plan)
+    public long MaxHeldNanos => _failovers is null ? _waiter?.MaxNanos ?? 0
         : FailoverPlan.LimitNanos(_run.Faults, _run.Load) - _run.Load.DurationNanos;
 
     /// <summary>The cause for the verdict if the failovers or the upgrade did not finish, and otherwise null.</summary>
-    public Cause? Shortfall => _upgrade?.WhyUnfinished(_executor?.Stop) is { } why
-        ? new Cause(CauseKind.UpgradeUnfinished, why) : _failovers?.Shortfall(_executor?.Stop);
+    public Cause? Shortfall => _upgrade?.WhyUnfinished is { } why
+        ? new Cause(CauseKind.UpgradeUnfinished, why) : _failovers?.Shortfall();
 
-    private long HeldNanos => _executor?.HeldNanos ?? 0;
+    private long HeldNanos => _waiter?.HeldNanos ?? 0;
 
     /// <summary>The time-slicing state, or null if the run does not alternate with other runs.</summary>
     public SlicedRun? Slices { get; }
@@ -154,9 +155,12 @@ internal sealed class ClusterWatch : IDisposable
     {
         // Waits postpone the end of a schedule with fixed times, but a sequence has all of its time from the start.
         var untilNanos = fromNanos + _run.Load.DurationNanos + (_plan.IsSequence ? MaxHeldNanos : 0);
-        _failovers?.Measure(fromNanos, untilNanos);
-        return _executor = Faults.Measured(fromNanos, untilNanos, _waiter);
+        return Faults.Measured(fromNanos, untilNanos, _waiter);
     }
+
+    /// <summary>Runs the faults of the measurement: the failovers, the upgrade, or else the schedule.</summary>
+    public Task RunFaultsAsync(FaultExecutor executor, CancellationToken cancel) =>
+        _failovers?.RunAsync(executor, cancel) ?? _upgrade?.RunAsync(executor, cancel) ?? executor.RunAsync(cancel);
 
     /// <summary>Waits until the recovering nodes have caught up. Catch-up tracking stops at the timeout.</summary>
     public Task WaitForCatchUpAsync(TimeSpan timeout, CancellationToken cancel)
@@ -182,7 +186,7 @@ internal sealed class ClusterWatch : IDisposable
             Roles = Sampler.Roles.Timeline,
             Budget = _budget.Finish(),
             Upgrade = _upgrade?.Metrics,
-            Failovers = _failovers?.Attempts(_executor?.Stop) ?? [],
+            Failovers = _failovers?.Attempts ?? [],
         };
     }
 
@@ -190,18 +194,6 @@ internal sealed class ClusterWatch : IDisposable
     {
         _catchUpEnd.Dispose();
         _samplingEnd.Dispose();
-    }
-
-    /// <summary>Returns the schedule with the steps and waits that the run's options add to it.</summary>
-    private static FaultPlan StepsOf(RunPlan run)
-    {
-        if (run.Faults.UpgradeAtNanos is { } upgradeAt)
-        {
-            return RollingUpgrade.PlanOf(run.Store.Nodes, upgradeAt, run.Seed);
-        }
-
-        return run.Schedule.IsSequence || !run.WaitsForFailovers ? run.Schedule
-            : StepWaits.AddTo(run.Schedule, run.Faults.FailoverWaitNanos, run.Store.MayFailOver);
     }
 
     private TimeSpan SampleInterval()
@@ -242,11 +234,15 @@ internal sealed class ClusterWatch : IDisposable
 
     private bool HasSuccessor()
     {
-        var away = Tracker.Records.Where(record => record is { State: FaultState.Applied, Fault.Kind.TakesAway: true })
-            .SelectMany(record => record.Away(_run.Store.Nodes))
-            .Select(node => FormattableString.Invariant($"n{node}"));
         var roles = Sampler.Roles.Timeline;
-        return roles.ClaimantsAt(_recording.Clock.NowNanos).Except(away).Count() >= roles.UsualPrimaries;
+        var unreplaced =
+            from record in Tracker.Records
+            where record is { State: FaultState.Applied, Fault.Kind.TakesAway: true }
+            let since = record.AppliedNanos!.Value
+            from node in record.Away(_run.Store.Nodes).Select(LinkPlan.NodeName)
+            where roles.WasPrimary(node, since) && roles.SuccessorOf(node, since) is null
+            select node;
+        return !unreplaced.Any();
     }
 
     private bool HasFailed(int fault) => Tracker.Records.Any(

@@ -1,10 +1,10 @@
 using Testbed.Checker;
 using Testbed.Faults;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Runs.Verdicts;
+using Testbed.Harness.Stores;
 using Testbed.Reports;
 using Testbed.Results;
 

@@ -465,7 +465,7 @@ internal sealed class RunPhases(
             BeginCounting();
         }
 
-        await executor.RunAsync(cancel);
+        await watch.RunFaultsAsync(executor, cancel);
     }
 
     private void BeginCounting()

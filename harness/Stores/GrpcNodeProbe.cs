@@ -15,8 +15,8 @@ internal sealed class GrpcNodeProbe(string? certificates = null) : INodeProbe, I
     public Task<bool> IsServingAsync(string address, CancellationToken cancel) =>
         AskAsync(address, probe => probe.IsServingAsync(cancel), cancel);
 
-    public Task<IReadOnlyDictionary<string, string>?> StatusAsync(string address, CancellationToken cancel) =>
-        AskAsync(address, probe => probe.StatusAsync(cancel), cancel);
+    public async Task<NodeStatus?> StatusAsync(string address, CancellationToken cancel) =>
+        NodeStatus.Of(await AskAsync(address, probe => probe.StatusAsync(cancel), cancel));
 
     public Task<string?> WireRefusalAsync(string address, CancellationToken cancel) =>
         AskAsync(address, probe => probe.WireRefusalAsync(cancel), cancel);

@@ -28,8 +28,8 @@ internal interface INodeProbe
     Task<string?> WireRefusalAsync(string address, CancellationToken cancel) =>
         Task.FromResult<string?>(null);
 
-    /// <summary>Returns the node's status fields, or null if it does not respond.</summary>
-    Task<IReadOnlyDictionary<string, string>?> StatusAsync(string address, CancellationToken cancel);
+    /// <summary>Returns the node's status, or null if it does not respond.</summary>
+    Task<NodeStatus?> StatusAsync(string address, CancellationToken cancel);
 }
 
 /// <param name="Why">The reason for the failure, with secrets redacted.</param>

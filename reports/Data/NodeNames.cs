@@ -1,3 +1,4 @@
+using Testbed.Operations;
 using Testbed.Results;
 
 namespace Testbed.Reports;

@@ -1,3 +1,5 @@
+using Testbed.Operations;
+
 namespace Testbed.Results;
 
 /// <summary>Judges the state in which a run leaves a store.</summary>

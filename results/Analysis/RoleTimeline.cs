@@ -1,3 +1,5 @@
+using Testbed.Operations;
+
 namespace Testbed.Results;
 
 /// <summary>
@@ -38,7 +40,7 @@ public sealed class RoleTimeline
         var log = new RoleLog();
         foreach (var row in samples.OrderBy(row => row.TNs))
         {
-            log.Add(new RoleSpan(row.Node, row.SeenRole, row.TNs, row.TNs), row.TNs);
+            log.Add(new RoleSpan(row.Node, row.Seen.Role, row.TNs, row.TNs), row.TNs);
         }
 
         return log.Timeline;
@@ -69,6 +71,10 @@ public sealed class RoleTimeline
         .. Nodes.Select(node => SpanAt(node, nanos)).OfType<RoleSpan>().Where(span => span.Role == NodeRole.Primary)
             .DistinctBy(span => span.Identity.Length > 0 ? span.Identity : span.Node).Select(span => span.Node),
     ];
+
+    /// <summary>Returns true if the node's last answer was a claim to be primary. A missed probe is none.</summary>
+    public bool Claims(string node) =>
+        Of(node).LastOrDefault(span => span.Role != NodeRole.Unknown)?.Role == NodeRole.Primary;
 
     /// <summary>Returns the claimants if there are more than usual, and otherwise none.</summary>
     public IReadOnlyList<string> RivalsAt(long nanos)

@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using CsvHelper;
+using Testbed.Operations;
 
 namespace Testbed.Results;
 
@@ -36,13 +38,13 @@ public sealed partial record NodeRow(
 {
     public const string Down = "down";
 
-    /// <summary>See <see cref="RoleSpan.Term"/>. It is stored in <c>roles.csv</c>.</summary>
+    /// <summary>
+    /// The node's answer, which is stored in <c>roles.csv</c>. If there was none, or the row was read from a file, it
+    /// follows from the columns.
+    /// </summary>
     [CsvIgnore]
-    public long? Term { get; init; }
-
-    /// <summary>See <see cref="RoleSpan.Identity"/>. It is stored in <c>roles.csv</c>.</summary>
-    [CsvIgnore]
-    public string? Identity { get; init; }
+    [AllowNull]
+    public RoleObservation Seen { get => field ?? new(StoredRole); init; }
 
     [CsvIgnore]
     public bool IsDown => State == Down;
@@ -50,9 +52,15 @@ public sealed partial record NodeRow(
     [CsvIgnore]
     public bool IsUp => State == "up";
 
-    /// <summary>The role that the node reported, or else why it reported none.</summary>
+    /// <summary>True if the node is up or its state is unknown.</summary>
     [CsvIgnore]
-    public NodeRole SeenRole => (Role, State) switch
+    public bool MayServe => State is "up" or "unknown";
+
+    /// <summary>True if the node reports that it has lost data and has not yet rebuilt it.</summary>
+    [CsvIgnore]
+    public bool IsEmpty => Standing is not ("ready" or "");
+
+    private NodeRole StoredRole => (Role, State) switch
     {
         ("leader", _) => NodeRole.Primary,
         ("arbiter", _) => NodeRole.Arbiter,
@@ -63,14 +71,6 @@ public sealed partial record NodeRow(
         ("", _) => NodeRole.Unknown,
         _ => NodeRole.Replica,
     };
-
-    /// <summary>True if the node is up or its state is unknown.</summary>
-    [CsvIgnore]
-    public bool MayServe => State is "up" or "unknown";
-
-    /// <summary>True if the node reports that it has lost data and has not yet rebuilt it.</summary>
-    [CsvIgnore]
-    public bool IsEmpty => Standing is not ("ready" or "");
 }
 
 public enum MetricSource : byte

@@ -1,22 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using CsvHelper;
+using Testbed.Operations;
 
 namespace Testbed.Results;
-
-/// <summary>A node's role, or the reason why it gave none. The names are stored, so never rename one.</summary>
-public enum NodeRole
-{
-    /// <summary>The node did not answer, or its answer had no role. It may well be the primary.</summary>
-    Unknown,
-    Primary,
-    Replica,
-    Starting,
-    Arbiter,
-    Router,
-    Paused,
-    Down,
-}
 
 /// <summary>Consecutive probes of one node that had the same result.</summary>
 /// <param name="FirstNs">The time at which the first of them ended.</param>

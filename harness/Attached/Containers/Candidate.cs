@@ -1,4 +1,5 @@
 using Testbed.Clients;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Attached.Containers;
 
@@ -49,6 +50,6 @@ internal sealed record Candidate(FoundNode Node, ServerDescription Server, bool 
         }
 
         var saysNothing = !Server.Role.IsKnown && !Server.Process.IsKnown;
-        return saysNothing || Server.Role.Is(ServerRole.Replica) ? Server.Cluster.Why : null;
+        return saysNothing || Server.Role.Is(NodeRole.Replica) ? Server.Cluster.Why : null;
     }
 }

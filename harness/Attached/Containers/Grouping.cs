@@ -1,4 +1,5 @@
 using Testbed.Clients;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Attached.Containers;
 
@@ -64,7 +65,7 @@ internal static class Grouping
         }
 
         var orphans = candidates.FindAll(each =>
-            each is { Group: null, SourceId: null, Failure: null } && each.Server.Role.Is(ServerRole.Replica));
+            each is { Group: null, SourceId: null, Failure: null } && each.Server.Role.Is(NodeRole.Replica));
         var known = candidates.Count(each => each.Node.Id != primary.Node.Id
             && (each.SourceId == primary.Node.Id || (each.Group is not null && each.Group == primary.Group)));
         if (!(primary.Server.Members.Value?.Length >= known + orphans.Count))

@@ -1,4 +1,5 @@
 using Testbed.Clients;
+using Testbed.Operations;
 using static Testbed.Harness.UsageException;
 
 namespace Testbed.Harness.Attached.Containers;
@@ -58,11 +59,11 @@ internal static class Membership
         string.Join(", ", candidates.Select(each => each.Node.Name));
 
     private static bool NamesItsServers(ServerDescription entry) =>
-        entry.Role.Is(ServerRole.Router) ? entry.Members.IsKnown : entry.Process.IsKnown;
+        entry.Role.Is(NodeRole.Router) ? entry.Members.IsKnown : entry.Process.IsKnown;
 
     private static List<Candidate> Behind(string address, ServerDescription entry, List<Candidate> candidates)
     {
-        if (entry.Role.Is(ServerRole.Router))
+        if (entry.Role.Is(NodeRole.Router))
         {
             return Grouping.Behind(entry, candidates);
         }

@@ -1,6 +1,7 @@
 using Testbed.Clients;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Attached.Containers;
 
@@ -34,7 +35,7 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
 
         // Separate servers that began as copies of one data directory may still share their group.
         var leaders = members.FindAll(each => each.Leads);
-        var isRouted = entries.Values.Any(entry => entry.Role.Is(ServerRole.Router));
+        var isRouted = entries.Values.Any(entry => entry.Role.Is(NodeRole.Router));
         var writers = isRouted && leaders.Count > 1 ? WriterLayout.Sharded : members.Max(each => each.Server.Writers);
         var hasTooManyWriters = writers == WriterLayout.One && leaders.Count > 1;
         UsageException.ThrowIf(!areChosen && hasTooManyWriters && leaders.Exists(each => each.Node.Address is null),

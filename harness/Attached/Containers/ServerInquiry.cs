@@ -3,6 +3,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.Redaction;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Attached.Containers;
 
@@ -109,7 +110,7 @@ internal sealed class ServerInquiry(
     {
         var asking = LoggedIn(system, node.Login);
         var server = await tunnel.DescribeAsync(asking, Detail.Full, cancel);
-        node = node with { IsArbiter = server.Role.Is(ServerRole.Arbiter) };
+        node = node with { IsArbiter = server.Role.Is(NodeRole.Arbiter) };
         if (container.HasTemporaryTmpfs && Server is not null)
         {
             node = node with { DataDirectory = server.DataDirectory.Value ?? container.ConfiguredDirectory(Server) };
@@ -118,7 +119,7 @@ internal sealed class ServerInquiry(
         var variables = (Server?.SourceVariables ?? []).Select(container.Variable).OfType<string>();
         var source = server.Cluster.IsKnown ? null : server.Source.Value ?? variables.FirstOrDefault();
         var failure = server.Pending is { } pending ? new Unknown(Gap.Starting, pending) : server.Silence;
-        var candidate = new Candidate(node, server, server.Role.Is(ServerRole.Primary), Shown(failure))
+        var candidate = new Candidate(node, server, server.Role.Is(NodeRole.Primary), Shown(failure))
         {
             SourceId = source is not null && names.Called(source) is [var only] ? only.Id : null,
         };

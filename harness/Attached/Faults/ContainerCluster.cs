@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Stores;
 using Testbed.Injectors;
 using Testbed.Results;
 using static System.FormattableString;
@@ -14,8 +15,6 @@ namespace Testbed.Harness.Attached.Faults;
 internal sealed class ContainerCluster(FoundContainers found, ClusterOptions options, IUserNodes nodes) : ICluster
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
-
-    private readonly LeaderClaims _claims = new();
 
     // Each node has its own probe, because the nodes may have different logins.
     private readonly AttachedCluster[] _probes =
@@ -81,9 +80,6 @@ internal sealed class ContainerCluster(FoundContainers found, ClusterOptions opt
     }
 
     public Task UndoFaultsAsync() => nodes.UndoFaultsAsync();
-
-    public async Task<int?> LeaderAsync(CancellationToken cancel) => _claims.Observe(
-        await Task.WhenAll(Enumerable.Range(0, Count).Select(node => StatusAsync(node, cancel))));
 
     public Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel) =>
         nodes.HaltedState(node) is null ? _probes[node].StatusAsync(0, cancel) : Task.FromResult<NodeStatus?>(null);

@@ -101,7 +101,7 @@ internal static class Attachment
         using var limit = new TimeLimit(AskTimeout, time, cancel);
         try
         {
-            return NodeStatus.Of(await probe.StatusAsync(address, limit.Token));
+            return await probe.StatusAsync(address, limit.Token);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {

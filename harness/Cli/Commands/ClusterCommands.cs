@@ -4,6 +4,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Runs.Persistent;
+using Testbed.Harness.Stores;
 using Testbed.Injectors;
 using Testbed.Reports;
 

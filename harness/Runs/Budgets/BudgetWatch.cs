@@ -1,6 +1,6 @@
 using Testbed.Faults;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Options.Parts;
+using Testbed.Harness.Stores;
 using Testbed.Operations;
 using Testbed.Results;
 

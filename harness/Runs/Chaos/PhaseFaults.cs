@@ -18,6 +18,9 @@ internal sealed class PhaseFaults(
 {
     private readonly EarlyLog _early = new(healed);
 
+    /// <inheritdoc cref="FaultExecutor.LeaderAsync"/>
+    public Func<CancellationToken, Task<int?>>? LeaderAsync { get; init; }
+
     /// <summary>
     /// Returns true if the phase has faults, in which case nodes may restart and reset their traffic counters.
     /// </summary>
@@ -115,7 +118,10 @@ internal sealed class PhaseFaults(
     private FaultExecutor ExecutorOf(
         FaultPlan part, long originNanos, IFaultLog told, long endNanos = long.MaxValue,
         ScheduleWaiter? waiter = null) =>
-        new(part, nodes, nowNanos, told, originNanos, time, guard) { EndNanos = endNanos, Waiter = waiter };
+        new(part, nodes, nowNanos, told, originNanos, time, guard)
+        {
+            EndNanos = endNanos, Waiter = waiter, LeaderAsync = LeaderAsync,
+        };
 
     private FaultPlan PlanOf(FaultPhase phase, long laterNanos) => new()
     {

@@ -4,7 +4,6 @@ using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Stores.External;
-using Testbed.Injectors;
 
 namespace Testbed.Harness.Runs.Failovers;
 
@@ -23,9 +22,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
     private long _rememberedNanos;
 
     /// <summary>The nodes that led before the failover, one for each shard. Empty if no roles are known.</summary>
-    public IReadOnlyList<int> Leaders { get; private set; } = [];
-
-    public bool KnowsPrimary => Leaders.Count > 0 || _usesServers;
+    public IReadOnlyList<int> Primaries { get; private set; } = [];
 
     /// <summary>False if a single address is all that can be seen of the cluster.</summary>
     public bool SeesRejoining => !_usesServers || _replicas > 0;
@@ -35,39 +32,38 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         ? "a successor started only after the trigger, so it may be the old primary at a new address" : null;
 
     public string PrimaryNames =>
-        _usesServers ? _servers!.FormerNames : string.Join(" or ", Leaders.Select(LinkPlan.NodeName));
+        _usesServers ? _servers!.FormerNames : string.Join(" or ", Primaries.Select(LinkPlan.NodeName));
 
     /// <summary>Returns the name of a node's container, if it has one, and otherwise the given name.</summary>
     public string Shown(string name) => store.Containers?.Nodes
         .Where((_, node) => LinkPlan.NodeName(node) == name).FirstOrDefault()?.ShortName ?? name;
 
     /// <summary>Notes the state before a failover. Returns why none can begin yet, or null.</summary>
-    public async Task<Obstacle?> RememberAsync(CancellationToken cancel)
+    public async Task<string?> RememberAsync(CancellationToken cancel)
     {
-        var statuses = await AskNodesAsync(cancel);
-        if (WhoIsMissing(statuses) is { } missing)
+        if (await WhoIsMissingAsync(cancel) is { } missing)
         {
             return missing;
         }
 
         var hasRoles = FailoverPlan.HasRoles(store);
         _rememberedNanos = roles.NowNanos;
-        Leaders = hasRoles ? Claimants(statuses) : [];
-        if (hasRoles && Leaders.Count == 0)
+        Primaries = hasRoles ? Claimants() : [];
+        if (hasRoles && Primaries.Count == 0)
         {
-            return new ClusterGap.NoPrimary();
+            return "no node says that it is the primary";
         }
 
         // If every address claims to lead, they may all be proxies for one server.
-        _usesServers = isTriggered && (!hasRoles || Leaders.Count == cluster.Count);
+        _usesServers = isTriggered && (!hasRoles || Primaries.Count == cluster.Count);
         if (_usesServers && (_servers is null || !await _servers.RememberAsync(cancel)))
         {
-            return new ClusterGap.UnknownWriter(cluster.Addresses);
+            return $"the server at {string.Join(" or ", cluster.Addresses)} does not say which server takes the writes";
         }
 
-        if (!_usesServers && Leaders.Count == cluster.Count)
+        if (!_usesServers && Primaries.Count == cluster.Count)
         {
-            return new ClusterGap.OnlyPrimaries();
+            return "every node says that it is a primary, so none can take over; make the replicas read-only";
         }
 
         // Without a count the round would not wait for the replicas, so one slow response must not decide that.
@@ -90,23 +86,22 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         }
 
         // The old primary is not asked, because the request may hang.
-        await roles.AskAsync(Enumerable.Range(0, cluster.Count).Except(Leaders), cancel);
-        return roles.Timeline.SuccessorOf(LinkPlan.NodeName(Leaders[0]), _rememberedNanos)?.Node;
+        await roles.AskAsync(Enumerable.Range(0, cluster.Count).Except(Primaries), cluster.QuickStatusAsync, cancel);
+        return roles.Timeline.SuccessorOf(LinkPlan.NodeName(Primaries[0]), _rememberedNanos)?.Node;
     }
 
-    /// <summary>Returns what the cluster still lacks of its state before the failover, or null.</summary>
-    public async Task<Obstacle?> WhyIncompleteAsync(CancellationToken cancel)
+    /// <summary>Returns a clause on what the cluster still lacks of its earlier state, or null.</summary>
+    public async Task<string?> WhyIncompleteAsync(CancellationToken cancel)
     {
-        var statuses = await AskNodesAsync(cancel);
-        if (WhoIsMissing(statuses) is { } missing)
+        if (await WhoIsMissingAsync(cancel) is { } missing)
         {
             return missing;
         }
 
         // A deposed Redis primary, for example, is ready long before it becomes a replica.
-        if (Leaders.Count > 0 && Claimants(statuses) is var leaders && leaders.Count > Leaders.Count)
+        if (Primaries.Count > 0 && Claimants() is var rivals && rivals.Count > Primaries.Count)
         {
-            return new ClusterGap.Rivals([.. leaders.Select(LinkPlan.NodeName).Select(Shown)]);
+            return $"{string.Join(" and ", rivals.Select(LinkPlan.NodeName).Select(Shown))} each say that they are the primary";
         }
 
         if (_replicas is not > 0)
@@ -116,22 +111,21 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
         // Where the nodes can be asked, the client's address may lead to a former primary, which has no count.
         var replicas = await CountReplicasAsync(cancel) ?? (_usesServers ? 0 : _replicas);
-        return replicas >= _replicas ? null : new ClusterGap.FewReplicas(replicas, _replicas);
+        return replicas >= _replicas ? null
+            : FormattableString.Invariant($"only {replicas} of {_replicas} replicas follow the new primary");
     }
 
-    private ClusterGap.NotReady? WhoIsMissing(NodeStatus?[] statuses)
+    /// <summary>Asks all nodes, and returns a clause about the first one that is not ready, or null.</summary>
+    private async Task<string?> WhoIsMissingAsync(CancellationToken cancel)
     {
+        var statuses = await roles.AskAsync(Enumerable.Range(0, cluster.Count), cluster.StatusAsync, cancel);
         var node = Array.FindIndex(statuses, status => status is not { IsCaughtUp: true });
-        return node < 0 ? null : new ClusterGap.NotReady(Shown(LinkPlan.NodeName(node)));
+        return node < 0 ? null : $"{Shown(LinkPlan.NodeName(node))} is not ready";
     }
 
-    // The timeline will not do here, because a sample that has timed out may have overtaken these answers.
-    private static List<int> Claimants(NodeStatus?[] statuses) =>
-        [.. Enumerable.Range(0, statuses.Length).Where(node => statuses[node] is { IsLeader: true })];
+    private List<int> Claimants() =>
+        [.. Enumerable.Range(0, cluster.Count).Where(node => roles.Timeline.Claims(LinkPlan.NodeName(node)))];
 
     private Task<int?> CountReplicasAsync(CancellationToken cancel) =>
         _servers?.CountReplicasAsync(cancel) ?? Task.FromResult<int?>(null);
-
-    private Task<NodeStatus?[]> AskNodesAsync(CancellationToken cancel) =>
-        roles.AskAsync(Enumerable.Range(0, cluster.Count), cancel);
 }

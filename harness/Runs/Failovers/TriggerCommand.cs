@@ -27,6 +27,9 @@ internal sealed class TriggerCommand(
 
     private readonly string _command = ShellPasswords.Expand(faults.Trigger ?? "");
 
+    /// <summary>True once a run of the command has failed, which ends the series.</summary>
+    public bool HasFailed { get; private set; }
+
     /// <summary>Runs the command. It is stopped if it takes longer than <c>--failover-wait</c>.</summary>
     public async Task<TriggerResult> RunAsync(CancellationToken cancel)
     {
@@ -49,11 +52,13 @@ internal sealed class TriggerCommand(
                 { ExitCode: 0 } => null,
                 _ => $"failed with {end}",
             };
+            HasFailed = failure is not null;
             var advice = result.IsStopped ? "; check that all nodes run" : "";
             return new TriggerResult(failure, Quote(output) + advice);
         }
         catch (UsageException e)
         {
+            HasFailed = true;
             return new TriggerResult("could not be started", e.Message);
         }
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Stores;
 
 namespace Testbed.Harness.Runs.Measurements;
 

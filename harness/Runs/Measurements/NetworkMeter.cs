@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Testbed.Faults;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Reports;
@@ -12,14 +11,13 @@ namespace Testbed.Harness.Runs.Measurements;
 /// <param name="successes">Returns the number of successful operations so far.</param>
 /// <param name="steadyNanos">The time from the start of the measurement to the first planned disturbance.</param>
 internal sealed class NetworkMeter(
-    ICluster cluster, SiteLinks links, RunClock clock, Func<long> successes, long steadyNanos, bool isSharded)
+    SiteLinks links, RunClock clock, Func<long> successes, long steadyNanos, bool isSharded)
 {
     /// <summary>A reading precedes its moment by this time, so that it ends before a fault changes the links.</summary>
     private const long LeadNanos = 30_000_000;
 
     private const long NotableQueueNanos = 20_000_000;
 
-    private readonly LeaderClaims _claims = new();
     private readonly ConcurrentQueue<SiteLeader> _leaders = new();
     private volatile bool _isMeasuring;
     private Reading? _first;
@@ -46,18 +44,13 @@ internal sealed class NetworkMeter(
     }
 
     /// <summary>Notes a new leader in the latest sample of the nodes.</summary>
-    public void AddSample()
+    public void AddSample(RoleTimeline roles)
     {
-        var leader = _claims.Observe(cluster.LastStatuses);
-        if (!_isMeasuring || isSharded || leader is not { } node)
+        var leader = _isMeasuring && !isSharded ? roles.ServingPrimaryAt(clock.NowNanos) : null;
+        if (leader is not null && _leaders.LastOrDefault()?.Node != leader)
         {
-            return;
-        }
-
-        var name = LinkPlan.NodeName(node);
-        if (_leaders.LastOrDefault()?.Node != name)
-        {
-            _leaders.Enqueue(new SiteLeader(name, Sites.NameOf(Sites.SiteOf(node)), clock.NowNanos));
+            var site = Sites.SiteOf(roles.Nodes.ToList().IndexOf(leader));
+            _leaders.Enqueue(new SiteLeader(leader, Sites.NameOf(site), clock.NowNanos));
         }
     }
 

@@ -97,7 +97,7 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
         {
             var askedNanos = clock.NowNanos;
             var row = await cluster.SampleAsync(node, cancel);
-            Roles.Add(row, askedNanos);
+            Roles.Add(node, row.Seen, askedNanos);
             _usage[node].Add(row, Measuring);
             _rows[node] = row;
         }

@@ -1,10 +1,16 @@
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Stores;
+using Testbed.Operations;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Measurements;
 
-/// <summary>Collects the results of a run's probes in its <see cref="RoleTimeline"/>. It is thread-safe.</summary>
+/// <summary>
+/// Collects the results of a run's probes in the <see cref="RoleTimeline"/> that its faults, waits and reports all
+/// read. It is thread-safe.
+/// </summary>
 internal sealed class RoleWatch(ICluster cluster, RunClock clock)
 {
     private readonly RoleLog _log = new();
@@ -24,35 +30,44 @@ internal sealed class RoleWatch(ICluster cluster, RunClock clock)
         }
     }
 
-    /// <summary>Adds a sample that has just arrived.</summary>
-    public void Add(NodeRow sample, long askedNanos)
+    /// <summary>Adds the result of a probe that has just ended.</summary>
+    public void Add(int node, RoleObservation seen, long askedNanos)
     {
         lock (_lock)
         {
             var now = clock.NowNanos;
-            var seen = new RoleSpan(sample.Node, sample.SeenRole, now, now)
+            var span = new RoleSpan(LinkPlan.NodeName(node), seen.Role, now, now)
             {
-                Term = sample.Term, Identity = sample.Identity ?? "",
+                Term = seen.Term, Identity = seen.Identity,
             };
-            _log.Add(seen, askedNanos);
+            _log.Add(span, askedNanos);
         }
+    }
+
+    /// <summary>Asks all nodes, and returns the timeline's primary if it has answered. Otherwise null.</summary>
+    public async Task<int?> PrimaryAsync(CancellationToken cancel)
+    {
+        var statuses = await AskAsync(Enumerable.Range(0, cluster.Count), cluster.QuickStatusAsync, cancel);
+        var answering = statuses.Select((status, node) => status is null ? null : LinkPlan.NodeName(node)).ToList();
+        var roles = Timeline;
+        var primary = roles.PrimariesAt(long.MaxValue).Where(roles.Claims).FirstOrDefault(answering.Contains);
+        return primary is null ? null : answering.IndexOf(primary);
     }
 
     /// <summary>Returns the statuses of these nodes and records their roles, without waiting for a sample.</summary>
-    public Task<NodeStatus?[]> AskAsync(IEnumerable<int> nodes, CancellationToken cancel) =>
-        Task.WhenAll(nodes.Select(node => AskAsync(node, cancel)));
-
-    private async Task<NodeStatus?> AskAsync(int node, CancellationToken cancel)
-    {
-        var askedNanos = clock.NowNanos;
-        var status = await cluster.StatusAsync(node, cancel);
-
-        // Only a sample can say why a node does not answer.
-        if (status is not null)
+    public Task<NodeStatus?[]> AskAsync(
+        IEnumerable<int> nodes, Func<int, CancellationToken, Task<NodeStatus?>> ask, CancellationToken cancel) =>
+        Task.WhenAll(nodes.Select(async node =>
         {
-            Add(NodeStatus.Row(FormattableString.Invariant($"n{node}"), "up", default, status), askedNanos);
-        }
+            var askedNanos = clock.NowNanos;
+            var status = await ask(node, cancel);
 
-        return status;
-    }
+            // Only a sample can say why a node does not answer.
+            if (status is not null)
+            {
+                Add(node, status.Seen, askedNanos);
+            }
+
+            return status;
+        }));
 }

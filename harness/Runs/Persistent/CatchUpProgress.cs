@@ -1,5 +1,4 @@
 using System.Globalization;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Stores;
 
 namespace Testbed.Harness.Runs.Persistent;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Testbed.Client;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Stores;
 using Testbed.Injectors;
 

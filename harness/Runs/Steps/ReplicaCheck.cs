@@ -6,6 +6,7 @@ using Testbed.Harness.Load;
 using Testbed.Harness.Load.Replicas;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options.Parts;
+using Testbed.Harness.Stores;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Steps;

@@ -11,68 +11,62 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs.Upgrades;
 
 /// <summary>
-/// The cluster as the schedule of a rolling upgrade sees it: a node that is restarted runs the new build. The schedule
-/// restarts one node at a time, and waits for it to catch up.
+/// Restarts one node at a time, and waits for it to catch up. It is also the cluster as the executor of these restarts
+/// sees it: a node that is restarted runs the new build.
 /// </summary>
 /// <param name="program">The new build.</param>
 /// <param name="watch">Tracks which nodes have caught up.</param>
 internal sealed class RollingUpgrade(
     StoreSetup store, string program, IStartedCluster cluster, PhaseTracker tracker, CatchUpWatch watch, RunClock clock)
-    : IScheduleWatch, INodeControl
+    : INodeControl
 {
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
+
     private int _upgraded;
-    private long _servedNanos;
-    private long? _beganNanos;
-    private long? _endedNanos;
+    private long? _tookNanos;
     private long? _slowestNanos;
     private string _from = "";
     private string _to = "";
 
-    /// <summary>The reason why the new build did not start. It is not tried again at the end of the run.</summary>
-    private string? _startFailure;
+    /// <summary>The reason why a restart failed. The new build is not tried again at the end of the run.</summary>
+    private string? _failure;
 
     public int Count => cluster.Count;
 
-    public TimeSpan Poll { get; } = TimeSpan.FromMilliseconds(20);
+    public UpgradeMetrics Metrics => new(_from, _to, store.Nodes, _upgraded, _tookNanos, _slowestNanos);
 
-    public UpgradeMetrics Metrics =>
-        new(_from, _to, store.Nodes, _upgraded, _endedNanos - _beganNanos, _slowestNanos);
+    /// <summary>The reason why the upgrade did not finish, or null if it did.</summary>
+    public string? WhyUnfinished => _upgraded == store.Nodes ? null
+        : FormattableString.Invariant($"{_upgraded} of {store.Nodes} nodes caught up on the new build: ")
+            + (_failure ?? "the run ended too soon; use a longer --duration");
 
     /// <summary>Returns the restarts as a sequence of steps.</summary>
     public static FaultPlan PlanOf(int nodes, long atNanos, ulong seed)
     {
-        var complete = new StepWait(StepStage.AfterHealing, Milestone.CompleteCluster) { IsRequired = true };
         var restarts = Enumerable.Range(0, nodes).Select(node => new PlannedFault
         {
             Id = node + 1, Kind = FaultKinds.Restart, Target = FaultTarget.Node(node), AtNanos = atNanos,
-            Waits = [complete with { CaughtUpFrom = [node + 1] }],
         });
-        return new FaultPlan { Seed = seed, Faults = [.. restarts], SequenceFromNanos = atNanos };
+        return new FaultPlan { Seed = seed, Faults = [.. restarts], IsSequence = true };
     }
 
-    /// <summary>Returns the reason why the upgrade did not finish, or null if it did.</summary>
-    public string? WhyUnfinished(ScheduleStop? stop)
+    public async Task RunAsync(FaultExecutor executor, CancellationToken cancel)
     {
-        var why = stop switch
+        await clock.DelayUntilAsync(executor.OriginNanos + executor.Planned[0].AtNanos, cancel);
+        _from = await BuildAsync(store.System, cancel);
+        var beganNanos = clock.NowNanos;
+        tracker.Upgrade(beganNanos, isOver: false);
+        foreach (var restart in executor.Planned)
         {
-            ScheduleStop.FaultFailed { Record: { State: FaultState.NotHealed } record } => record.HealEvidence,
-            ScheduleStop.FaultFailed failed => failed.Record.Evidence,
-            _ => "the run ended too soon; use a longer --duration",
-        };
-        return _upgraded == store.Nodes ? null
-            : FormattableString.Invariant($"{_upgraded} of {store.Nodes} nodes caught up on the new build: {why}");
-    }
-
-    public async Task<int?> BeginStepAsync(PlannedFault fault, CancellationToken cancel)
-    {
-        if (_beganNanos is null)
-        {
-            _from = await BuildAsync(store.System, cancel);
-            _beganNanos = clock.NowNanos;
-            tracker.Upgrade(_beganNanos.Value, isOver: false);
+            if (clock.NowNanos >= executor.EndNanos || !await UpgradeAsync(executor, restart, cancel))
+            {
+                return;
+            }
         }
 
-        return fault.Target.Index;
+        _tookNanos = clock.NowNanos - beganNanos;
+        tracker.Upgrade(clock.NowNanos, isOver: true);
+        _to = await BuildAsync(store.System.WithProgram(program), cancel);
     }
 
     public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel)
@@ -83,42 +77,46 @@ internal sealed class RollingUpgrade(
 
     public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
-        if (_startFailure is not null)
+        if (_failure is not null)
         {
-            throw new NodeControlException(_startFailure);
+            throw new NodeControlException(_failure);
         }
 
-        try
-        {
-            var started = await cluster.StartAsync(node, cancel);
-            _servedNanos = clock.NowNanos;
-            return started.Then("on the new build");
-        }
-        catch (NodeControlException e)
-        {
-            _startFailure = e.Message;
-            throw;
-        }
+        var started = await cluster.StartAsync(node, cancel);
+        return started.Then("on the new build");
     }
 
     public Task<int?> LeaderAsync(CancellationToken cancel) => cluster.LeaderAsync(cancel);
 
-    public Task<Obstacle?> CheckAsync(StepWait wait, CancellationToken cancel) =>
-        Task.FromResult(CaughtUpNanos(wait) is null ? Obstacle.NotYet : null);
-
-    public async Task ReachedAsync(StepWait wait, long sinceNanos, CancellationToken cancel)
+    /// <summary>Returns true if the node has caught up on the new build before the end of the measurement.</summary>
+    private async Task<bool> UpgradeAsync(FaultExecutor executor, PlannedFault restart, CancellationToken cancel)
     {
-        _upgraded++;
-        _slowestNanos = Math.Max(_slowestNanos ?? 0, CaughtUpNanos(wait)!.Value - _servedNanos);
-        if (_upgraded == store.Nodes)
+        var record = await executor.InjectNowAsync(restart, restart.Target.Index, cancel);
+        if (record.State == FaultState.Applied)
         {
-            _endedNanos = clock.NowNanos;
-            tracker.Upgrade(_endedNanos.Value, isOver: true);
-            _to = await BuildAsync(store.System.WithProgram(program), cancel);
+            record = await executor.HealNowAsync(record, cancel);
         }
-    }
 
-    private long? CaughtUpNanos(StepWait wait) => watch.CaughtUpNanos(wait.CaughtUpFrom[0]);
+        if (record.HealedNanos is not { } servedNanos)
+        {
+            _failure = record.State == FaultState.NotHealed ? record.HealEvidence : record.Evidence;
+            return false;
+        }
+
+        while (watch.CaughtUpNanos(restart.Id) is null)
+        {
+            if (clock.NowNanos >= executor.EndNanos)
+            {
+                return false;
+            }
+
+            await Task.Delay(Poll, clock.Time, cancel);
+        }
+
+        _upgraded++;
+        _slowestNanos = Math.Max(_slowestNanos ?? 0, watch.CaughtUpNanos(restart.Id)!.Value - servedNanos);
+        return true;
+    }
 
     /// <summary>
     /// Identifies a build by its commit for built-in stores, and otherwise by its version or program path.

@@ -38,7 +38,7 @@ internal sealed class ClientsLeaderProbe : ILeaderProbe
     {
         var status = await _time
             .WithinAsync(Timeout, token => _probe.StatusAsync(_places[node].Address, token), CancellationToken.None);
-        return status?.GetValueOrDefault("role") == "leader";
+        return status is { IsLeader: true };
     }
 
     public void Dispose() => (_probe as IDisposable)?.Dispose();

@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Net.Sockets;
 using Testbed.Clients;
 using Testbed.Clients.Connections;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Stores.External;
 
-/// <summary>
-/// Runs the probes defined in a store description, and reports the results in the status format of the built-in nodes.
-/// </summary>
+/// <summary>Runs the probes defined in a store description.</summary>
 /// <param name="ready">The probe that checks whether a node is serving and has caught up.</param>
 /// <param name="leader">The leader probe, or null if the store has no leader or it cannot be identified.</param>
 /// <param name="nodes">The placeholder values of each node, keyed by node address.</param>
@@ -86,15 +86,14 @@ internal sealed class ExternalProbe(
         return result.IsYes || (!result.IsPortClosed && await MismatchesAsync(usesTls: false));
     }
 
-    public async Task<IReadOnlyDictionary<string, string>?> StatusAsync(
-        string address, CancellationToken cancel)
+    public async Task<NodeStatus?> StatusAsync(string address, CancellationToken cancel)
     {
         var asking = leader ?? Liveness;
         if (leader is { AsksClient: true })
         {
             var server = await DescribeAsync(address, Detail.Role, cancel);
             var why = server.Role.Why?.Words ?? "the server is no primary";
-            _leaderFailures[address] = server.Role.Is(ServerRole.Primary) ? null : new(nodes[address].Redact(why));
+            _leaderFailures[address] = server.Role.Is(NodeRole.Primary) ? null : new(nodes[address].Redact(why));
             if (server.Silence is not null && !(await Connects.AskAsync(_transport, nodes[address], cancel)).IsYes)
             {
                 return null;
@@ -103,7 +102,7 @@ internal sealed class ExternalProbe(
             // Another database that speaks the same protocol may answer only the bundled probe.
             if (server.Role.IsKnown || server.Silence is not null || leader.Fallback is null)
             {
-                return server.ToStatus();
+                return NodeStatus.Of(server.Observation);
             }
 
             asking = leader.Fallback;
@@ -121,23 +120,16 @@ internal sealed class ExternalProbe(
             return null;
         }
 
-        var status = new Dictionary<string, string>(StringComparer.Ordinal);
-
         // A user's probe may fail at a follower. A bundled query fails only if the server cannot answer it.
         var isUnknown = nodes[address].IsBundled && asking.Query is not null && result.Refusal is not null;
-        if (leader is not null && !isUnknown)
+        if (leader is null || isUnknown)
         {
-            status["role"] = result.IsYes ? "leader" : "follower";
-            foreach (var name in (string[])["term", "rank"])
-            {
-                if (result.Match?.Groups[name] is { Success: true } group)
-                {
-                    status[name] = group.Value;
-                }
-            }
+            return NodeStatus.Of(new RoleObservation(NodeRole.Unknown) { Why = result.Failure?.Why });
         }
 
-        return status;
+        var hasTerm = long.TryParse(result.Match?.Groups["term"].Value, CultureInfo.InvariantCulture, out var term);
+        var role = result.IsYes ? NodeRole.Primary : NodeRole.Replica;
+        return NodeStatus.Of(new RoleObservation(role) { Term = hasTerm ? term : null });
     }
 
     /// <summary>Returns what a bundled store's node waits for if it responds but is not ready, or null.</summary>

@@ -36,38 +36,4 @@ internal static class ServerQuestions
     public static Task<ServerDescription> DescribeAsync(
         this INodeQueries driver, KnownServer server, Detail detail, CancellationToken cancel) =>
         server.DescribeAsync(question => driver.AnswerAsync(question, cancel).WaitAsync(cancel), detail);
-
-    /// <summary>Returns the fields that the built-in nodes report too. An unknown fact has no field.</summary>
-    public static Dictionary<string, string> ToStatus(this ServerDescription server)
-    {
-        Dictionary<string, string> status = new(StringComparer.Ordinal);
-        if (server.Role.IsKnown)
-        {
-            status["role"] = server.Role.Value switch
-            {
-                ServerRole.Primary => "leader",
-                ServerRole.Replica => "follower",
-                ServerRole.Arbiter => "arbiter",
-                ServerRole.Router => "router",
-                _ => "starting",
-            };
-        }
-
-        if (server.Term.IsKnown)
-        {
-            status["term"] = FormattableString.Invariant($"{server.Term.Value}");
-        }
-        else if (server.Members.IsKnown)
-        {
-            // Of two primaries without a term, the deposed one has lost its replicas.
-            status["rank"] = FormattableString.Invariant($"{server.Members.Value.Length}");
-        }
-
-        if (server.Process.IsKnown)
-        {
-            status["identity"] = server.Process.Value;
-        }
-
-        return status;
-    }
 }

@@ -1,5 +1,6 @@
 using Testbed.Clients;
 using Testbed.Harness.Stores.External;
+using Testbed.Operations;
 using Testbed.Tests.EndToEnd.Clients;
 using Testbed.Tests.EndToEnd.Nodes;
 
@@ -59,7 +60,7 @@ public sealed class RedisTests
             described = await redis.DescribeServerAsync(address, Detail.Role, cancel);
         }
 
-        Assert.Equal(isOpen, described.Role.Is(ServerRole.Primary));
+        Assert.Equal(isOpen, described.Role.Is(NodeRole.Primary));
         Assert.Equal(isOpen ? null : Gap.LoginRefused, described.Silence?.Gap);
     }
 

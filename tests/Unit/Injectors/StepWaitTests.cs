@@ -33,14 +33,16 @@ public sealed class StepWaitTests
         int limit, PlannedFault first, int successorAt, int servedAt, int recoveredAt, int[] seconds)
     {
         var nodes = new FakeNodes(3, _time) { HasLeader = true };
-        var watch = new SampledWatch(
-            () => _time.Nanos, _time, () => Math.Max(0, _time.Nanos - (servedAt * Second)),
-            () => _time.Nanos >= successorAt * Second, _ => _time.Nanos >= recoveredAt * Second);
-        var timed = new FaultPlan { Seed = 1, Faults = [first, Kill(3)] };
-        var plan = StepWaits.AddTo(timed, limit * Second, mayFailOver: true);
+        var plan = new FaultPlan { Seed = 1, Faults = [first, Kill(3)] };
+        var waiter = new ScheduleWaiter(plan, limit * Second, mayFailOver: true, () => _time.Nanos, _time)
+        {
+            Successes = () => Math.Max(0, _time.Nanos - (servedAt * Second)),
+            HasSuccessor = () => _time.Nanos >= successorAt * Second,
+            HasRecovered = _ => _time.Nanos >= recoveredAt * Second,
+        };
         var executor = new FaultExecutor(plan, nodes, () => _time.Nanos, nodes, 0, _time)
         {
-            EndNanos = 5 * Second, Waiter = new ScheduleWaiter(watch, () => _time.Nanos, _time),
+            EndNanos = 5 * Second, Waiter = waiter,
         };
 
         _time.Run(() => executor.RunAsync(TestContext.Current.CancellationToken));
@@ -48,7 +50,7 @@ public sealed class StepWaitTests
         var times = executor.Records.SelectMany(kill => new[] { kill.AppliedNanos, kill.HealedNanos });
         Assert.Equal(seconds, times.Append(executor.EndNanos).Select(nanos => (int)(nanos!.Value / Second)));
         Assert.All(executor.Records, kill => Assert.Equal(kill.PlannedHealNanos, kill.HealRequestedNanos));
-        Assert.InRange(executor.HeldNanos, 0, StepWaits.MaxNanos(plan));
+        Assert.InRange(executor.HeldNanos, 0, waiter.MaxNanos);
     }
 
     private static PlannedFault Kill(int second) => new()

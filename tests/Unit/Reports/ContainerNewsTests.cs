@@ -72,7 +72,7 @@ public sealed class ContainerNewsTests
     }
 
     private static NodeRow NodeRowAt(long nanos, string role) =>
-        Testbed.Harness.Clusters.NodeStatus.Row("n0", "up", default, null) with { TNs = nanos, Role = role };
+        Testbed.Harness.Stores.NodeStatus.Row("n0", "up", default, null) with { TNs = nanos, Role = role };
 
     private static RunData Run(FaultRow[] faults) => new()
     {

@@ -1,4 +1,5 @@
 using Testbed.Clients;
+using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Attached;
 
@@ -74,7 +75,7 @@ public sealed class ServerDescriptionTests
 
         var server = await container.DescribeAsync(ClientKind.Resp.Server!, container.Login);
 
-        Assert.Equal(isStarting, server.Role.Is(ServerRole.Starting));
+        Assert.Equal(isStarting, server.Role.Is(NodeRole.Starting));
         Assert.Equal(isStarting, !server.Cluster.IsKnown);
         Assert.Equal(isPending, server.Pending is not null);
     }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Testbed.Harness;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Persistent;
+using Testbed.Harness.Stores;
 using Testbed.Injectors;
 
 namespace Testbed.Tests.Unit.Clusters;

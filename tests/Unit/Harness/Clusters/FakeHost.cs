@@ -104,7 +104,7 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
     public Task<bool> IsServingAsync(string address, CancellationToken cancel) =>
         Task.FromResult(IsServing(Array.IndexOf(_addresses, address)));
 
-    public Task<IReadOnlyDictionary<string, string>?> StatusAsync(string address, CancellationToken cancel)
+    public Task<NodeStatus?> StatusAsync(string address, CancellationToken cancel)
     {
         var node = Array.IndexOf(_addresses, address);
         var leader = Enumerable.Range(0, _addresses.Length).Prepend(Leader).FirstOrDefault(IsServing);
@@ -112,7 +112,7 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
         status.TryAdd("role", node == leader ? "leader" : "follower");
         status.TryAdd("caught_up", "1");
         status.TryAdd("ready", "1");
-        return Task.FromResult<IReadOnlyDictionary<string, string>?>(IsServing(node) ? status : null);
+        return Task.FromResult(NodeStatus.Of(IsServing(node) ? status : null));
     }
 
     public ValueTask DisposeAsync()

@@ -59,8 +59,8 @@ internal sealed class ScriptedNodes : INodeProbe, IDisposable
         Task.FromResult(Directory.EnumerateFiles(
             Path.Combine(DirectoryPath, "data"), "serving", SearchOption.AllDirectories).Any());
 
-    public Task<IReadOnlyDictionary<string, string>?> StatusAsync(string address, CancellationToken cancel) =>
-        Task.FromResult(Statuses.GetValueOrDefault(address));
+    public Task<NodeStatus?> StatusAsync(string address, CancellationToken cancel) =>
+        Task.FromResult(NodeStatus.Of(Statuses.GetValueOrDefault(address)));
 
     public void Dispose() => Directory.Delete(DirectoryPath, recursive: true);
 }

@@ -1,6 +1,6 @@
 using Testbed.Faults;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Series.Hunting;
+using Testbed.Harness.Stores;
 using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;

@@ -118,7 +118,7 @@ public sealed class AttachmentTests
         nodes.Statuses["a1:1"]["role"] = "leader";
         nodes.Statuses.Remove("a2:1");
         nodes.Silent = "a3:1";
-        await using var cluster = new AttachedCluster(["a0:1", "a1:1", "a2:1", "a3:1"], TimeProvider.System, nodes);
+        await using ICluster cluster = new AttachedCluster(["a0:1", "a1:1", "a2:1", "a3:1"], TimeProvider.System, nodes);
         var rows = await cluster.SampleAsync(Cancel);
         Assert.Equal(["up", "up", "down", "unknown"], rows.Select(r => r.State));
         Assert.Equal((2.5, 9, 8), (rows[1].CpuSeconds, rows[1].RssBytes, rows[1].DiskWriteBytes));
@@ -164,7 +164,7 @@ public sealed class AttachmentTests
         /// <summary>A node that never answers.</summary>
         public string? Silent { get; set; }
 
-        public async Task<IReadOnlyDictionary<string, string>?> StatusAsync(
+        public async Task<NodeStatus?> StatusAsync(
             string address, CancellationToken cancel)
         {
             if (address == Silent)
@@ -172,7 +172,7 @@ public sealed class AttachmentTests
                 await Task.Delay(Timeout.Infinite, cancel);
             }
 
-            return Statuses.GetValueOrDefault(address);
+            return NodeStatus.Of(Statuses.GetValueOrDefault(address));
         }
     }
 }

@@ -39,11 +39,10 @@ public sealed class CatchUpWatchTests
 
         public Task<bool> IsServingAsync(string address, CancellationToken cancel) => Task.FromResult(true);
 
-        public Task<IReadOnlyDictionary<string, string>?> StatusAsync(string address, CancellationToken cancel)
+        public Task<NodeStatus?> StatusAsync(string address, CancellationToken cancel)
         {
             Polls++;
-            return Task.FromResult<IReadOnlyDictionary<string, string>?>(
-                new Dictionary<string, string> { ["caught_up"] = isCaughtUp() ? "1" : "0" });
+            return Task.FromResult<NodeStatus?>(new([new("caught_up", isCaughtUp() ? "1" : "0")]));
         }
     }
 }

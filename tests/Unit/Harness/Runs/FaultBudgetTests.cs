@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Budgets;
+using Testbed.Harness.Stores;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Tests.Unit.Ecc;

@@ -42,8 +42,7 @@ public sealed class LastLookTests
 
         public Task<bool> IsServingAsync(string address, CancellationToken cancel) => Task.FromResult(true);
 
-        public Task<IReadOnlyDictionary<string, string>?> StatusAsync(string address, CancellationToken cancel) =>
-            Task.FromResult<IReadOnlyDictionary<string, string>?>(
-                new Dictionary<string, string> { ["role"] = Leads(address) ? "leader" : "follower" });
+        public Task<NodeStatus?> StatusAsync(string address, CancellationToken cancel) =>
+            Task.FromResult<NodeStatus?>(new([new("role", Leads(address) ? "leader" : "follower")]));
     }
 }

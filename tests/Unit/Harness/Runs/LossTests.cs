@@ -1,7 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Attached;
 using Testbed.Harness.Cli.Views;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Machine.Usage;
@@ -260,7 +259,7 @@ public sealed class LossTests : IDisposable
 
         public Task<bool> IsServingAsync(string address, CancellationToken cancel) => Task.FromResult(true);
 
-        public Task<IReadOnlyDictionary<string, string>?> StatusAsync(
+        public Task<NodeStatus?> StatusAsync(
             string address, CancellationToken cancel)
         {
             lock (_lock)
@@ -270,7 +269,7 @@ public sealed class LossTests : IDisposable
                     asked.SetResult();
                 }
 
-                return Task.FromResult<IReadOnlyDictionary<string, string>?>(_statuses[address]);
+                return Task.FromResult<NodeStatus?>(new(_statuses[address]));
             }
         }
     }

@@ -5,6 +5,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Runs.Upgrades;
+using Testbed.Harness.Stores;
 using Testbed.Injectors;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
@@ -33,12 +34,12 @@ public sealed class RollingUpgradeTests : IDisposable
     public async Task One_node_after_the_other_each_once_the_one_before_holds_its_share()
     {
         var nodes = new Nodes();
-        var (upgrade, tracker, stop) = await UpgradeAsync(nodes, Minute);
+        var (upgrade, tracker) = await UpgradeAsync(nodes, Minute);
 
         Assert.Equal(
             [.. Enumerable.Range(0, 3).SelectMany(n => (string[])[$"n{n} ends", $"n{n} runs new", $"n{n} holds"])],
             nodes.Log);
-        Assert.Null(upgrade.WhyUnfinished(stop));
+        Assert.Null(upgrade.WhyUnfinished);
         Assert.Equal(("old", "new", 3, 3),
             (upgrade.Metrics.From, upgrade.Metrics.To, upgrade.Metrics.Nodes, upgrade.Metrics.Upgraded));
         Assert.True(upgrade.Metrics.TookNs >= upgrade.Metrics.SlowestNs);
@@ -53,10 +54,10 @@ public sealed class RollingUpgradeTests : IDisposable
     public async Task A_build_that_does_not_serve_touches_no_further_node()
     {
         var nodes = new Nodes { Broken = 1 };
-        var (upgrade, tracker, stop) = await UpgradeAsync(nodes, Minute);
+        var (upgrade, tracker) = await UpgradeAsync(nodes, Minute);
 
         Assert.Equal(["n0 ends", "n0 runs new", "n0 holds", "n1 ends"], nodes.Log);
-        Wording.Hold(upgrade.WhyUnfinished(stop));
+        Wording.Hold(upgrade.WhyUnfinished);
         Assert.Null(upgrade.Metrics.TookNs);
         Assert.Equal(
             [FaultState.Healed, FaultState.NotHealed], tracker.Records.Select(record => record.State));
@@ -67,13 +68,13 @@ public sealed class RollingUpgradeTests : IDisposable
     {
         var nodes = new Nodes { StaysBehind = true };
         var until = _clock.NowNanos + 200_000_000;
-        var (upgrade, _, stop) = await UpgradeAsync(nodes, until);
+        var (upgrade, _) = await UpgradeAsync(nodes, until);
 
         Assert.DoesNotContain("n1 ends", nodes.Log);
-        Wording.Hold(upgrade.WhyUnfinished(stop));
+        Wording.Hold(upgrade.WhyUnfinished);
     }
 
-    private async Task<(RollingUpgrade, PhaseTracker, ScheduleStop?)> UpgradeAsync(Nodes nodes, long until)
+    private async Task<(RollingUpgrade, PhaseTracker)> UpgradeAsync(Nodes nodes, long until)
     {
         var options = new TestRun { Nodes = 3, DataElements = 2 };
         var plan = RollingUpgrade.PlanOf(options.Nodes, atNanos: 1, options.Seed);
@@ -84,13 +85,10 @@ public sealed class RollingUpgradeTests : IDisposable
             record => watch.Begin(record.Fault.Id, record.Node!.Value, _end.Token), () => 0);
         tracker.Begin(0, until);
         var upgrade = new RollingUpgrade(options, "new", nodes, tracker, watch, _clock);
-        var executor = new FaultExecutor(plan, upgrade, () => _clock.NowNanos, tracker)
-        {
-            EndNanos = until, Waiter = new ScheduleWaiter(upgrade, () => _clock.NowNanos, _clock.Time),
-        };
-        await executor.RunAsync(Cancel);
+        var executor = new FaultExecutor(plan, upgrade, () => _clock.NowNanos, tracker) { EndNanos = until };
+        await upgrade.RunAsync(executor, Cancel);
         await executor.HealAllAsync(Cancel);
-        return (upgrade, tracker, executor.Stop);
+        return (upgrade, tracker);
     }
 
     /// <summary>Nodes that have caught up again the third time somebody asks.</summary>

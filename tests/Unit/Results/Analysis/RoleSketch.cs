@@ -21,9 +21,9 @@ internal static class RoleSketch
         var log = new RoleLog();
         foreach (var row in Rows(sketch))
         {
-            var seen = new RoleSpan(row.Node, row.SeenRole, row.TNs, row.TNs)
+            var seen = new RoleSpan(row.Node, row.Seen.Role, row.TNs, row.TNs)
             {
-                Term = row.Term, Identity = identity?.Invoke(row.Node) ?? "",
+                Term = row.Seen.Term, Identity = identity?.Invoke(row.Node) ?? "",
             };
             log.Add(seen, row.TNs);
         }
@@ -42,10 +42,8 @@ internal static class RoleSketch
     {
         var state = letter switch { 'd' => "down", 'z' => "paused", '-' => "unknown", _ => "up" };
         var role = letter switch { 'P' or (>= '0' and <= '9') => "leader", 'r' => "follower", 's' => "starting", _ => "" };
-        return new NodeRow(
-            nanos, node, state, null, null, null, null, null, null, null, null, null, null, null, null, null, role)
-        {
-            Term = char.IsAsciiDigit(letter) ? letter - '0' : null,
-        };
+        var row = new NodeRow(
+            nanos, node, state, null, null, null, null, null, null, null, null, null, null, null, null, null, role);
+        return char.IsAsciiDigit(letter) ? row with { Seen = row.Seen with { Term = letter - '0' } } : row;
     }
 }

@@ -1,4 +1,5 @@
 using CsCheck;
+using Testbed.Operations;
 using Testbed.Results;
 using static Testbed.Tests.Unit.Results.RoleSketch;
 
@@ -71,6 +72,17 @@ public sealed class RoleTimelineTests
         log.Add(new RoleSpan("n0", NodeRole.Primary, 30, 30), askedNs: 10);
 
         Assert.Equal(NodeRole.Replica, log.Timeline.RoleAt("n0", 30));
+    }
+
+    [Fact]
+    public void A_later_probe_that_timed_out_does_not_discard_a_slow_answer()
+    {
+        var log = new RoleLog();
+        log.Add(new RoleSpan("n0", NodeRole.Unknown, 20, 20), askedNs: 15);
+        log.Add(new RoleSpan("n0", NodeRole.Primary, 30, 30), askedNs: 10);
+        log.Add(new RoleSpan("n0", NodeRole.Unknown, 40, 40), askedNs: 35);
+
+        Assert.True(log.Timeline.Claims("n0"));
     }
 
     [Fact]

@@ -2,10 +2,10 @@ using System.Collections.ObjectModel;
 using System.Globalization;
 using Testbed.Harness.Machine.Processes;
 using Testbed.Harness.Machine.Timing;
-using Testbed.Harness.Stores;
+using Testbed.Operations;
 using Testbed.Results;
 
-namespace Testbed.Harness.Clusters;
+namespace Testbed.Harness.Stores;
 
 /// <summary>
 /// The status fields that a node reports. Fields that the harness acts on have properties, and the rest are looked up
@@ -23,12 +23,14 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
     /// <summary>The commit that the node program was built from.</summary>
     public string Source => Text("source");
 
-    public bool IsLeader => Text("role") == "leader";
+    /// <summary>The node's role. A built-in node reports it among its fields.</summary>
+    public RoleObservation Seen { get => field ?? new(ReportedRole) { Term = Number("term") }; private init; }
+
+    public bool IsLeader => Seen.Role == NodeRole.Primary;
 
     public string KnownLeader => Text("leader");
 
-    /// <summary>Orders the nodes that claim to lead. A store without terms may report a rank instead.</summary>
-    public long Term => Number("term") ?? Number("rank") ?? 0;
+    public long Term => Seen.Term ?? 0;
 
     public long? AppliedIndex => Number("applied_index");
 
@@ -60,17 +62,38 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
         DiskWriteBytes = Number("disk_write_bytes"),
     };
 
-    /// <summary>Wraps a probe response. Returns null if there was no response.</summary>
+    private NodeRole ReportedRole => Text("role") switch
+    {
+        "leader" => NodeRole.Primary,
+        "" => NodeRole.Unknown,
+        _ => NodeRole.Replica,
+    };
+
+    /// <summary>Returns the status of an external store's node. Its fields are only for tables and files.</summary>
+    public static NodeStatus Of(RoleObservation seen)
+    {
+        var word = seen.Role switch
+        {
+            NodeRole.Primary => "leader",
+            NodeRole.Replica => "follower",
+            NodeRole.Unknown => "",
+            _ => seen.Role.ToString().ToLowerInvariant(),
+        };
+        return new([new("role", word), new("term", FormattableString.Invariant($"{seen.Term}"))]) { Seen = seen };
+    }
+
+    /// <summary>Wraps a built-in node's response. Returns null if there was no response.</summary>
     public static NodeStatus? Of(IReadOnlyDictionary<string, string>? said) =>
         said is null ? null : new(said);
 
     /// <summary>Queries a node's status. Returns null if the node does not respond in time.</summary>
-    public static async Task<NodeStatus?> AskAsync(
+    public static Task<NodeStatus?> AskAsync(
         INodeProbe probe, string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel) =>
-        Of(await time.WithinAsync(timeout, token => probe.StatusAsync(address, token), cancel));
+        time.WithinAsync(timeout, token => probe.StatusAsync(address, token), cancel);
 
-    /// <summary>Returns the primary according to a single poll, or null if no node claims to be one.</summary>
-    public static int? Leader(IReadOnlyList<NodeStatus?> statuses) => new LeaderClaims().Observe(statuses);
+    /// <summary>Returns the claimant with the highest term in a single poll, or null if there is none.</summary>
+    public static int? Leader(IReadOnlyList<NodeStatus?> statuses) => Enumerable.Range(0, statuses.Count)
+        .Where(node => statuses[node] is { IsLeader: true }).Cast<int?>().MaxBy(node => statuses[node!.Value]!.Term);
 
     /// <summary>Builds a sample row for a node. The timestamp is left at 0.</summary>
     public static NodeRow Row(string name, string state, NodeUse use, NodeStatus? status) => new(
@@ -82,7 +105,7 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
         status?.Text("standing") ?? "", status?.Number("slots_ready"), status?.Number("rebuilt_bytes"),
         status?.Number("rebuild_read_bytes"), status?.Rebuild?.FullRedundancySeconds, status?.Number("narrow_keys"))
     {
-        Term = status?.Number("term"), Identity = status?.GetValueOrDefault("identity"),
+        Seen = status?.Seen,
     };
 
     /// <summary>
@@ -93,7 +116,7 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
         INodeProbe probe, string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel)
     {
         var isReady = await time.WithinAsync(timeout, token => probe.IsServingAsync(address, token), cancel);
-        return new NodeStatus(new Dictionary<string, string>(this) { ["caught_up"] = isReady ? "1" : "0" });
+        return new(new Dictionary<string, string>(this) { ["caught_up"] = isReady ? "1" : "0" }) { Seen = Seen };
     }
 
     /// <summary>

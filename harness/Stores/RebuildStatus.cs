@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Testbed.Harness.Clusters;
+namespace Testbed.Harness.Stores;
 
 /// <summary>
 /// The progress that an ECC node reports while it rebuilds its lost data. A Raft node reports this status only if it

@@ -1,0 +1,367 @@
+using Testbed.Faults;
+using Testbed.Harness.Attached.Survey;
+using Testbed.Harness.Clusters.Links;
+using Testbed.Harness.Options.Parts;
+using Testbed.Harness.Planning;
+using Testbed.Harness.Runs.Measurements;
+using Testbed.Injectors;
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs.Failovers;
+
+/// <summary>
+/// Runs the rounds of <c>--failovers</c>; <see cref="RunRoundAsync"/> has the order of their steps. A step returns
+/// null, or a clause that says why the series must stop: another fault could then take the store down.
+/// </summary>
+/// <param name="plannedNanos">The planned length of the measurement.</param>
+internal sealed class FailoverSeries(
+    StoreFacts store, FaultSettings faults, long plannedNanos, FailoverWitness witness, TriggerCommand trigger,
+    RunRecording recording, IRunView view)
+{
+    private const long SecondNanos = 1_000_000_000;
+    private const long PauseNanos = FailoverPlan.PauseNanos;
+
+    /// <summary>The rounds that count, by the ids of their faults.</summary>
+    private readonly SortedDictionary<int, Failover> _attempts = [];
+
+    /// <summary>Built-in nodes answer a probe at little cost. An external store's probe may need a login.</summary>
+    private readonly TimeSpan _poll = TimeSpan.FromMilliseconds(store.System.Admin.AnswersAtOnce ? 20 : 200);
+
+    private FaultExecutor _executor = null!;
+    private long? _roundBeganNanos;
+    private int _round;
+    private string? _failure;
+    private bool _hasUncountedTakeover;
+
+    /// <summary>An estimate of the length of the measurement, for the progress display.</summary>
+    public long ExpectedNanos => _roundBeganNanos is not { } began ? plannedNanos
+        : Math.Max(began + FailoverPlan.TypicalNanos, Now + SecondNanos) - _executor.OriginNanos
+            + ((faults.Failovers - _round) * FailoverPlan.TypicalNanos);
+
+    /// <summary>Omits an attempt that was interrupted while it still waited for a successor.</summary>
+    public IReadOnlyList<Failover> Attempts =>
+        [.. _attempts.Values.Where(each => each.Outcome != FailoverOutcome.NobodyTookOver || _failure is not null)];
+
+    private long Now => recording.Clock.NowNanos;
+
+    private Failover Round
+    {
+        get => _attempts[_round];
+        set => _attempts[_round] = value;
+    }
+
+    private string OldPrimary => witness.Shown(Round.Primary);
+
+    private string Takeover => $"{witness.Shown(Round.Successor!)} took over from {OldPrimary}";
+
+    /// <summary>Names the limit of a wait that has just expired.</summary>
+    private string Within => Now >= _executor.EndNanos ? "before the run reached its limit (--duration)"
+        : $"within {DurationText.Format(faults.FailoverWaitNanos)} (--failover-wait)";
+
+    /// <summary>Cancellation leaves an active fault to the executor.</summary>
+    public async Task RunAsync(FaultExecutor executor, CancellationToken cancel)
+    {
+        _executor = executor;
+        foreach (var fault in executor.Planned.TakeWhile(_ => _failure is null))
+        {
+            _failure = await RunRoundAsync(fault, cancel);
+        }
+    }
+
+    /// <summary>Returns the cause for the verdict if a step failed or the run ended first, or else null.</summary>
+    public Cause? Shortfall()
+    {
+        var completed = new FailoverMetrics(0, Attempts).Completed;
+        if (completed.Count == faults.Failovers)
+        {
+            string?[] reasons = [WhyNoFailover(completed[0]), witness.Doubt, _failure];
+            var gaps = string.Join("; ", reasons.OfType<string>());
+            return gaps.Length == 0 ? null : new Cause(CauseKind.PartlyJudged, gaps);
+        }
+
+        var count = completed.Count == 0 ? "no failover"
+            : FormattableString.Invariant($"only {completed.Count} of {faults.Failovers} failovers");
+        count += _hasUncountedTakeover ? " counted" : " took place";
+        return new Cause(CauseKind.NoFailover, $"{count}: {_failure ?? "the run ended too soon"}");
+    }
+
+    private async Task<string?> RunRoundAsync(PlannedFault fault, CancellationToken cancel)
+    {
+        // Every later round follows the pause at the end of the previous one.
+        if (_round == 0 && !await AwaitServiceAsync(PauseNanos, NewDeadline(), cancel))
+        {
+            return $"writes did not succeed steadily {Within}";
+        }
+
+        if (await PollAsync(() => witness.RememberAsync(cancel), NewDeadline(), cancel) is { } gap)
+        {
+            return gap;
+        }
+
+        if (Now >= _executor.EndNanos)
+        {
+            return "the run reached its limit (--duration)";
+        }
+
+        _round = fault.Id;
+        _roundBeganNanos = Now;
+        var failure = faults.Trigger is null ? await InjectAsync(fault, cancel) : await TriggerAsync(fault, cancel);
+        failure ??= await AwaitRejoiningAsync(cancel);
+        if (failure is null)
+        {
+            Tell(FormattableString.Invariant($"round {_round} of {faults.Failovers} is complete"));
+        }
+
+        return failure;
+    }
+
+    /// <summary>Takes the primary away until clients have moved, and brings it back.</summary>
+    private async Task<string?> InjectAsync(PlannedFault fault, CancellationToken cancel)
+    {
+        // Shards take turns, as do the nodes of a store without a primary.
+        var candidates = witness.Primaries is [_, ..] primaries ? primaries : [.. Enumerable.Range(0, store.Nodes)];
+        var node = candidates[(_round - 1) % candidates.Count];
+        var name = LinkPlan.NodeName(node);
+        var record = await _executor.InjectNowAsync(fault, node, cancel);
+        if (record.AppliedNanos is not { } start)
+        {
+            return $"{witness.Shown(name)} could not be {fault.Kind.Word}: {record.Evidence}";
+        }
+
+        var isAlone = store.Nodes == 1;
+        Round = new Failover(_round, name, start, isAlone ? FailoverOutcome.Restarted : FailoverOutcome.NobodyTookOver);
+
+        // The failure is noted at once, because the run may end during the healing.
+        _failure = isAlone ? null : await AwaitTakeoverAsync(cancel);
+        record = await HealAsync(record, cancel);
+        if (record.IsRefuted)
+        {
+            _attempts.Remove(_round);
+            return $"the {fault.Kind} of {witness.Shown(name)} had no effect: {record.Evidence}";
+        }
+
+        if (record.State != FaultState.Healed)
+        {
+            return _failure ?? $"the old primary {OldPrimary} did not come back: {record.HealEvidence}";
+        }
+
+        if (_failure is not null)
+        {
+            // The load continues until it has shown the end of the outage.
+            await AwaitServiceAsync(SecondNanos, NewDeadline(), cancel);
+        }
+
+        return _failure;
+    }
+
+    /// <summary>Waits for a successor, and for writes. An earlier healing could end the outage by itself.</summary>
+    private async Task<string?> AwaitTakeoverAsync(CancellationToken cancel)
+    {
+        var deadline = NewDeadline();
+        if (witness.Primaries.Count == 0)
+        {
+            if (!await AwaitServiceAsync(PauseNanos, deadline, cancel))
+            {
+                return $"nobody took over from {OldPrimary} {Within}";
+            }
+
+            Round = Round with { Outcome = FailoverOutcome.NoPrimary };
+            return null;
+        }
+
+        if (!await AwaitSuccessorAsync(() => Now >= deadline, cancel))
+        {
+            return $"nobody took over from {OldPrimary} {Within}";
+        }
+
+        // Clients still reach a primary that is cut off, so it gets the time to show whether it accepts writes.
+        var steadyNanos = faults.FailoverBy == FaultKinds.Partition ? PauseNanos : SecondNanos;
+        var included = faults.FailoverBy.EndsNode ? "restart" : "whole " + faults.FailoverBy;
+        return await AwaitServiceAsync(steadyNanos, deadline, cancel) ? null
+            : $"writes did not reach the successor {witness.Shown(Round.Successor!)} {Within}, "
+                + $"so the outage includes the {included} of {OldPrimary}";
+    }
+
+    private async Task<FaultRecord> HealAsync(FaultRecord record, CancellationToken cancel)
+    {
+        // A user's container may need longer than its start timeout, for example to rewind its log.
+        var deadline = store.Containers is null ? Now : NewDeadline();
+        record = await _executor.HealNowAsync(record, cancel);
+        while (record.State == FaultState.NotHealed && Now < deadline)
+        {
+            await recording.Clock.DelayUntilAsync(Now + SecondNanos, cancel);
+            record = await _executor.HealNowAsync(record, cancel);
+        }
+
+        return record;
+    }
+
+    /// <summary>Waits for a successor beside the command, which may return only when the cluster is complete.</summary>
+    private async Task<string?> TriggerAsync(PlannedFault fault, CancellationToken cancel)
+    {
+        var start = Now;
+        var record = _executor.RequestNow(fault, witness.Primaries is [var only] ? only : null) with
+        {
+            State = FaultState.Applied, AppliedNanos = start, ObservedNanos = start, Evidence = "the command was started",
+        };
+        _executor.Update(record);
+        Round = new Failover(_round, witness.PrimaryNames, start, FailoverOutcome.NobodyTookOver);
+        var command = trigger.RunAsync(cancel);
+        var deadline = NewDeadline();
+        try
+        {
+            if (await AwaitSuccessorAsync(() => Now >= deadline || trigger.HasFailed, cancel))
+            {
+                await AwaitServiceAsync(SecondNanos, deadline, cancel);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // After Ctrl-C, nothing is known of the command's effect.
+            if (!command.IsCompleted)
+            {
+                Tell("waiting for the trigger to finish");
+            }
+
+            if (await FinishAsync(record) is { Failure: not null } last)
+            {
+                Tell($"the trigger {last.Failure}; {last.Output}");
+            }
+
+            throw;
+        }
+
+        _executor.Update(record = record with { HealRequestedNanos = Now });
+        var result = await command;
+        if (result.Failure is null && Round.TakeoverNs is { } takeover)
+        {
+            await FinishAsync(record with { ObservedNanos = takeover, Evidence = Takeover });
+            return null;
+        }
+
+        _hasUncountedTakeover = Round.Successor is not null;
+        var how = result.Failure ?? $"succeeded, but nobody took over from {OldPrimary} {Within}";
+        var although = _hasUncountedTakeover ? $", although {Takeover}" : "";
+        var failure = $"the trigger {how}{although}; {result.Output}";
+        await FinishAsync(record with { IsRefuted = true, Evidence = failure });
+        if (result.Failure is not null)
+        {
+            _attempts.Remove(_round);
+        }
+
+        return failure;
+
+        async Task<TriggerResult> FinishAsync(FaultRecord open)
+        {
+            var requested = open.HealRequestedNanos ?? Now;
+            var end = await command;
+            _executor.Update(open with
+            {
+                State = FaultState.Healed, HealRequestedNanos = requested, HealedNanos = Now, HealEvidence = end.Output,
+            });
+            return end;
+        }
+    }
+
+    /// <summary>Returns false if the wait is over before a successor was seen.</summary>
+    private async Task<bool> AwaitSuccessorAsync(Func<bool> isOver, CancellationToken cancel)
+    {
+        string? successor;
+        while ((successor = await witness.SuccessorAsync(cancel)) is null)
+        {
+            if (isOver())
+            {
+                return false;
+            }
+
+            await Task.Delay(_poll, recording.Clock.Time, cancel);
+        }
+
+        Round = Round with { Outcome = FailoverOutcome.TookOver, Successor = successor, TakeoverNs = Now };
+        Tell(Takeover);
+        return true;
+    }
+
+    /// <summary>Waits until the cluster is complete again, and has stayed so for a pause with service.</summary>
+    private async Task<string?> AwaitRejoiningAsync(CancellationToken cancel)
+    {
+        var deadline = NewDeadline();
+        while (true)
+        {
+            if (await PollAsync(() => witness.WhyIncompleteAsync(cancel), deadline, cancel) is { } gap)
+            {
+                return $"the old primary {OldPrimary} did not rejoin {Within}: {gap}";
+            }
+
+            var since = Now;
+            if (!await AwaitServiceAsync(PauseNanos, deadline, cancel))
+            {
+                return $"writes did not succeed steadily again {Within}";
+            }
+
+            // A switchover may take the old primary down only after the handover.
+            if (await witness.WhyIncompleteAsync(cancel) is null)
+            {
+                Round = Round with { RejoinedNs = witness.SeesRejoining ? since : null };
+                return null;
+            }
+        }
+    }
+
+    /// <summary>Returns true once writes have succeeded for a period that began before the deadline.</summary>
+    private async Task<bool> AwaitServiceAsync(long steadyNanos, long deadline, CancellationToken cancel)
+    {
+        var since = Now;
+        var hasServed = false;
+        for (var before = recording.Recorder.CountWrites(); since < deadline && Now < _executor.EndNanos;)
+        {
+            await recording.Clock.DelayUntilAsync(Now + SecondNanos, cancel);
+            var writes = recording.Recorder.CountWrites();
+
+            // At a low rate a second may have no write, which changes nothing.
+            if (writes != before)
+            {
+                hasServed = ServiceRules.IsServing(writes.Ok - before.Ok, writes.Failed - before.Failed);
+            }
+
+            if (!hasServed)
+            {
+                since = Now;
+            }
+            else if (Now - since >= steadyNanos)
+            {
+                return true;
+            }
+
+            before = writes;
+        }
+
+        return false;
+    }
+
+    /// <summary>Repeats a check until it returns null. Returns its last clause if the deadline is first.</summary>
+    private async Task<string?> PollAsync(Func<Task<string?>> check, long deadline, CancellationToken cancel)
+    {
+        var gap = await check();
+        while (gap is not null && Now < deadline)
+        {
+            await Task.Delay(_poll, recording.Clock.Time, cancel);
+            gap = await check();
+        }
+
+        return gap;
+    }
+
+    private long NewDeadline() => Math.Min(Now + faults.FailoverWaitNanos, _executor.EndNanos);
+
+    /// <summary>Returns why a completed round does not show a failover of a primary, or null.</summary>
+    private string? WhyNoFailover(Failover round) => round.Outcome switch
+    {
+        FailoverOutcome.Restarted => $"nobody took over, since {witness.Shown(round.Primary)} is the only node",
+        FailoverOutcome.NoPrimary when store.System.Facts.HasLeader =>
+            $"the run cannot see the primary of {store.System.Facts.Title}, so a {faults.FailoverBy} may have hit a replica",
+        _ => null,
+    };
+
+    private void Tell(string text) => view.FaultEvent((Now - _executor.OriginNanos) / 1e9, text);
+}
