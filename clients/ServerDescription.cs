@@ -57,6 +57,9 @@ internal sealed record ServerDescription
     /// <summary>The host from which the server copies its data.</summary>
     public Fact<string> Source { get; init; }
 
+    /// <summary>Set for a replica that does not have to be read-only.</summary>
+    public SourceLink? Link { get; init; }
+
     public Fact<string> DataDirectory { get; init; }
 
     /// <summary>False if the server holds its data only in memory and in occasional snapshots.</summary>
@@ -82,6 +85,7 @@ internal sealed record ServerDescription
     public RoleObservation Observation => new(Role.Value)
     {
         Term = Term.IsKnown ? Term.Value : null, Identity = Process.Value ?? "", Why = Role.Why?.Words,
+        Link = Link,
     };
 
     /// <summary>Describes a server whose answer to the first question was an error.</summary>

@@ -22,6 +22,11 @@ internal static class MySqlDescriber
 
     public const string Replicas = "SHOW REPLICAS";
 
+    // The columns of the answer to Source are the same in MySQL and MariaDB.
+    private const int SourceHostColumn = 1;
+    private const int IsApplyingColumn = 11;
+    private const int SourceIdColumn = 39;
+
     public static async Task<ServerDescription> DescribeAsync(AskServer ask, Detail detail)
     {
         var self = await ask(Self);
@@ -48,14 +53,11 @@ internal static class MySqlDescriber
         var mayShareId = galera is not null || directory?.StartsWith("/rdsdbdata/", StringComparison.Ordinal) == true;
         var identity = mayShareId ? process : serverId;
         var takesWrites = isReadOnly == "0";
-
-        // A replica need not be read-only. MariaDB counts its threads that apply a source's log, even if that is down.
-        var isPrimary = takesWrites && Number("Slaves_running") is not > 0;
         var allWrite = galera is not null || (group is not null && Text("group_replication_single_primary_mode") == "OFF");
         var server = new ServerDescription
         {
             Cluster = galera ?? group, Identity = identity, Process = process, DataDirectory = directory,
-            KeepsLog = true, Role = isPrimary ? NodeRole.Primary : NodeRole.Replica,
+            KeepsLog = true, Role = takesWrites ? NodeRole.Primary : NodeRole.Replica,
             Writers = allWrite ? WriterLayout.All : WriterLayout.One,
             Primaries = takesWrites ? [new WritingServer($"{host}:{port}", identity, process, Number("Uptime"))] : [],
         };
@@ -65,21 +67,31 @@ internal static class MySqlDescriber
             return Text("wsrep_ready") == "OFF" ? Starting(server, "has not joined its Galera cluster") : server;
         }
 
+        if (group is not null)
+        {
+            return detail == Detail.Role ? server : InGroup(server, await ask(Group));
+        }
+
+        // A server that applies a source's log is a replica, even if it is writable or that source is down. MariaDB
+        // counts such threads for any user, while MySQL shows them only with the privilege REPLICATION CLIENT.
+        var threads = Number("Slaves_running");
+        var status = threads == 0 && detail == Detail.Role ? default : await ask(Source);
+        if (threads > 0 || status.Column(IsApplyingColumn).Is("Yes"))
+        {
+            var link = new SourceLink(serverId, status.Column(SourceIdColumn).Value, takesWrites);
+            server = server with { Role = NodeRole.Replica, Link = link };
+        }
+
         if (detail == Detail.Role)
         {
             return server;
         }
 
-        if (group is not null)
-        {
-            return InGroup(server, await ask(Group));
-        }
-
         var replicas = Unnamed(Number("Slaves_connected"));
-        var source = (await ask(Source)).Column(1);
+        var source = status.Column(SourceHostColumn);
         return server with
         {
-            Source = !source.IsKnown && Number("Slaves_running") == 0 ? Unknown.NotReported : source,
+            Source = !source.IsKnown && threads == 0 ? Unknown.NotReported : source,
             Members = replicas.IsKnown ? replicas
                 : (await ask(Replicas)).Then(text => Unnamed(SqlAnswers.RowsOf(text).Length)),
         };

@@ -6,7 +6,7 @@ namespace Testbed.Clients.Sql;
 internal static class SqlAnswers
 {
     public static string TextOf(IEnumerable<object[]> rows) => string.Join('\n', rows.Select(row =>
-        string.Join('\t', row.Select(value => Convert.ToString(value, CultureInfo.InvariantCulture)))));
+        string.Join('\t', row.Select(CellOf))));
 
     public static string[][] RowsOf(string? text) =>
         text is [_, ..] ? [.. text.Split('\n').Select(line => line.Split('\t'))] : [];
@@ -17,4 +17,8 @@ internal static class SqlAnswers
 
     public static double? Number(string? text) =>
         double.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    // A replica's status quotes the statement that has failed, with its tabs and line breaks.
+    private static string? CellOf(object value) =>
+        Convert.ToString(value, CultureInfo.InvariantCulture)?.Replace('\t', ' ').Replace('\n', ' ');
 }

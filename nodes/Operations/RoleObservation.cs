@@ -24,6 +24,11 @@ public enum NodeRole
     Down,
 }
 
+/// <summary>The place of a replica in a store whose replicas may accept writes, and may have replicas too.</summary>
+/// <param name="Id">The id by which other replicas name this server.</param>
+/// <param name="SourceId">The id of the server that it replicates, or null if it does not say.</param>
+public sealed record SourceLink(string Id, string? SourceId, bool IsWritable);
+
 /// <summary>The result of asking one node for its role, in discovery as well as during a run.</summary>
 public sealed record RoleObservation(NodeRole Role)
 {
@@ -35,4 +40,40 @@ public sealed record RoleObservation(NodeRole Role)
 
     /// <summary>A clause that says why the node's answer had no role, or null. It is not redacted.</summary>
     public string? Why { get; init; }
+
+    public SourceLink? Link { get; init; }
+
+    /// <summary>
+    /// Returns the role that the node has in its group. Servers that replicate each other in a circle all say that they
+    /// are replicas, so the writable one is their primary. Any other writable replica is only a replica.
+    /// </summary>
+    /// <param name="group">The last answer of each node, including this one. Null if a node has given none.</param>
+    public RoleObservation Among(IReadOnlyList<RoleObservation?> group)
+    {
+        if (Link is not { IsWritable: true })
+        {
+            return this;
+        }
+
+        var link = Link;
+        for (var step = 0; step < group.Count && link is not null; step++)
+        {
+            if (link.SourceId == Link.Id)
+            {
+                return this with { Role = NodeRole.Primary };
+            }
+
+            var sourceId = link.SourceId;
+            link = group.FirstOrDefault(each => sourceId is not null && each?.Link?.Id == sourceId)?.Link;
+        }
+
+        // The sources lead into the circle of other servers, or a server without a source heads the group.
+        if (link is not null || group.Any(each => each is { Link: null }))
+        {
+            return this;
+        }
+
+        return group.Contains(null) ? this with { Role = NodeRole.Unknown, Why = "its source has not answered" }
+            : this with { Role = NodeRole.Primary };
+    }
 }

@@ -62,7 +62,7 @@ internal static class NodeNames
     {
         string? first = ContainerOf(run, fault.Node)?.Role;
 
-        // Until something has happened, the survey knows best: a writable replica claims to lead in every sample.
+        // Until something has happened, the survey knows best: a replica may hide its source from the probes' user.
         if (first is null || !run.Faults.Any(other => other.AppliedNs < fault.AppliedNs))
         {
             return first;

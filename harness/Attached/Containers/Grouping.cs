@@ -6,7 +6,7 @@ namespace Testbed.Harness.Attached.Containers;
 /// <summary>Finds out which servers belong together where they report no common cluster.</summary>
 internal static class Grouping
 {
-    /// <summary>Gives a source and its replicas a common group. Even a writable replica does not lead.</summary>
+    /// <summary>Gives a source and its replicas a common group. A writable replica leads only in a circle.</summary>
     public static List<Candidate> WithReplicas(List<Candidate> candidates)
     {
         candidates = WithCountedSources(candidates);
@@ -22,11 +22,14 @@ internal static class Grouping
             var circle = chain.SkipWhile(one => one.Node.Id != chain[^1].SourceId).DefaultIfEmpty(chain[^1]);
             var root = circle.MinBy(one => one.Node.Name, StringComparer.Ordinal)!;
             var isReplica = root.Node.Id != each.Node.Id;
+            var roleInChain = each.Server.Observation.Among(chain.ConvertAll(one => one.Server.Observation)).Role;
+            var leadsCircle = each.Server.Link is not null && roleInChain == NodeRole.Primary;
+            var isOnlyWriter = leadsCircle && root.Server.Primaries.Count == 0;
             return each with
             {
                 Group = root.Group ?? "replicas of " + root.Node.Id,
-                Leads = each.Leads && !isReplica,
-                IsWritableReplica = each.Server.Primaries.Count > 0 && isReplica,
+                Leads = leadsCircle || (each.Leads && !isReplica),
+                IsWritableReplica = each.Server.Primaries.Count > 0 && isReplica && !isOnlyWriter,
             };
         });
 

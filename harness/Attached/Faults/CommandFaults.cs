@@ -140,7 +140,7 @@ internal sealed class CommandFaults : IAsyncDisposable
 
         async Task<bool> HasMovedAsync()
         {
-            successor = knowsPrimary ? await primaries!.SuccessorAsync(cancel) : null;
+            successor = knowsPrimary ? (await primaries!.SuccessorAsync(cancel))?.Name : null;
             return successor is not null;
         }
     }

@@ -3,13 +3,15 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Measurements;
+using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
+using Testbed.Reports;
 
 namespace Testbed.Harness.Runs.Failovers;
 
 /// <summary>
-/// Compares a cluster with its state before a failover. It uses the roles of the nodes where it can ask each of them,
-/// and otherwise the identity of the server behind the client's addresses.
+/// Compares a cluster with its state before a failover. It uses the timeline where it can ask each node, and the
+/// identity of the server behind the client's addresses where a failover need not change any role that it can see.
 /// </summary>
 internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWatch roles, bool isTriggered)
 {
@@ -17,7 +19,9 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
     private readonly PrimaryProbe? _servers = PrimaryProbe.Of(store.System, cluster.Addresses);
 
+    private bool _seesOnlyAddresses;
     private bool _usesServers;
+    private int _claimants;
     private int? _replicas;
     private long _rememberedNanos;
 
@@ -25,14 +29,14 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
     public IReadOnlyList<int> Primaries { get; private set; } = [];
 
     /// <summary>False if a single address is all that can be seen of the cluster.</summary>
-    public bool SeesRejoining => !_usesServers || _replicas > 0;
+    public bool SeesRejoining => !_seesOnlyAddresses || _replicas > 0;
 
     /// <summary>Says why a successor may have been the old primary. Null if none may.</summary>
     public string? Doubt => _servers is { SawNewProcess: true }
         ? "a successor started only after the trigger, so it may be the old primary at a new address" : null;
 
     public string PrimaryNames =>
-        _usesServers ? _servers!.FormerNames : string.Join(" or ", Primaries.Select(LinkPlan.NodeName));
+        _seesOnlyAddresses ? _servers!.FormerNames : string.Join(" or ", Primaries.Select(LinkPlan.NodeName));
 
     /// <summary>Returns the name of a node's container, if it has one, and otherwise the given name.</summary>
     public string Shown(string name) => store.Containers?.Nodes
@@ -41,7 +45,8 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
     /// <summary>Notes the state before a failover. Returns why none can begin yet, or null.</summary>
     public async Task<string?> RememberAsync(CancellationToken cancel)
     {
-        if (await WhoIsMissingAsync(cancel) is { } missing)
+        var statuses = await AskAllAsync(cancel);
+        if (WhoIsMissing(statuses) is { } missing)
         {
             return missing;
         }
@@ -49,21 +54,33 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         var hasRoles = FailoverPlan.HasRoles(store);
         _rememberedNanos = roles.NowNanos;
         Primaries = hasRoles ? Claimants() : [];
-        if (hasRoles && Primaries.Count == 0)
+        _claimants = Primaries.Count;
+        if (hasRoles && _claimants == 0)
         {
-            return "no node says that it is the primary";
+            var why = statuses.Select(status => status!.Seen.Why).FirstOrDefault(each => each is not null);
+            var detail = why is null ? "" : $" ({TableLayout.Printable(store.System.Redact(why))})";
+            return "no node says that it is the primary" + detail;
         }
 
-        // If every address claims to lead, they may all be proxies for one server.
-        _usesServers = isTriggered && (!hasRoles || Primaries.Count == cluster.Count);
-        if (_usesServers && (_servers is null || !await _servers.RememberAsync(cancel)))
+        // If every address claims to lead, they may all be proxies for one server. A proxy may also switch between
+        // servers that are writable all along.
+        var doAllClaim = _claimants == cluster.Count;
+        var hasWritableReplica = statuses.Any(status => status!.Seen.Link is { IsWritable: true });
+        _seesOnlyAddresses = isTriggered && (!hasRoles || doAllClaim);
+        _usesServers = (_seesOnlyAddresses || doAllClaim || hasWritableReplica)
+            && _servers is not null && await _servers.RememberAsync(cancel);
+        if (_seesOnlyAddresses && !_usesServers)
         {
             return $"the server at {string.Join(" or ", cluster.Addresses)} does not say which server takes the writes";
         }
 
-        if (!_usesServers && Primaries.Count == cluster.Count)
+        if (doAllClaim && !isTriggered)
         {
-            return "every node says that it is a primary, so none can take over; make the replicas read-only";
+            Primaries = [.. Primaries.Where(node => _servers?.WasWriting(statuses[node]!.Seen.Identity) == true)];
+            if (Primaries.Count == 0 || Primaries.Count == cluster.Count)
+            {
+                return "every node says that it is a primary, so none can take over; make the replicas read-only";
+            }
         }
 
         // Without a count the round would not wait for the replicas, so one slow response must not decide that.
@@ -80,26 +97,32 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
     /// <summary>Returns the name of a new primary, or null if there is none yet.</summary>
     public async Task<string?> SuccessorAsync(CancellationToken cancel)
     {
-        if (_usesServers)
+        if (_seesOnlyAddresses)
         {
-            return await _servers!.SuccessorAsync(cancel);
+            return (await _servers!.SuccessorAsync(cancel))?.Name;
         }
 
         // The old primary is not asked, because the request may hang.
         await roles.AskAsync(Enumerable.Range(0, cluster.Count).Except(Primaries), cluster.QuickStatusAsync, cancel);
-        return roles.Timeline.SuccessorOf(LinkPlan.NodeName(Primaries[0]), _rememberedNanos)?.Node;
+        var successor = roles.Timeline.SuccessorOf(LinkPlan.NodeName(Primaries[0]), _rememberedNanos);
+        if (successor is null && _usesServers && await _servers!.SuccessorAsync(cancel) is { } server)
+        {
+            successor = roles.Timeline.Spans.LastOrDefault(span => span.Identity == server.Process);
+        }
+
+        return successor?.Node;
     }
 
     /// <summary>Returns a clause on what the cluster still lacks of its earlier state, or null.</summary>
     public async Task<string?> WhyIncompleteAsync(CancellationToken cancel)
     {
-        if (await WhoIsMissingAsync(cancel) is { } missing)
+        if (WhoIsMissing(await AskAllAsync(cancel)) is { } missing)
         {
             return missing;
         }
 
         // A deposed Redis primary, for example, is ready long before it becomes a replica.
-        if (Primaries.Count > 0 && Claimants() is var rivals && rivals.Count > Primaries.Count)
+        if (_claimants > 0 && Claimants() is var rivals && rivals.Count > _claimants)
         {
             return $"{string.Join(" and ", rivals.Select(LinkPlan.NodeName).Select(Shown))} each say that they are the primary";
         }
@@ -110,15 +133,16 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         }
 
         // Where the nodes can be asked, the client's address may lead to a former primary, which has no count.
-        var replicas = await CountReplicasAsync(cancel) ?? (_usesServers ? 0 : _replicas);
+        var replicas = await CountReplicasAsync(cancel) ?? (_seesOnlyAddresses ? 0 : _replicas);
         return replicas >= _replicas ? null
             : FormattableString.Invariant($"only {replicas} of {_replicas} replicas follow the new primary");
     }
 
-    /// <summary>Asks all nodes, and returns a clause about the first one that is not ready, or null.</summary>
-    private async Task<string?> WhoIsMissingAsync(CancellationToken cancel)
+    private Task<NodeStatus?[]> AskAllAsync(CancellationToken cancel) =>
+        roles.AskAsync(Enumerable.Range(0, cluster.Count), cluster.StatusAsync, cancel);
+
+    private string? WhoIsMissing(NodeStatus?[] statuses)
     {
-        var statuses = await roles.AskAsync(Enumerable.Range(0, cluster.Count), cluster.StatusAsync, cancel);
         var node = Array.FindIndex(statuses, status => status is not { IsCaughtUp: true });
         return node < 0 ? null : $"{Shown(LinkPlan.NodeName(node))} is not ready";
     }

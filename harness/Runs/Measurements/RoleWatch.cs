@@ -16,6 +16,9 @@ internal sealed class RoleWatch(ICluster cluster, RunClock clock)
     private readonly RoleLog _log = new();
     private readonly Lock _lock = new();
 
+    /// <summary>Each node's last answer as a primary or a replica.</summary>
+    private readonly RoleObservation?[] _answers = new RoleObservation?[cluster.Count];
+
     /// <summary>The time on the timeline's clock.</summary>
     public long NowNanos => clock.NowNanos;
 
@@ -35,8 +38,13 @@ internal sealed class RoleWatch(ICluster cluster, RunClock clock)
     {
         lock (_lock)
         {
+            if (seen.Role is NodeRole.Primary or NodeRole.Replica)
+            {
+                _answers[node] = seen;
+            }
+
             var now = clock.NowNanos;
-            var span = new RoleSpan(LinkPlan.NodeName(node), seen.Role, now, now)
+            var span = new RoleSpan(LinkPlan.NodeName(node), seen.Among(_answers).Role, now, now)
             {
                 Term = seen.Term, Identity = seen.Identity,
             };

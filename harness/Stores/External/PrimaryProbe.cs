@@ -24,6 +24,9 @@ internal sealed class PrimaryProbe(SystemDescription system, SystemFile file, IR
     /// <summary>True if a successor started only after its trigger, and so may be the old primary.</summary>
     public bool SawNewProcess { get; private set; }
 
+    /// <summary>Returns true if <see cref="RememberAsync"/> found the server with this identity.</summary>
+    public bool WasWriting(string identity) => _former.Any(server => server.Process == identity);
+
     /// <summary>Returns null if the store's servers do not name their primaries.</summary>
     public static PrimaryProbe? Of(SystemDescription system, IReadOnlyList<string> addresses) =>
         system.File is { Client.Kind.Server.NamesPrimaries: true } file ? new(system, file, addresses) : null;
@@ -42,8 +45,8 @@ internal sealed class PrimaryProbe(SystemDescription system, SystemFile file, IR
         return _former.Count > 0;
     }
 
-    /// <summary>Returns the name of a server that takes writes and did not before, or null if there is none.</summary>
-    public async Task<string?> SuccessorAsync(CancellationToken cancel)
+    /// <summary>Returns a server that takes writes and did not before, or null if there is none.</summary>
+    public async Task<WritingServer?> SuccessorAsync(CancellationToken cancel)
     {
         var servers = await AskAsync(cancel);
         var age = file.Time.GetElapsedTime(_rememberedAt);
@@ -58,7 +61,8 @@ internal sealed class PrimaryProbe(SystemDescription system, SystemFile file, IR
             // A cloud's standby may start only now, but so does a replaced Pod that keeps its role.
             SawNewProcess |= evidence == Succession.Possible;
             var isNamesake = server.Timeline is not null && _former.Any(former => former.Name == server.Name);
-            return isNamesake ? FormattableString.Invariant($"{server.Name} on timeline {server.Timeline}") : server.Name;
+            var timeline = isNamesake ? FormattableString.Invariant($" on timeline {server.Timeline}") : "";
+            return server with { Name = server.Name + timeline };
         }
 
         return null;
