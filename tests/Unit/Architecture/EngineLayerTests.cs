@@ -13,6 +13,8 @@ public sealed class EngineLayerTests
     private static readonly string[] Parts =
         ["Machine", "Stores", "Clusters", "Load", "Options", "Attached", "Planning", "Runs", "Series"];
 
+    private static readonly string[] ApiFiles = ["IStoreClient", "RunSpec", "RunSpec.Values", "StoreSpec", "UsageException"];
+
     /// <summary>The layers by file name, for the library's API, whose namespace names no part.</summary>
     private static readonly ILookup<string, int> FileLayers = Parts.Index()
         .SelectMany(part => FilesOf(part.Item), (part, file) => (Layer: part.Index, File: file))
@@ -43,11 +45,30 @@ public sealed class EngineLayerTests
     [Fact]
     public void The_engine_knows_the_clients_of_servers_only_by_what_they_declare()
     {
-        string[] clients = ["Etcd", "Mongo", "MySql", "Nats", "Postgres", "Resp", "Sql"];
+        // This finds a using directive, an alias, and a name that is qualified fully or in part.
+        const string ClientNamespace = @"\bClients\.(Etcd|Mongo|MySql|Nats|Postgres|Resp|Sql)\b";
 
-        Assert.All(Parts.SelectMany(FilesOf), file =>
-            Assert.DoesNotContain(clients, client => File.ReadLines(file).Contains($"using Testbed.Clients.{client};")));
+        Assert.All(Parts.SelectMany(FilesOf), file => Assert.DoesNotMatch(ClientNamespace, File.ReadAllText(file)));
     }
+
+    /// <summary>
+    /// The test of the layers goes by namespaces. An analyzer checks them too, but a wrong setting turns it off silently.
+    /// </summary>
+    [Fact]
+    public void The_namespace_of_every_file_is_its_directory_unless_it_is_the_librarys_API() =>
+        Assert.All(Parts.SelectMany(FilesOf), file =>
+        {
+            var directory = Path.GetRelativePath(DirectoryOf(""), Path.GetDirectoryName(file)!);
+            var expected = "Testbed.Harness";
+            if (!ApiFiles.Contains(Path.GetFileNameWithoutExtension(file)))
+            {
+                expected += "." + directory.Replace(Path.DirectorySeparatorChar, '.');
+            }
+
+            // .NET looks for a startup hook in the global namespace.
+            string[] declaration = file.EndsWith("StartupHook.cs", StringComparison.Ordinal) ? [] : [$"namespace {expected};"];
+            Assert.Equal(declaration, File.ReadLines(file).Where(line => line.StartsWith("namespace ", StringComparison.Ordinal)));
+        });
 
     [Theory]
     [MemberData(nameof(EachPart))]
