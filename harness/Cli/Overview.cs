@@ -18,7 +18,7 @@ internal static class Overview
     [
         ("Test a store",
         [
-            ("run", "Checks every answer through failovers, faults, a ramp or sites."),
+            ("run", "Runs a workload, with or without faults, and checks every answer."),
             ("load", "Fills a running store with records that many runs can share."),
             ("rerun", "Repeats an earlier run."),
             ("systems", "Lists the stores that the harness can start."),
