@@ -2,22 +2,35 @@ using Testbed.Reports;
 
 namespace Testbed.Benchmarks.Study;
 
-/// <summary>Draws every line of the study's tables, so that the side of a mark shows the better store.</summary>
+/// <summary>Draws the lines of the study's tables, so that the side of a mark shows the better store.</summary>
 internal static class StudyChart
 {
-    /// <summary>The axis ends at this factor, as a base-10 logarithm. Longer intervals are cut off.</summary>
-    private const double Reach = 1.7;
-
     /// <summary>The distance between the marks of a line's cases, in rows.</summary>
     private const double CaseStep = 0.17;
 
-    public static Chart Of(IReadOnlyList<RatioRow> ratios)
+    /// <summary>Returns the chart of all lines, and the short one of the README.</summary>
+    public static Chart[] Of(IReadOnlyList<RatioRow> ratios)
     {
         var tables = StudyLines.ByTable.Where(table => table.Key != StudyLines.Summary);
-        StudyLine[] lines = [.. tables.SelectMany(table => table.Value)];
+        return
+        [
+            Of(ratios, "ratios", [.. tables.SelectMany(table => table.Value)], [3, 10, 30, 100]),
+            Of(ratios, StudyLines.Summary, StudyLines.ByTable[StudyLines.Summary], [2, 3, 4]),
+        ];
+    }
+
+    private static Chart Of(IReadOnlyList<RatioRow> ratios, string name, StudyLine[] lines, int[] factors)
+    {
         var cases = Array.ConvertAll(
             lines, line => line.Find(ratios).OrderBy(each => each.Row.AdvantageOfEcc).ToList());
-        int[] factors = [3, 10, 30];
+        var whiskers = cases.SelectMany((found, row) => found.Select((each, i) =>
+            Whisker(each.Row, -row + (CaseStep * (((found.Count - 1) / 2.0) - i))))).ToList();
+        var reach = 1.05 * whiskers.Max(whisker => Math.Max(-whisker.Low, whisker.High));
+        SideColumn[] sides =
+        [
+            new("best for Raft", [.. cases.Select(found => found.Count > 1 ? found[0].Case.Label : "")]),
+            new("best for ECC", [.. cases.Select(found => found.Count > 1 ? found[^1].Case.Label : "")]),
+        ];
         Tick[] ticks =
         [
             .. factors.Select(factor => new Tick(-Math.Log10(factor), $"{factor}x")), new(0, "equal"),
@@ -25,22 +38,13 @@ internal static class StudyChart
         ];
         Panel panel = new()
         {
-            Title = "Each mark is one placement or workload, with its 95 % interval",
-            X = new Axis("how many times better", -Reach, Reach, ticks),
+            Title = "Each mark is one measured case, with its 95 % interval",
+            X = new Axis("how many times better", -reach, reach, ticks),
             Y = new Axis("", 0.5 - lines.Length, 0.5, [.. lines.Select((line, i) => new Tick(-i, line.Label))]),
             Height = 27 * lines.Length,
             LeftPadding = 30 + (6 * lines.Max(line => line.Label.Length)),
-            Marks =
-            [
-                new RuleMark(false, 0, Tone.Ink) { Dashed = false },
-                .. cases.SelectMany((found, row) => found.Select((each, i) =>
-                    Whisker(each.Row, -row + (CaseStep * (((found.Count - 1) / 2.0) - i))))),
-            ],
-            Side =
-            [
-                new("best for Raft", [.. cases.Select(found => found.Count > 1 ? found[0].Case.Label : "")]),
-                new("best for ECC", [.. cases.Select(found => found.Count > 1 ? found[^1].Case.Label : "")]),
-            ],
+            Marks = [new RuleMark(false, 0, Tone.Ink) { Dashed = false }, .. whiskers],
+            Side = cases.Any(found => found.Count > 1) ? sides : [],
             Legend =
             [
                 new("Raft is better", ComparisonCharts.BaselineTone, LegendShape.Dot),
@@ -48,7 +52,7 @@ internal static class StudyChart
                 new("ECC is better", ComparisonCharts.CandidateTone, LegendShape.Dot),
             ],
         };
-        return new Chart("ratios", "Where each store wins", "five nodes · 1 KiB values and workload a, unless named", [panel]);
+        return new Chart(name, "Where each store wins", "five nodes · 1 KiB values and workload a, unless named", [panel]);
     }
 
     private static WhiskerMark Whisker(RatioRow row, double y)
@@ -59,7 +63,7 @@ internal static class StudyChart
             Winner.Raft => ComparisonCharts.BaselineTone,
             _ => Tone.Muted,
         };
-        var middle = Math.Clamp(Math.Log10(row.AdvantageOfEcc), -Reach, Reach);
+        var middle = Math.Log10(row.AdvantageOfEcc);
 
         // The interval is symmetric on a logarithmic axis.
         var half = Math.Log10(row.High / row.Ratio ?? 1);

@@ -6,7 +6,7 @@ namespace Testbed.Benchmarks.Study;
 /// <summary>The lines of the study's tables, and the placements that each covers.</summary>
 internal static class StudyLines
 {
-    /// <summary>The table in the README, which repeats lines of the others.</summary>
+    /// <summary>The table in the README, which repeats single cases of the others.</summary>
     public const string Summary = "summary";
 
     private const string Copies = "ecc-copies/raft";
@@ -19,11 +19,6 @@ internal static class StudyLines
     private static readonly StudyCase[] Healthy = [new("healthy-a", Label: "index reads"), new("healthy-a", Lease, "leases")];
     private static readonly StudyLine Memory = new("memory", Metrics.Memory, "healthy-a");
     private static readonly StudyLine Update = new("median update", UpdateP50, "healthy-a");
-    private static readonly StudyLine KillStall = new("stall at a kill", StallAtKill, ByRole("kills-a"));
-    private static readonly StudyLine KillCatchUp = new("time to catch up", CatchUp, ByRole("kills-a"));
-    private static readonly StudyLine Peak = new("peak on two shared CPUs", Metrics.Goodput, ByWorkload("peak"));
-    private static readonly StudyLine Quota = new("peak with 0.1 CPUs per node", Metrics.Goodput, ByWorkload("quota"));
-    private static readonly StudyLine Bandwidth = new("peak at 100 Mbit/s per node", Metrics.Goodput, "bandwidth-a-1KiB");
 
     private static readonly StudyCase[] Losses =
     [
@@ -38,7 +33,15 @@ internal static class StudyLines
 
     public static OrderedDictionary<string, StudyLine[]> ByTable { get; } = new()
     {
-        [Summary] = [Memory, Update, KillStall, KillCatchUp, Peak, Quota, Bandwidth],
+        [Summary] =
+        [
+            Memory,
+            Update,
+            new("wait when Raft's leader is killed", StallAtKill, "kills-a"),
+            new("wait when a follower is killed", StallAtKill, new StudyCase("kills-a", Follower)),
+            new("throughput on two shared CPUs, workload b", Metrics.Goodput, "peak-b"),
+            new("throughput at 100 Mbit/s per node", Metrics.Goodput, "bandwidth-a-1KiB"),
+        ],
         ["healthy"] =
         [
             Memory,
@@ -52,25 +55,25 @@ internal static class StudyLines
         ],
         ["kills"] =
         [
-            KillStall,
+            new("stall at a kill", StallAtKill, ByRole("kills-a")),
             new("write stall at a pause", WriteStall, ByRole("pause-a")),
-            KillCatchUp,
+            new("time to catch up", CatchUp, ByRole("kills-a")),
             new("1 GB: time to catch up", CatchUp, "large-a"),
             new("1 GB: memory", Metrics.Memory, "large-a"),
         ],
         ["peak"] =
         [
-            Peak,
-            new("the same with 64 KiB", Metrics.Goodput, "saturated-a-64KiB"),
-            Quota,
-            new("the same with code (5,1)", Metrics.Goodput, new StudyCase("quota-a", Copies)),
+            new("peak on two shared CPUs", Metrics.Goodput, ByWorkload("peak")),
+            new("peak on shared CPUs, 64 KiB", Metrics.Goodput, "saturated-a-64KiB"),
+            new("peak with 0.1 CPUs per node", Metrics.Goodput, ByWorkload("quota")),
+            new("peak with 0.1 CPUs, code (5,1)", Metrics.Goodput, new StudyCase("quota-a", Copies)),
         ],
         ["bandwidth"] =
         [
-            Bandwidth,
-            new("the same with code (5,1)", Metrics.Goodput, new StudyCase("bandwidth-a-1KiB", Copies)),
-            new("the same with 128 B", Metrics.Goodput, "bandwidth-a-128B"),
-            new("the same with 16 KiB", Metrics.Goodput,
+            new("peak at 100 Mbit/s per node", Metrics.Goodput, "bandwidth-a-1KiB"),
+            new("peak at 100 Mbit/s, code (5,1)", Metrics.Goodput, new StudyCase("bandwidth-a-1KiB", Copies)),
+            new("peak at 100 Mbit/s, 128 B", Metrics.Goodput, "bandwidth-a-128B"),
+            new("peak at 100 Mbit/s, 16 KiB", Metrics.Goodput,
                 new StudyCase("bandwidth-a-16KiB", Label: "a"), new StudyCase("bandwidth-b-16KiB", Label: "b")),
         ],
         ["slow"] =

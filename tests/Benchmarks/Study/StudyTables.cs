@@ -23,9 +23,28 @@ internal sealed partial class StudyTables(IReadOnlyList<RatioRow> ratios)
             throw new InvalidOperationException($"the study has no table '{name}'");
         }
 
-        string[] rows = ["| | ECC | Raft | ratio (95 % interval) | pairs |", "|---|--:|--:|--:|--:|", .. lines.Select(RowOf)];
+        string[] rows = name == StudyLines.Summary
+            ? ["| | ECC | Raft |", "|---|--:|--:|", .. lines.Select(SummaryRowOf)]
+            : ["| | ECC | Raft | ratio (95 % interval) | pairs |", "|---|--:|--:|--:|--:|", .. lines.Select(RowOf)];
         return $"<!-- study {name} -->\n\n{string.Join('\n', rows)}\n\n<!-- end -->";
     });
+
+    /// <summary>Gives both stores' values in the line's only case, with the better one in bold.</summary>
+    private string SummaryRowOf(StudyLine line)
+    {
+        if (line.Find(ratios) is not [var (_, row)])
+        {
+            return $"| {line.Label} | {NotMeasured} | {NotMeasured} |";
+        }
+
+        return $"| {line.Label} | {Cell(row.Candidate, Winner.Ecc)} | {Cell(row.Baseline, Winner.Raft)} |";
+
+        string Cell(double value, Winner store)
+        {
+            var text = FormatValue(line.Metric, value);
+            return row.Winner == store ? $"**{text}**" : text;
+        }
+    }
 
     /// <summary>Gives the extremes of each store and of their ratio, and the fewest pairs of any case.</summary>
     private string RowOf(StudyLine line)

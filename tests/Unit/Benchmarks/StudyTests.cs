@@ -78,7 +78,7 @@ public sealed class StudyTests
         var tables = new StudyTables(Ratios);
 
         // Spoiling every table first shows one that the generator skips, such as for a broken marker.
-        var stale = page.Replace("(95 % interval) |", "(stale) |", StringComparison.Ordinal);
+        var stale = page.Replace("| ECC | Raft |", "| stale |", StringComparison.Ordinal);
 
         Assert.NotEqual(page, stale);
         Assert.Equal(page, tables.Update(stale));
