@@ -21,6 +21,11 @@ public static class SweepReport
                 ? ComparisonReport.Write(model.Pairs[0], outDirectory, painter) : Write(model, outDirectory, painter));
     }
 
+    /// <summary>Writes the report of a finished sweep again. Returns null if the directory holds no sweep.</summary>
+    public static ComparisonResult? Rewrite(string directory, ChartPainter? painter) =>
+        SavedSweep.Read(directory) is { } saved
+            ? Write(saved.Plan, saved.Runs, directory, new ComparisonRules(), painter) : null;
+
     /// <summary>
     /// Returns the runs' value sizes in ascending order. The list is empty unless both sides cover the same two or more
     /// sizes.

@@ -17,16 +17,19 @@ internal sealed record Chart(
     public string Note { get; init; } = "";
 
     /// <summary>
-    /// True for a figure for print, which is also written as SVG. It has no title, two panels fit in one column of a
-    /// paper, and the panels share their axis labels and the first panel's legend.
+    /// True for a figure for print. It has no title, two panels fit in one column of a paper, and the panels share
+    /// their axis labels and the first panel's legend.
     /// </summary>
     public bool IsForPrint { get; init; }
+
+    /// <summary>True if a figure for print spans both columns of a paper.</summary>
+    public bool IsWide { get; init; }
 
     /// <summary>True if the page's banner or the panels' titles already say what the title says.</summary>
     public bool OmitsTitleOnPage { get; init; }
 
     /// <summary>True if the chart is also written as an SVG file, which supports only lines and texts.</summary>
-    public bool HasSvgFile { get => field || IsForPrint; init; }
+    public bool HasSvgFile { get; init; }
 }
 
 internal sealed record Panel
@@ -67,7 +70,11 @@ internal sealed record SideColumn(string Header, IReadOnlyList<string> Cells, bo
     public int Width => 18 + (7 * Cells.Append(Header).Max(text => text.Length));
 }
 
-internal sealed record LegendEntry(string Label, Tone Tone, LegendShape Shape = LegendShape.Line);
+internal sealed record LegendEntry(string Label, Tone Tone, LegendShape Shape = LegendShape.Line)
+{
+    /// <summary>The shape of a <see cref="LegendShape.Dot"/>.</summary>
+    public Symbol Symbol { get; init; }
+}
 
 internal enum LegendShape
 {
@@ -148,6 +155,8 @@ internal sealed record LineMark(IReadOnlyList<double> Xs, IReadOnlyList<double> 
 
     /// <summary>The radius of the dot at each point in CSS pixels, or 0 for no dots.</summary>
     public double DotRadius { get; init; }
+
+    public Symbol Symbol { get; init; }
 
     /// <summary>True to draw the dots as rings, which distinguishes two lines without colour.</summary>
     public bool IsHollow { get; init; }

@@ -1,3 +1,6 @@
+using System.Text.RegularExpressions;
+using SkiaSharp;
+
 namespace Testbed.Reports;
 
 /// <summary>A rectangle in CSS pixels.</summary>
@@ -18,12 +21,13 @@ internal sealed record PlacedPanel(Panel Panel, Rect Header, Rect Data, bool XLa
     public double Y(double value) => Data.Top + ((Panel.Y.Max - value) / (Panel.Y.Max - Panel.Y.Min) * Data.Height);
 }
 
+/// <summary>A line of a subtitle or note, which begins at the left margin.</summary>
+internal sealed record PlacedText(string Text, double Baseline, double Size);
+
 /// <summary>Lays out the title, panels and legends of a PNG chart. For HTML, the browser does the layout.</summary>
-internal sealed record ChartLayout(double Width, double Height, IReadOnlyList<PlacedPanel> Panels)
+internal sealed partial record ChartLayout(double Width, double Height, IReadOnlyList<PlacedPanel> Panels)
 {
     public const double TitleBaseline = 30;
-
-    public const double SubtitleBaseline = 51;
 
     /// <summary>The left margin of titles, in CSS pixels.</summary>
     public const double Margin = 18;
@@ -37,11 +41,17 @@ internal sealed record ChartLayout(double Width, double Height, IReadOnlyList<Pl
     /// <summary>The height of the label strip between the legend and the plotting area.</summary>
     private const double NamesHeight = 12;
 
+    private const double SubtitleBaseline = 51;
+    private const double TextLine = 16;
+    private const double WideWidth = 768;
+    private const double MinWideColumn = 200;
     private const double SecondLine = 19;
     private const double BelowTitle = 66;
     private const double RightPadding = 26;
     private const double AxisHeight = 46;
     private const double GapWithoutLabels = 8;
+
+    public IReadOnlyList<PlacedText> Texts { get; private init; } = [];
 
     public static ChartLayout Of(Chart chart) => chart.IsForPrint ? ForPrint(chart) : ForScreen(chart);
 
@@ -50,25 +60,36 @@ internal sealed record ChartLayout(double Width, double Height, IReadOnlyList<Pl
         Enumerable.Reverse(Wrap(placed.Panel.Legend, placed.Header.Width))
             .Select((line, i) => (line, placed.Header.Bottom - LegendLift - (i * SecondLine)));
 
-    /// <summary>Lays out a tight grid. With two columns, its text has 7 pt when it is printed 85 mm wide.</summary>
+    /// <summary>
+    /// Lays out a tight grid. With two columns, its text has 7 pt when it is printed 85 mm wide; a wide figure has 8 pt
+    /// at 180 mm. Rows with the same titles show them and the labels of their X axis once.
+    /// </summary>
     private static ChartLayout ForPrint(Chart chart)
     {
-        const int gap = 14;
+        int gap = chart.IsWide ? 26 : 14;
         int margin = chart.Panels[0].LeftPadding;
         double columnWidth = chart.Columns == 1 ? 304 : 152;
-        double top = HeaderHeight * (chart.Columns == 1 ? 1.4 : 2);
-        List<PlacedPanel> placed = [];
-        foreach (Panel[] row in chart.Panels.Chunk(chart.Columns))
+        double top = HeaderHeight * (chart.Columns == 1 ? 0.4 : 1);
+        if (chart.IsWide)
         {
-            bool isFirst = placed.Count == 0;
-            bool isLast = placed.Count + row.Length == chart.Panels.Count;
+            columnWidth = Math.Max(MinWideColumn, (WideWidth - margin) / chart.Columns);
+            top = chart.Panels[0].Legend.Count > 0 ? HeaderHeight : 0;
+        }
+
+        List<PlacedPanel> placed = [];
+        Panel[][] rows = [.. chart.Panels.Chunk(chart.Columns)];
+        foreach ((int index, Panel[] row) in rows.Index())
+        {
+            bool isFirst = index == 0 || rows[index - 1][0].Title != row[0].Title;
+            bool isLast = index == rows.Length - 1 || rows[index + 1][0].Title != row[0].Title;
+            top += isFirst ? HeaderHeight : 0;
             foreach ((int column, Panel whole) in row.Index())
             {
                 Panel panel = whole with { Title = isFirst ? whole.Title : "", Legend = [] };
                 if (column > 0)
                 {
                     Tick[] unlabelled = [.. panel.Y.Ticks.Select(tick => tick with { Label = "" })];
-                    panel = panel with { LeftPadding = gap / 2, Y = panel.Y with { Label = "", Ticks = unlabelled } };
+                    panel = panel with { LeftPadding = 7, Y = panel.Y with { Label = "", Ticks = unlabelled } };
                 }
 
                 double left = margin + (column * columnWidth);
@@ -76,15 +97,50 @@ internal sealed record ChartLayout(double Width, double Height, IReadOnlyList<Pl
                 placed.Add(new PlacedPanel(panel, data with { Top = top - HeaderHeight, Bottom = top }, data, isLast));
             }
 
-            top += row[0].Height + (isLast ? AxisHeight : gap + 2);
+            int below = row[0].X.Label.Length > 0 ? (int)AxisHeight : 28;
+            top += row[0].Height + (isLast ? below : 16);
         }
 
-        return new ChartLayout(margin + (chart.Columns * columnWidth), top + SecondLine, placed);
+        return WithNote(chart, margin + (chart.Columns * columnWidth), top, placed, []);
     }
+
+    /// <summary>Completes a layout with the chart's note, which begins below <paramref name="top"/>.</summary>
+    private static ChartLayout WithNote(
+        Chart chart, double width, double top, List<PlacedPanel> panels, PlacedText[] subtitle)
+    {
+        PlacedText[] note = Paragraph(chart.Note, 11.5, width, top + 11);
+        double height = note.Length > 0 ? note[^1].Baseline + 8 : top;
+        return new ChartLayout(width, height, panels) { Texts = [.. subtitle, .. note] };
+    }
+
+    /// <summary>Breaks a text at spaces into lines that fit between the margins.</summary>
+    private static PlacedText[] Paragraph(string text, double size, double width, double firstBaseline)
+    {
+        using SKFont font = ReportFont.Of(size, bold: false);
+        List<string> lines = [];
+        foreach (string word in Break().Split(text).Where(word => word.Length > 0))
+        {
+            if (lines.Count > 0 && font.MeasureText($"{lines[^1]} {word}") <= width - (2 * Margin))
+            {
+                lines[^1] += " " + word;
+            }
+            else
+            {
+                lines.Add(word);
+            }
+        }
+
+        return [.. lines.Select((line, i) => new PlacedText(line, firstBaseline + (i * TextLine), size))];
+    }
+
+    /// <summary>Matches a space at which a line may break: one that does not separate a number from its unit.</summary>
+    [GeneratedRegex(@"(?<!\d) ")]
+    private static partial Regex Break();
 
     private static ChartLayout ForScreen(Chart chart)
     {
-        double top = BelowTitle;
+        PlacedText[] subtitle = Paragraph(chart.Subtitle, 12.5, Chart.Width, SubtitleBaseline);
+        double top = BelowTitle + (TextLine * Math.Max(0, subtitle.Length - 1));
         double columnWidth = (double)Chart.Width / chart.Columns;
         List<PlacedPanel> placed = [];
         for (int first = 0; first < chart.Panels.Count; first += chart.Columns)
@@ -111,7 +167,7 @@ internal sealed record ChartLayout(double Width, double Height, IReadOnlyList<Pl
             top += header + names + height + (labels ? AxisHeight : GapWithoutLabels);
         }
 
-        return new ChartLayout(Chart.Width, top + 6 + (chart.Note.Length > 0 ? SecondLine : 0), placed);
+        return WithNote(chart, Chart.Width, top + 6, placed, subtitle);
     }
 
     /// <summary>

@@ -67,6 +67,14 @@ internal static class PngMarks
         // An isolated sample between two gaps has no line, so draw it as a dot.
         scatter.MarkerSize = line.DotRadius > 0 ? (float)line.DotRadius * 2
             : xs.Length == 1 ? (float)line.Width * 1.8f : 0;
+        scatter.MarkerShape = line.Symbol switch
+        {
+            Symbol.Square => MarkerShape.FilledSquare,
+            Symbol.Triangle => MarkerShape.FilledTriangleUp,
+            Symbol.Diamond => MarkerShape.FilledDiamond,
+            Symbol.Wedge => MarkerShape.FilledTriangleDown,
+            _ => MarkerShape.FilledCircle,
+        };
         if (line.IsHollow)
         {
             plot.Add.Markers(xs, ys, MarkerShape.FilledCircle, scatter.MarkerSize - 3, ScottPlot.Colors.White);

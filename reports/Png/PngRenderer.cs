@@ -16,6 +16,9 @@ public sealed class PngRenderer : ChartPainter
     /// <summary>The scale of a figure for print, which gives over 600 dpi in one column.</summary>
     private const int PrintScale = 6;
 
+    /// <summary>The scale that gives over 400 dpi across both columns.</summary>
+    private const int WidePrintScale = 4;
+
     private const float RowFontSize = 13;
     private const float RightOfData = 20;
     private const float AboveData = 8;
@@ -27,7 +30,12 @@ public sealed class PngRenderer : ChartPainter
     internal static byte[] Render(Chart chart)
     {
         ChartLayout layout = ChartLayout.Of(chart);
-        int scale = chart.IsForPrint ? PrintScale : Scale;
+        int scale = chart switch
+        {
+            { IsWide: true } => WidePrintScale,
+            { IsForPrint: true } => PrintScale,
+            _ => Scale,
+        };
         SKImageInfo info = new((int)layout.Width * scale, (int)Math.Ceiling(layout.Height) * scale);
         using SKSurface surface = SKSurface.Create(info);
         surface.Canvas.Scale(scale);
@@ -48,7 +56,6 @@ public sealed class PngRenderer : ChartPainter
         else
         {
             Line(chart.Title, ChartLayout.TitleBaseline, 19, Tone.Ink, bold: true);
-            Line(chart.Subtitle, ChartLayout.SubtitleBaseline, 12.5, Tone.Muted, bold: false);
         }
 
         foreach (PlacedPanel placed in layout.Panels)
@@ -58,7 +65,10 @@ public sealed class PngRenderer : ChartPainter
             SideColumns(canvas, placed);
         }
 
-        Line(chart.Note, layout.Height - 8, 11.5, Tone.Muted, bold: false);
+        foreach (PlacedText line in layout.Texts)
+        {
+            Line(line.Text, line.Baseline, line.Size, Tone.Muted, bold: false);
+        }
 
         void Line(string text, double y, double size, Tone tone, bool bold) =>
             Text(canvas, text, ChartLayout.Margin, y, FitSize(text, size, room, bold), tone, bold);
@@ -129,6 +139,15 @@ public sealed class PngRenderer : ChartPainter
         {
             paint.Color = Color(entry.Tone, entry.Shape == LegendShape.Band ? 0.28 : 1);
             canvas.DrawRect((float)x + 6, (float)y - 5, 12, 10, paint);
+            return;
+        }
+
+        if (entry.Symbol != Symbol.Circle)
+        {
+            using SKPath outline = new();
+            outline.AddPoly([.. Symbols.Corners(entry.Symbol, 4.5)
+                .Select(at => new SKPoint((float)(x + 12 + at.X), (float)(y + at.Y)))]);
+            canvas.DrawPath(outline, paint);
             return;
         }
 

@@ -27,7 +27,6 @@ internal sealed class PrintSvg
         {
             figure.Text(chart.Title, ChartLayout.Margin, ChartLayout.TitleBaseline, "start")
                 .Add(new XAttribute("font-size", 19), new XAttribute("font-weight", "bold"));
-            figure.Text(chart.Subtitle, ChartLayout.Margin, ChartLayout.SubtitleBaseline, "start", Tone.Muted);
         }
 
         foreach (PlacedPanel placed in layout.Panels)
@@ -41,7 +40,11 @@ internal sealed class PrintSvg
             figure.Marks(placed);
         }
 
-        figure.Text(chart.Note, ChartLayout.Margin, layout.Height - 8, "start", Tone.Muted);
+        foreach (PlacedText line in layout.Texts)
+        {
+            figure.Text(line.Text, ChartLayout.Margin, line.Baseline, "start", Tone.Muted);
+        }
+
         XElement root = new(
             Svg + "svg",
             new XAttribute("viewBox", string.Create(CultureInfo.InvariantCulture, $"0 0 {layout.Width} {layout.Height}")),

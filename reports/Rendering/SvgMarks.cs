@@ -110,7 +110,11 @@ internal sealed class SvgMarks
             }
 
             pen = true;
-            if (line.DotRadius > 0)
+            if (line is { DotRadius: > 0, Symbol: not Symbol.Circle })
+            {
+                Polygon(xs[i], ys[i], line);
+            }
+            else if (line.DotRadius > 0)
             {
                 Dot(xs[i], ys[i], line.DotRadius, line);
             }
@@ -146,6 +150,15 @@ internal sealed class SvgMarks
         over.Append(CultureInfo.InvariantCulture,
             $"<circle cx=\"{Share(panel.X, x)}\" cy=\"{Number(Y(y) / PerPixel)}\" r=\"{Number(radius)}\" ")
             .Append(CultureInfo.InvariantCulture, $"fill=\"{Colour(mark.Tone)}\"{Looks(mark)}/>");
+
+    /// <summary>Draws a symbol. The corners of a polygon cannot be percentages, so it gets its own viewport.</summary>
+    private void Polygon(double x, double y, LineMark line)
+    {
+        IEnumerable<string> corners = Symbols.Corners(line.Symbol, line.DotRadius).Select(each => $"{Number(each.X)},{Number(each.Y)}");
+        over.Append(CultureInfo.InvariantCulture, $"<svg x=\"{Share(panel.X, x)}\" y=\"{Number(Y(y) / PerPixel)}\" overflow=\"visible\">")
+            .Append(CultureInfo.InvariantCulture,
+                $"<polygon points=\"{string.Join(' ', corners)}\" fill=\"{Colour(line.Tone)}\"{Looks(line)}/></svg>");
+    }
 
     private void Bars(string name, BoxMark first)
     {

@@ -109,8 +109,9 @@ internal sealed class SvgRenderer
         html.Append("<span class=\"keys\">");
         foreach (LegendEntry entry in panel.Legend)
         {
+            string symbol = entry.Symbol == Symbol.Circle ? "" : " " + Lower(entry.Symbol);
             html.Append(CultureInfo.InvariantCulture, $"<span class=\"key\" data-k=\"{names.Of(entry)}\">")
-                .Append(CultureInfo.InvariantCulture, $"<i class=\"{Lower(entry.Shape)} {Lower(entry.Tone)}\">")
+                .Append(CultureInfo.InvariantCulture, $"<i class=\"{Lower(entry.Shape)}{symbol} {Lower(entry.Tone)}\">")
                 .Append("</i>").Append(Encode(entry.Label)).Append("</span>");
         }
 

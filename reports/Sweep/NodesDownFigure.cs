@@ -61,7 +61,8 @@ internal sealed class NodesDownFigure
         ];
         return new Chart(Name, "While nodes are down", "", panels, other?.Values.Count ?? 1)
         {
-            IsForPrint = true, Note = Note(),
+            IsForPrint = true, HasSvgFile = true,
+            Note = string.Join(' ', SweepIncidents.Of(model.Plan, model.AllRuns).Select(text => ChartNames.Sentence(text) + ".").Prepend(Note())),
         };
     }
 

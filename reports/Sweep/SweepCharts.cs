@@ -3,9 +3,9 @@ using Testbed.Judging;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Builds the charts of a sweep: one panel per metric, with the first sweep axis as X and a colour per side. Values of
-/// a second axis get adjacent panels on a shared scale. Dots are means, and whiskers span the lowest to the highest
-/// run. Size sweeps show the predicted bounds as dashed lines.
+/// Builds the charts of a sweep: one panel per metric, with the first sweep axis as X and a colour and symbol per side.
+/// Values of a second axis get adjacent panels on a shared scale. Dots are means, and whiskers span the lowest to
+/// the highest run. Size sweeps show the predicted bounds as dashed lines.
 /// </summary>
 internal static class SweepCharts
 {
@@ -26,6 +26,7 @@ internal static class SweepCharts
         IEnumerable<string> bytes = model.Plan.HasSizes ? OverSizes.Select(metric => metric.Key) : SweepMetrics.Totals;
         Chart[] charts =
         [
+            .. WorkloadFigures.Of(model).SelectMany(figures => figures.Draw()),
             .. LoadFigure.Of(model) is { } curves ? [curves.Draw()] : Array.Empty<Chart>(),
             .. NodesDownFigure.Of(model) is { } figure ? [figure.Draw()] : Array.Empty<Chart>(),
             Of(model, "sweep-cost", "Latency and cost", model.Metrics.Where(m => m.Metric.IsPrimary)
@@ -102,6 +103,10 @@ internal static class SweepCharts
     public static Tone ToneOf(SweepPlan plan, int side) =>
         Palette.Of(side < 2 && plan.Sides.Count > 1 ? 1 - side : side);
 
+    /// <summary>Returns the legend entry of a side, with its colour and its symbol.</summary>
+    public static LegendEntry KeyOf(SweepPlan plan, int side, string label) =>
+        new(label, ToneOf(plan, side), LegendShape.Dot) { Symbol = Symbols.Of(side) };
+
     /// <summary>
     /// Builds the X axis. Sizes use a log scale. Other values are evenly spaced, with labels shortened to <c>chars</c>
     /// characters.
@@ -146,11 +151,13 @@ internal static class SweepCharts
 
         private string Label => model.Plan.Sides.Count > 1 ? model.Plan.Sides[Side] : "measured";
 
+        private LegendEntry Key => KeyOf(model.Plan, Side, Label);
+
         public IEnumerable<double> Values => points.SelectMany(point => point.Values(metric))
             .Concat(predictions.SelectMany(each => new[] { each.Bounds.Min, each.Bounds.Max }));
 
-        public IEnumerable<LegendEntry> Legend => predictions.Length == 0 ? [new(Label, Tone, LegendShape.Dot)]
-            : [new(Label, Tone, LegendShape.Dot), new(Predicted, Tone.Muted, LegendShape.Dashed)];
+        public IEnumerable<LegendEntry> Legend => predictions.Length == 0 ? [Key]
+            : [Key, new(Predicted, Tone.Muted, LegendShape.Dashed)];
 
         public IEnumerable<Mark> Marks(Axis y)
         {
@@ -187,7 +194,10 @@ internal static class SweepCharts
             // Do not connect the dots for categorical values, or when a curved prediction is drawn between them.
             bool isJoined = predictions.Length == 0 && x.Ticks.All(tick => tick.Label is [>= '0' and <= '9', ..]);
             double[] ys = [.. points.Select(point => Y(Units.Finite(model.ValueOf(point, metric)) ?? double.NaN))];
-            yield return new LineMark(xs, ys, Tone) { Width = isJoined ? 1.6 : 0, DotRadius = 4, Name = Label };
+            yield return new LineMark(xs, ys, Tone)
+            {
+                Width = isJoined ? 1.6 : 0, DotRadius = 4, Symbol = Key.Symbol, Name = Label,
+            };
 
             double Y(double value) => Place(y, value);
         }

@@ -24,6 +24,7 @@ internal static class SweepDocument
             Word = spoiled?.Word ?? (plan.Axes.Count > 0 ? "MEASURED" : ""),
             Remarks =
             [
+                .. WorkloadFigures.Of(model).SelectMany(figures => figures.Stalls()),
                 .. SweepText.Crossovers(model, model.Metrics.Where(metric => metric.Metric.IsPrimary)),
                 .. model.Pairs.Where(pair => pair.Rules.HasBudget).Select(CompareText.Headline),
                 .. RequestText.Policies(

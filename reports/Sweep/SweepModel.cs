@@ -85,6 +85,10 @@ internal sealed class SweepModel
 
     public SweepPoint this[int cell, int side] => Points[(cell * Plan.Sides.Count) + side];
 
+    /// <summary>Makes a label safe for use in a file's name.</summary>
+    public static string FileWord(string text) => string.Concat(text.Where(c => c != ' ').TakeLast(MaxDirectoryChars)
+        .Select((c, i) => char.IsAsciiLetterOrDigit(c) || (i > 0 && c is '.' or '-') ? c : '_')).PadRight(1, '_');
+
     public SweepMetric? Find(string key) => Metrics.FirstOrDefault(metric => metric.Key == key);
 
     /// <summary>Returns a point's value by the estimator of its ratio, or its median if it is in no pair.</summary>
@@ -112,9 +116,7 @@ internal sealed class SweepModel
     {
         IEnumerable<string> stores = Plan.Sides.Count <= 2 ? []
             : [point.Pair!.Baseline[0].Run.Manifest.Strategy, point.Pair.Candidate[0].Run.Manifest.Strategy];
-        return string.Join('-', Plan.Axes.Select((_, i) => Plan.ValueOf(point.Cell, i)!).Concat(stores).Select(Word));
-
-        static string Word(string text) => string.Concat(text.Where(c => c != ' ').TakeLast(MaxDirectoryChars)
-            .Select((c, i) => char.IsAsciiLetterOrDigit(c) || (i > 0 && c is '.' or '-') ? c : '_')).PadRight(1, '_');
+        IEnumerable<string> values = Plan.Axes.Select((_, i) => Plan.ValueOf(point.Cell, i)!);
+        return string.Join('-', values.Concat(stores).Select(FileWord));
     }
 }

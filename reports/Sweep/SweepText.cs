@@ -34,10 +34,16 @@ internal static class SweepText
     public static string Verdicts(IEnumerable<Findings> runs) =>
         string.Join(", ", runs.CountBy(run => run.Standing.Word).Select(word => $"{word.Value} {word.Key}"));
 
-    /// <summary>Describes the settings shared by all runs.</summary>
-    public static string Conditions(SweepModel model) => Conditions(model.Runs);
+    /// <summary>Describes the settings shared by all usable runs, their faults, and any disturbance.</summary>
+    public static string Conditions(SweepModel model) => Conditions(model.Plan, [.. model.AllRuns]);
 
-    public static string Conditions(IEnumerable<Findings> runs) => string.Join(" · ", runs
+    public static string Conditions(SweepPlan plan, IReadOnlyList<SweepRun> runs) => string.Join(
+        " · ", Settings(runs.Where(run => run.IsMain).Select(run => run.Findings)).Concat(SweepIncidents.Of(plan, runs)));
+
+    public static string Conditions(IEnumerable<Findings> runs) =>
+        string.Join(" · ", Settings(runs).Concat(SweepIncidents.Of(runs)));
+
+    private static IEnumerable<string> Settings(IEnumerable<Findings> runs) => runs
         .Select(run => run.Run.Manifest)
         .Select(m => (IEnumerable<string>)
         [
@@ -46,7 +52,7 @@ internal static class SweepText
             .. RunWords.Conditions(m).Split(" · "),
             m.NodeBuild.Length > 0 ? $"nodes {BuildWords.Of(m.NodeBuild)}" : "",
         ])
-        .Aggregate((common, next) => common.Intersect(next)).Where(part => part.Length > 0));
+        .Aggregate((common, next) => common.Intersect(next)).Where(part => part.Length > 0);
 
     /// <summary>
     /// Describes the last side's ratios, as in "At 1 KiB, ECC / Raft: 0.39x stored bytes (predicted 0.39x)". Returns an

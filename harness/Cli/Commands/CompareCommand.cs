@@ -25,6 +25,7 @@ internal static class CompareCommand
             "compare",
             "Compares existing runs, or benchmarks the given stores and compares the results. Prints a table and writes an HTML report.",
             "harness compare --systems raft,ecc --workload b --kill 2",
+            "harness compare --systems raft,ecc --workload a,b --kill 2 --cluster docker",
             "harness compare --nodes redis://localhost --clean-up --vary rate=1000,2000",
             "harness compare old-runs new-runs",
             "harness compare --systems raft,ecc --vary value-size=128,16KiB --vary workload=a,b",
@@ -39,7 +40,7 @@ internal static class CompareCommand
                 ("--node-programs OLD,NEW", "Two builds of one store."),
                 ("--image-tags 16,17", "Two versions of one store's image."),
                 ("--vary rate=500,1000", "Repeats the comparison for each value."),
-                ("--workload b", "YCSB workload a to f, or a property file."),
+                ("--workload a,b", "YCSB's a to f, or a file; a list makes figures."),
                 ("--kill N", "Also compares what killing N nodes does."),
                 ("--budget 10m", "Time limit for the comparison."),
                 ("--fail-on \"goodput<-5%\"", "Exits with code 1 on such a change."),
@@ -50,14 +51,15 @@ internal static class CompareCommand
         [
             Flags.Strategy, Flags.Chaos, .. Flags.OfSingleRun,
         ];
+        Flag[] ownForms = [CompareFlags.Sizes, CompareFlags.Workloads];
         command.With(sides).With(CompareFlags.All.Select(flag => flag with { Section = "Comparison" })).With(
         [
-            .. Flags.All.Except(lacked).Select(flag => flag == Flags.ValueSize ? CompareFlags.Sizes : flag),
+            .. Flags.All.Except(lacked).Select(flag => Array.Find(ownForms, own => own.Name == flag.Name) ?? flag),
             OptionSources.File,
         ]);
         return command.Does(context, async (spec, parse, cancel) =>
         {
-            var makesRuns = CompareOptions.MakesRuns(spec);
+            var makesRuns = CompareOptions.MakesRuns(spec, context.DirectoryPath);
             var names = parse.GetValue(sides) ?? [];
             UsageException.ThrowIf(makesRuns && names.Length > 0, "specify either two runs or --systems, not both");
             var finished = new ComparedRuns(context, spec.Get(Flags.Results));

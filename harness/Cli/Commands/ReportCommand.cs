@@ -13,7 +13,7 @@ internal static class ReportCommand
 {
     public static CliCommand Create(CliContext context)
     {
-        var directory = new Argument<string>("run") { HelpName = "RUN", Description = $"The run to report on. Accepts {RunChoice.Forms}." };
+        var directory = new Argument<string>("run") { HelpName = "RUN", Description = $"The run to report on. Accepts {RunChoice.Forms}, or a sweep's directory." };
         return new CliCommand(
             "report",
             "Regenerates a run's HTML report and charts from its directory. If an output format is specified, writes only that format.",
@@ -21,8 +21,15 @@ internal static class ReportCommand
             "harness report latest --markdown > summary.md")
             .With(directory).With(Flags.OfSummary).Does((parse, _) =>
             {
-                var run = RunDirectory.Open(RunChoice.Resolve(parse.GetRequiredValue(directory), context));
+                var path = RunChoice.Resolve(parse.GetRequiredValue(directory), context);
                 var spec = OptionSources.Read(parse, context);
+                if (spec.Values.Count == 0 && SweepReport.Rewrite(path, new PngRenderer()) is { } sweep)
+                {
+                    context.Out.WriteLine(string.Join(context.Out.NewLine, sweep.Files));
+                    return ExitCodes.Ok;
+                }
+
+                var run = RunDirectory.Open(path);
                 if (spec.Values.Count > 0)
                 {
                     OutputOptions.Check(spec);

@@ -58,7 +58,7 @@ internal static class CompareFlags
 
     public static readonly Flag<int> Repeat = new(
         "--repeat", Forms.Number(1, 100),
-        "Full runs per store, instead of short rounds; use 4 for verdicts. Sweeps default to 1.")
+        "Full runs per store, instead of short rounds; use 4 for verdicts. Sweeps default to 1, a list of workloads to 3.")
     { Default = 1, DefaultText = "until decided" };
 
     public static readonly Flag<long> Budget = new(
@@ -85,6 +85,13 @@ internal static class CompareFlags
         "Size of a record's value [default: 1KiB]. A list is shorthand for --vary, charted "
         + $"against what the design predicts; with {Sweep.Defaults} by default.")
     { Default = [], Section = Flags.OfWorkload };
+
+    /// <summary>The option of a run, with the help that describes a list.</summary>
+    public static readonly Flag<string> Workloads = Flags.Workload with
+    {
+        Help = Flags.Workload.Help + " A list such as a,b is shorthand for --vary, with " + WorkloadList.Defaults
+            + " by default, and with --kill for each role.",
+    };
 
     public static Flag[] All => [Systems, Sides, Vary, Programs, ImageTags, Repeat, Budget, Soak, FailOn, Force];
 

@@ -85,9 +85,9 @@ internal sealed record CompareOptions
     }
 
     /// <summary>Returns true if the spec asks for new runs.</summary>
-    public static bool MakesRuns(RunSpec spec) =>
+    public static bool MakesRuns(RunSpec spec, string directory) =>
         new Flag[] { CompareFlags.Systems, CompareFlags.Sides, CompareFlags.Programs, CompareFlags.Vary }.Any(spec.Has)
-        || spec.Has(CompareFlags.ImageTags);
+        || spec.Has(CompareFlags.ImageTags) || (spec.IsMeant(Flags.Workload) && WorkloadList.IsIn(spec, directory));
 
     /// <summary>
     /// Creates the options for comparing finished runs. --label, --fail-fast and --no-report have no effect here, but
@@ -112,6 +112,8 @@ internal sealed record CompareOptions
     /// <summary>Creates the options for comparing new runs. Validates all runs before the first one starts.</summary>
     public static CompareOptions Of(RunSpec spec, RunContext context)
     {
+        var isReport = WorkloadList.IsIn(spec, context.DirectoryPath);
+        spec = isReport ? WorkloadList.Expand(spec, context.DirectoryPath) : spec;
         var (programs, sides, variations) = (spec.Get(CompareFlags.Programs), SidesOf(spec), VariationsOf(spec));
         Check(spec, sides, variations);
         spec = spec.Get(CompareFlags.Sizes) is [var size] ? spec.With(Flags.ValueSize, size, null)
@@ -121,6 +123,15 @@ internal sealed record CompareOptions
         var cells = variations.Aggregate<Variation, Variant[][]>([[]], (before, variation) =>
             [.. from value in variation.Values from cell in before select (Variant[])[.. cell, value]]);
         SystemDescription SystemOf(Variant[] cell, Variant side) => StoreOf(spec, cell, side, context);
+        List<Variant> every = [.. sides, .. cells.SelectMany(cell => cell)];
+        var splitsRoles = isReport && WorkloadList.LeavesRolesOpen(spec, variations, every)
+            && !every.Exists(variant => IsAttached(variant.Over(spec)));
+        if (splitsRoles)
+        {
+            var kills = spec.Get(Flags.Kill);
+            sides = [.. sides.SelectMany(side => WorkloadList.ByRole(side, SystemOf(cells[0], side), kills))];
+        }
+
         List<SystemDescription> systems = [.. from cell in cells from side in sides select SystemOf(cell, side)];
         ThrowIf(spec.Has(Flags.NodeProgram) && !systems.Any(system => system.UsesBundledNode)
             && systems.DistinctBy(system => system.Launcher.Program).Count() > 1,
@@ -142,9 +153,11 @@ internal sealed record CompareOptions
             CheckVaried(own, variations);
             try
             {
-                return RunResolver.Resolve(
+                var run = RunResolver.Resolve(
                     own.Has(Flags.Seed) && seed is not null ? own.With(Flags.Seed, seed) : own,
                     context with { Seed = seed ?? context.Seed });
+                run = splitsRoles ? WorkloadList.WithOneFailover(run) : run;
+                return isReport ? run.WithoutReport() : run;
             }
             catch (UsageException e) when (spec.Has(CompareFlags.Vary) || spec.Has(CompareFlags.Sides))
             {

@@ -110,6 +110,69 @@ public sealed class VaryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_list_of_workloads_repeats_short_runs_and_kills_each_role_at_the_same_times()
+    {
+        var options = await OptionsAsync("--systems", "raft,ecc", "--workload", "a,b", "--kill", "2");
+
+        Assert.Equal(["Raft (primary killed)", "Raft (replicas killed)", "ECC"], options.Plan!.Sides);
+        Assert.Equal(["workloada", "workloadb"], options.Cells.Select(cell => cell[2].Data.Workload.Name));
+        Assert.Equal(3, options.Repeat);
+        var kills = Enumerable.Range(0, 3).Select(side => options.RunOf(1, side, 7).CompileFaults().Faults).ToList();
+        Assert.Equal(["replica", "primary", "replica", "replica"], kills[0].Concat(kills[1]).Select(k => k.Target.Word));
+        Assert.All(kills, own => Assert.Equal(
+            [(4e9, 8e9), (5e9, 9e9)], own.Select(kill => ((double)kill.AtNanos, (double)kill.HealAtNanos!))));
+    }
+
+    [Theory]
+    [InlineData("--systems raft,ecc --vary workload=a,b --kill 2", 2, 1, 30)]
+    [InlineData("--systems raft,ecc --workload a,b", 2, 3, 12)]
+    [InlineData("--systems raft --workload a,b --kill 1 --repeat 5 --duration 6s", 2, 5, 6)]
+    [InlineData("--systems raft --workload a,b --kill 1 --kill-role replica", 1, 3, 12)]
+    [InlineData("--systems raft,ecc --workload a,b --vary kill=0,1", 2, 3, 12)]
+    [InlineData("--systems raft,ecc --workload a,b --kill 2 --no-restart --vary rate=10,20", 3, 3, 12)]
+    public async Task The_defaults_of_a_list_of_workloads_yield_to_what_was_typed(
+        string typed, int sides, int repeat, int seconds)
+    {
+        var options = await OptionsAsync(typed.Split(' '));
+
+        Assert.Equal((sides, repeat), (options.Plan!.Sides.Count, options.Repeat));
+        Assert.Equal(seconds * 1_000_000_000L, options.Run.Load.DurationNanos);
+    }
+
+    [Fact]
+    public async Task A_workload_file_may_have_a_comma_in_its_name()
+    {
+        File.WriteAllText(Path.Combine(_cli.DirectoryPath, "a,b"), "recordcount=5\n");
+
+        Assert.Empty((await OptionsAsync("--systems", "raft,ecc", "--workload", "a,b")).Plan!.Axes);
+    }
+
+    [Theory]
+    [InlineData("a,a", "distinct")]
+    [InlineData("a,", "distinct")]
+    [InlineData("a,z", "'z' is neither")]
+    public async Task A_wrong_list_of_workloads_is_one_line(string list, string reason)
+    {
+        Assert.Equal(ExitCodes.Usage, await _cli.Run("compare", "--systems", "raft,ecc", "--workload", list));
+        Assert.Contains(reason, Assert.Single(_cli.ErrorLines), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--systems raft,ecc --vary rate=100,200 --vary workload=a,b --repeat 2")]
+    [InlineData("--vary system=raft,ecc")]
+    public async Task A_finished_sweep_is_reported_again_from_its_files(string typed)
+    {
+        await CompareAsync(typed.Split(' '), number => number == 3 ? ExitCodes.Void : ExitCodes.Ok);
+        var directory = Assert.Single(Directory.GetDirectories(Results, "compare-*"));
+        var rows = Rows();
+
+        var again = SweepReport.Rewrite(directory, painter: null)!;
+
+        Assert.Equal(rows, Rows());
+        Assert.Equal(_view.Text.Split(' ')[..8], again.Text.Split(' ')[..8]);
+    }
+
+    [Fact]
     public async Task Random_faults_follow_the_seed_of_their_round()
     {
         var run = (await OptionsAsync("--vary", "chaos=none,rough")).RunOf(1, 0, 99);
