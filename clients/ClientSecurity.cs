@@ -24,6 +24,7 @@ public sealed class ClientSecurity
     private readonly X509Certificate2Collection? _authorities;
     private readonly SslStreamCertificateContext? _identity;
     private readonly SslPolicyErrors _ignored;
+    private readonly IServerAccess? _servers;
 
     /// <summary>
     /// Reads the settings and loads the certificates. Throws <see cref="ExternalClientException"/> if they are invalid.
@@ -38,6 +39,7 @@ public sealed class ClientSecurity
             Setting(name) is { } path ? Path.Combine(options.Directory, path) : null;
 
         Time = options.Time;
+        _servers = options.Servers;
         (User, Password) = (Setting("user"), Setting("password"));
         var (authority, certificate, key) = (FileOf("tls_ca"), FileOf("tls_cert"), FileOf("tls_key"));
         var verify = Setting("tls_verify");
@@ -160,8 +162,18 @@ public sealed class ClientSecurity
     /// Explains why the TLS settings do not match the server's. Returns null if there is no proof of a mismatch. It
     /// performs its own handshake, because client libraries report every mismatch as a broken connection.
     /// </summary>
-    public async Task<string?> TlsMismatchAsync(string address, CancellationToken cancel)
+    public Task<string?> TlsMismatchAsync(string address, CancellationToken cancel) =>
+        TlsMismatchAsync(address, hasFailed: false, cancel);
+
+    /// <param name="hasFailed">True if the client has already tried in vain. MongoDB answers a plain HTTP request even
+    /// if it requires TLS, so that test is then skipped.</param>
+    internal async Task<string?> TlsMismatchAsync(string address, bool hasFailed, CancellationToken cancel)
     {
+        if (_servers is not null)
+        {
+            return _servers.TlsMismatch(address, this);
+        }
+
         using var timeout = new TimeLimit(CheckTimeout, Time, cancel);
         var (hasCertificate, isAgreed) = (false, false);
         try
@@ -169,7 +181,7 @@ public sealed class ClientSecurity
             var server = new Uri("tcp://" + address);
 
             // Begin as the client does, because the other protocol leaves a misleading error in the server's log.
-            if (!UsesTls && await AnswersPlainTextAsync(server, timeout.Token))
+            if (!UsesTls && !hasFailed && await AnswersPlainTextAsync(server, timeout.Token))
             {
                 return null;
             }

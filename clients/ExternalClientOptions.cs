@@ -98,6 +98,8 @@ public sealed record ExternalClientOptions
 
     /// <summary>Removes secrets from the messages of a store or program before they are reported.</summary>
     public Func<string, string> Redact { get; init; } = text => text;
+
+    internal IServerAccess? Servers { get; init; }
 }
 
 /// <summary>

@@ -32,9 +32,16 @@ internal static partial class PostgresCompanions
             return null;
         }
 
-        var texts = container.Variables.Append((await PatroniFileAsync(container))?.Text ?? "");
-        return texts.Any(text => text.Contains("etcd", StringComparison.OrdinalIgnoreCase)) ? "etcd" : null;
+        var file = await PatroniFileAsync(container);
+        var texts = container.Variables.Append(file?.Text ?? "").ToList();
+
+        // Without its file, an etcd beside Patroni is far more likely its store than the user's database.
+        var isUnknown = file is null && !texts.Exists(OtherKeeper().IsMatch);
+        return isUnknown || texts.Exists(text => text.Contains("etcd", StringComparison.OrdinalIgnoreCase)) ? "etcd" : null;
     }
+
+    [GeneratedRegex("^PATRONI_(?:CONSUL|ZOOKEEPER|EXHIBITOR|KUBERNETES|RAFT)_")]
+    private static partial Regex OtherKeeper();
 
     [GeneratedRegex(@"pg_autoctl(?: create monitor|: monitor listener)")]
     private static partial Regex Monitor();

@@ -23,6 +23,11 @@ internal sealed class ProjectAdvice(RunSpec said, IReadOnlyList<ProjectDatabase>
     /// <summary>Explains a database that is not <see cref="ProjectDatabase.IsSettled"/>.</summary>
     public string Explain(ProjectDatabase database)
     {
+        if (database.Unready is { HasTlsMismatch: true } secured)
+        {
+            return ExplainTls(database, secured);
+        }
+
         if (database.Refusal is { } refusal)
         {
             return TableLayout.Printable($"{database.Title}, but could not log in ({refusal.Words}); give the login:")
@@ -40,16 +45,36 @@ internal sealed class ProjectAdvice(RunSpec said, IReadOnlyList<ProjectDatabase>
             ? ("which of them are the shards of the router", "name the router with --nodes and the shards with --containers")
             : ("whether they are one database", "name the nodes of one with --containers");
         return TableLayout.Printable($"{database.Title}, but cannot tell {question} ({database.Doubt!.Words}); "
-            + $"log in as an administrator with --client-setting, or {otherwise}");
+            + $"{otherwise}, or log in as an administrator:") + $"\n  {CommandWithSettings(database)}";
     }
+
+    private string ExplainTls(ProjectDatabase database, Candidate server)
+    {
+        if (ClientSecurity.DecideTls(said.Get(Flags.ClientSetting)))
+        {
+            return TableLayout.Printable($"{database.Title}, but {server.Node.ShortName} {server.Trouble}");
+        }
+
+        // The harness reaches a container by an IP address, which its certificate does not name.
+        var setting = Flags.ClientSetting.Name;
+        return TableLayout.Printable($"{database.Title}, but {server.Node.ShortName} requires TLS; give the certificate of "
+                + "its authority, and also tls_cert and tls_key if it asks for the client's:")
+            + $"\n  harness run {OfKind(database)} {setting} tls_ca=FILE {setting} tls_verify=ca";
+    }
+
+    /// <summary>Keeps further client settings from applying to the project's other databases.</summary>
+    private string OfKind(ProjectDatabase database) => found.All(each => each.Server == database.Server)
+        ? $"{Narrowed(database)}" : $"{Narrowed(database)} {Flags.Strategy.Alias} {database.Server.Scheme.Store}";
+
+    private string CommandWithSettings(ProjectDatabase database) =>
+        $"harness run {OfKind(database)} {Flags.ClientSetting.Name} user=USER {Flags.ClientSetting.Name} password=PASSWORD";
 
     private string CommandWithLogin(ProjectDatabase database)
     {
         // A URL of the servers would bypass their proxy, which can be found only with the login.
         if (hasFronts && !database.Server.ClientsFollowMembers)
         {
-            var kind = found.All(each => each.Server == database.Server) ? "" : $" {Flags.Strategy.Alias} {database.Server.Scheme.Store}";
-            return $"harness run {Narrowed(database)}{kind} {Flags.ClientSetting.Name} user=USER {Flags.ClientSetting.Name} password=PASSWORD";
+            return CommandWithSettings(database);
         }
 
         var url = database.UrlOf(database.Entrances[0], "USER:PASSWORD@");

@@ -109,35 +109,55 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
 
         var advice = new ProjectAdvice(spec.Said, found, all.Any(each => each.IsProxy || each.IsSentinel));
         var meant = ProjectDatabase.WithoutCaches(found);
+        var caches = found.Except(meant).ToList();
+        if (meant.TrueForAll(each => each.IsSettled) && meant.FindAll(each => each.Named.Count > 0) is [var used])
+        {
+            meant = [used];
+        }
+
         if (meant is [{ IsSettled: false } open])
         {
-            throw new UsageException("found " + advice.Explain(open));
+            throw Refusal(["found " + advice.Explain(open)]);
         }
 
         if (meant is not [{ Entrances: [var entrance] } database])
         {
             var what = meant.Count > 1 ? "several databases" : "several ways into the database";
-            throw new UsageException(string.Join('\n', advice.Offers().Prepend($"the containers have {what}; choose one:")));
+            throw Refusal(advice.Offers().Prepend($"the containers have {what}; choose one:"));
         }
 
         List<string> notes = [$"found {database.Title}; the load goes {entrance.Words}"];
-        if (database is { Proxies.Count: 0, Routers.Count: 0 } && all.FirstOrDefault(each => each.IsProxy) is { } proxy)
+        if (database is { Proxies.Count: 0, ProxyOfFixedPorts: { } forwarder })
+        {
+            notes.Add($"{forwarder} has a port for each node, but none that follows the primary, so the load bypasses it");
+        }
+        else if (database is { Proxies.Count: 0, Routers.Count: 0, Named.Count: 0 }
+            && all.FirstOrDefault(each => each.IsProxy) is { } proxy)
         {
             notes.Add($"no port of {proxy.ShortName} was seen to lead to the primary with this login; to test through it, "
                 + "give its URL in --nodes");
         }
 
-        if (database is { Proxies.Count: > 0, Sentinels: { } sentinels })
+        if (database.Sentinels is { } sentinels && !entrance.Addresses.SequenceEqual(sentinels.Addresses))
         {
             notes.Add($"to follow the Sentinels instead: {advice.CommandFor(database, sentinels)}");
         }
 
         notes.AddRange(absent.Select(line => $"WARNING: {line}, and is left out"));
-        notes.AddRange(found.Except(meant).Select(cache =>
-            $"{cache.Title} seems to be a cache; to test it instead: {advice.CommandFor(cache, cache.Entrances[0])}"));
+        foreach (var other in found.Except(meant))
+        {
+            var why = caches.Contains(other) ? "seems to be a cache" : "is in no application's environment";
+            var offer = other.IsSettled ? $"; to test it instead: {advice.CommandFor(other, other.Entrances[0])}" : "";
+            notes.Add($"{other.Title} {why}{offer}");
+        }
+
         var nodes = NodeChoice.Parse(database.UrlOf(entrance));
         return Completed(spec, database, nodes, entrance, notes);
     }
+
+    /// <summary>Adds the files that could not be read, since one of them may have had the answer.</summary>
+    private UsageException Refusal(IEnumerable<string> lines) => new(string.Join(
+        '\n', lines.Concat(all.SelectMany(each => each.UnreadFiles(withMissing: true)).Select(TableLayout.Printable))));
 
     private RunSpec WithLogin(RunSpec given, List<ProjectDatabase> found)
     {
@@ -149,16 +169,18 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         var names = new ContainerNames(all);
         var named = names.At(given.Get(Flags.Nodes)!.Addresses[0])[0];
         var database = found.Find(each => each.Members.Concat(each.Routers).Any(member => member.Node.Id == named.Id)
-            || each.Fronts.Any(front => names.At(front.Addresses[0]).Contains(named)));
+            || each.Fronts.Concat(each.Named).Any(front => names.At(front.Addresses[0]).Contains(named)));
         database ??= found is [var only] ? only : null;
 
         // The run itself reports a login that is missing or refused.
-        if (database is not { Refusal: null, Login: { } login } || login is { User: null, Password: null })
+        var entrance = named.IsSentinel ? database?.Sentinels
+            : database?.Named.FirstOrDefault(each => each.Addresses.SequenceEqual(given.Get(Flags.Nodes)!.Addresses));
+        if (database is not { Refusal: null } || (entrance?.Login ?? database.Login) is not { } login
+            || login is { User: null, Password: null })
         {
             return spec;
         }
 
-        var entrance = named.IsSentinel ? database.Sentinels : null;
         var isComplete = login.Password is null && LoginIn(given).User is not null;
         return isComplete ? spec : Completed(given, database, null, entrance, []);
     }
@@ -176,9 +198,9 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
     {
         // Without --nodes, libpq's variables are probably meant for another server.
         var (user, password) = LoginIn(resolved.Found is null ? resolved : spec);
-        var system = StoreSetup.Of(resolved).WithTime(context.Time).System;
-        var search = new DatabaseSearch(system, all, context.Time);
-        var databases = await search.FindAsync(addresses, user, password is not null, cancel);
+        var system = StoreSetup.Of(resolved).In(context.Time, context.Servers).System;
+        var search = new DatabaseSearch(system, all, user, password is not null, context.Time);
+        var databases = await search.FindAsync(addresses, cancel);
         return needsEntrances ? [.. await search.WithEntrancesAsync(databases, cancel)] : databases;
     }
 
@@ -186,15 +208,17 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
     private RunSpec Completed(
         RunSpec given, ProjectDatabase database, NodeChoice? nodes, Entrance? entrance, List<string> notes)
     {
-        var login = database.Login;
-        var settings = login?.SettingsIn(login.Database).Where(each => each.Value.Length > 0).ToDictionary() ?? [];
+        var login = entrance?.Login ?? database.Login;
+        var own = login?.SettingsIn(login.Database).Where(each => each.Value.Length > 0) ?? [];
+        var settings = own.UnionBy(entrance?.Application?.Settings.AsEnumerable() ?? [], each => each.Key)
+            .ToDictionary();
         var hasDatabase = settings.Concat(given.Get(Flags.ClientSetting))
             .Any(each => each.Key == RoutingClient.DatabaseSetting);
         UsageException.ThrowIf(database.Server.CatalogDatabase is not null && !hasDatabase, TableLayout.Printable(
             $"found {database.Title}, but no variable names a database; add --client-setting database=NAME"));
-        if (entrance?.SentinelLogin is { Password: { } own } && database.Server.Sentinels is { } names)
+        if (entrance?.SentinelLogin is { Password: { } password } && database.Server.Sentinels is { } names)
         {
-            settings[names.Password] = own;
+            settings[names.Password] = password;
         }
 
         var who = login?.User is { } user ? $"the user is {user}, and " : "";
@@ -203,6 +227,7 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
             notes.Add("login: " + who + (login.Password is null ? $"{login.Source} needs no password" : $"the password is from {login.Source}"));
         }
 
+        notes.AddRange(all.SelectMany(each => each.UnreadFiles(withMissing: false)).Select(line => "WARNING: " + line));
         var inference = nodes is null ? "the harness found this login by itself" : "the harness found this database by itself";
         return spec.WithNotes([.. spec.Notes, .. notes.Select(TableLayout.Printable)]) with
         {

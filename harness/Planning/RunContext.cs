@@ -1,3 +1,4 @@
+using Testbed.Clients;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Clusters;
@@ -32,6 +33,9 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
     public Func<ClusterKind, IPlatform?> Platforms { get; init; } = _ => null;
 
     public IUserContainers? UserContainers { get; init; }
+
+    /// <inheritdoc cref="IServerAccess"/>
+    public IServerAccess? Servers { get; init; }
 
     /// <summary>Tells the user about a wait that comes before the run has a view.</summary>
     public Action<string> Say { get; init; } = _ => { };

@@ -20,7 +20,7 @@ internal sealed class RunRequest(RunSpec spec, RunContext context)
 
     public TimeProvider Time => context.Time;
 
-    public StoreSetup Store { get; } = StoreSetup.Of(spec).WithTime(context.Time);
+    public StoreSetup Store { get; } = StoreSetup.Of(spec).In(context.Time, context.Servers);
 
     public SystemDescription System => Store.System;
 

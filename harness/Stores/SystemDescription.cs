@@ -49,7 +49,7 @@ internal abstract class SystemDescription
 
     public virtual SystemDescription WithRoundTrip(TimeSpan roundTrip) => this;
 
-    public virtual SystemDescription WithTime(TimeProvider time) => this;
+    public virtual SystemDescription In(TimeProvider time, IServerAccess? servers) => this;
 
     /// <summary>A short description of the store for help text.</summary>
     public abstract string Kind { get; }

@@ -16,11 +16,15 @@ internal sealed record Candidate(FoundNode Node, ServerDescription Server, bool 
     /// <summary>True for a replica that was not made read-only.</summary>
     public bool IsWritableReplica { get; init; }
 
+    /// <summary>True if the <see cref="Failure"/> is that the client's TLS settings do not suit the server.</summary>
+    public bool HasTlsMismatch { get; init; }
+
     /// <summary>The <see cref="Failure"/> as a clause that follows the container's name, or null.</summary>
     public string? Trouble => Failure switch
     {
         null => null,
         { Gap: Gap.Starting } => Failure.Words,
+        _ when HasTlsMismatch => $"cannot be reached ({Failure.Words})",
         { Gap: Gap.LoginRefused } => $"refuses the login ({Failure.Words})",
         _ => FormattableString.Invariant($"does not respond at port {Node.Port} ({Failure.Words})"),
     };

@@ -20,7 +20,7 @@ internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
         containers.Any(each => each.HasRestartPolicy && !each.Runs(programs) && !each.IsCoordinator && !each.IsProxy);
 
     public Task<string> ReachAsync(FoundNode node) =>
-        ReachAsync(all.First(each => each.Id == node.Id), node.ShortName, node.Port);
+        ReachAsync(all.First(each => each.Id == node.Id), node.Host, node.Port);
 
     /// <summary>
     /// Returns the containers that an address names. A scaled service has several. An IP address counts as no name,
@@ -46,7 +46,7 @@ internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
         }
 
         return await Task.WhenAll(
-            named.Select(each => ReachAsync(each, named.Count == 1 ? host : each.Name, port)));
+            named.Select(each => ReachAsync(each, named.Count == 1 ? host : each.Host, port)));
     }
 
     /// <summary>Maps each address that the given servers could announce to the one that reaches it from here.</summary>
@@ -55,7 +55,7 @@ internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
         Dictionary<string, string> map = [];
         foreach (var (container, port) in servers)
         {
-            var reached = await ReachAsync(container, container.ShortName, port);
+            var reached = await ReachAsync(container, container.Host, port);
             foreach (var host in container.Hosts.Append(container.Name).Where(host => Called(host).Count == 1))
             {
                 var announced = host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}";

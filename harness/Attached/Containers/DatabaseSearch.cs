@@ -1,16 +1,28 @@
+using System.Globalization;
 using Testbed.Clients;
 using Testbed.Harness.Stores;
 
 namespace Testbed.Harness.Attached.Containers;
 
 /// <summary>Finds the databases of one kind among the user's containers, with their logins and entrances.</summary>
-internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<NamedContainer> all, TimeProvider time)
+/// <param name="user">The user that the options name, or null.</param>
+/// <param name="hasPassword">True if the options have a password, so that no other is tried.</param>
+internal sealed class DatabaseSearch(
+    SystemDescription system, IReadOnlyList<NamedContainer> all, string? user, bool hasPassword, TimeProvider time)
 {
     /// <summary>A port for reads may lead to the primary too, but hardly this often in a row.</summary>
-    private const int ProxySamples = 8;
+    public const int ProxySamples = 8;
 
     private readonly KnownServer _server = system.Client.Kind!.Server!;
-    private readonly ServerInquiry _inquiry = new(system.WithRoles(), new ContainerNames(all), null, time);
+    private readonly ContainerNames _names = new(all);
+
+    private List<AppConnection> Applications =>
+        field ??= AppConnection.AllIn(all, _server, system.Client.DefaultPort ?? 0);
+
+    private ServerInquiry Inquiry => field ??= new(system.WithRoles(), _names, null, time)
+    {
+        FurtherLogins = [.. Applications.Select(each => each.Login).OfType<FoundLogin>()],
+    };
 
     /// <summary>Returns the programs whose servers only keep the state of another store's manager.</summary>
     public static async Task<string[]> StateKeepersAsync(IEnumerable<NamedContainer> all)
@@ -21,16 +33,16 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
 
     /// <summary>Asks the servers and routers, and groups them. The result has no proxies or Sentinels yet.</summary>
     /// <param name="addresses">The addresses that the options name.</param>
-    /// <param name="user">The user that the options name, or null.</param>
-    /// <param name="hasPassword">True if the options have a password, so that no other is tried.</param>
-    public async Task<List<ProjectDatabase>> FindAsync(
-        IReadOnlyList<string> addresses, string? user, bool hasPassword, CancellationToken cancel)
+    public async Task<List<ProjectDatabase>> FindAsync(IReadOnlyList<string> addresses, CancellationToken cancel)
     {
         var search = new NodeSearch(system, addresses, time);
         var servers = search.ServersAmong(all).FindAll(each => each.Container.Runs(_server.Programs));
-        var candidates = await _inquiry.AskAsync(
-            [.. servers, .. search.RoutersAmong(all)], triesClient: hasPassword,
-            login => !hasPassword && (user is null || login.User == user), cancel);
+        var routers = search.RoutersAmong(all);
+
+        // Shards do not have their router's users, but describe themselves to anybody.
+        var candidates = await Inquiry.AskAsync(
+            [.. servers, .. routers], triesClient: hasPassword,
+            login => Admits(login) || (routers.Count > 0 && login.Password is null), cancel);
         return ProjectDatabase.Among(
             _server, candidates[..servers.Count], candidates[servers.Count..], all.Any(each => each.IsChosen));
     }
@@ -42,12 +54,70 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
         return await Task.WhenAll(databases.Select(async database =>
         {
             var isWatched = databases.Count == 1 || (replicated is [var only] && only == database);
-            return await WithProxiesAsync(database, cancel) with
+            database = database with
             {
                 Sentinels = isWatched && _server.Sentinels is not null ? await SentinelsAsync() : null,
                 LacksLog = LacksLog(database.Members[0]),
             };
+            return database.IsSettled
+                ? await WithProxiesAsync(await WithNamedAsync(database, cancel), cancel) : database;
         }));
+    }
+
+    private bool Admits(FoundLogin login) => !hasPassword && (user is null || login.User == user);
+
+    private async Task<ProjectDatabase> WithNamedAsync(ProjectDatabase database, CancellationToken cancel)
+    {
+        List<(Entrance Entrance, bool IsDirect)> found = [];
+        foreach (var application in Applications)
+        {
+            var named = application.Addresses.SelectMany(_names.At).ToList();
+            var isDirectOnly = application.Settings.GetValueOrDefault(_server.DirectSetting ?? "") == "true";
+            var direct = database.EntranceAt(named.ConvertAll(each => each.Id), isDirectOnly);
+            var entrance = named.TrueForAll(each => each.IsSentinel) ? database.Sentinels
+                : direct ?? await ProxyEntranceAsync(database, application, cancel);
+            if (entrance is not null)
+            {
+                found.Add((entrance.NamedBy(application), direct is not null));
+            }
+        }
+
+        // Beside a proxy, the address of a server is meant for migrations or backups.
+        var meant = found.Where(each => !each.IsDirect || found.TrueForAll(other => other.IsDirect));
+        return database with
+        {
+            Named =
+                [.. meant.Select(each => each.Entrance).DistinctBy(each => string.Join(',', each.Addresses.Order()))],
+        };
+    }
+
+    /// <summary>Returns the application's way in if it leads to the primary, whichever program forwards it.</summary>
+    private async Task<Entrance?> ProxyEntranceAsync(
+        ProjectDatabase database, AppConnection application, CancellationToken cancel)
+    {
+        FoundLogin?[] logins = application.Login is { } own && Admits(own) ? [database.Login, own] : [database.Login];
+        foreach (var login in logins)
+        {
+            foreach (var address in application.Addresses)
+            {
+                var proxy = _names.At(address)[0];
+                var port = int.Parse(NodePlace.PortOf(address), CultureInfo.InvariantCulture);
+                if (!proxy.Runs(_server.Programs)
+                    && database.TakesWritesAt(await SampleAsync(database, proxy, port, login, cancel)))
+                {
+                    return Entrance.Through(application.Addresses) with { Login = login };
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private Task<ServerDescription> SampleAsync(
+        ProjectDatabase database, NamedContainer proxy, int port, FoundLogin? login, CancellationToken cancel)
+    {
+        var samples = database.Members.All(each => each.Leads) ? 1 : ProxySamples;
+        return Inquiry.SampleAsync(proxy, port, login, samples, database.TakesWritesAt, cancel);
     }
 
     private bool LacksLog(Candidate member)
@@ -63,29 +133,40 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
 
     private async Task<ProjectDatabase> WithProxiesAsync(ProjectDatabase database, CancellationToken cancel)
     {
-        if (_server.ClientsFollowMembers || !database.IsSettled)
+        if (_server.ClientsFollowMembers || database.Named.Count > 0)
         {
             return database;
         }
 
         var usualPorts = Companions.All.SelectMany(each => each.ProxyPorts).Append(system.Client.DefaultPort ?? 0);
-        var ports = (
-            from proxy in all
-            where proxy.IsProxy && !proxy.Runs(_server.Programs)
-            from port in proxy.Ports.Union(usualPorts).Order()
-            where port > 0
-            select (Proxy: proxy, Port: port)).ToList();
-        var samples = database.Members.All(each => each.Leads) ? 1 : ProxySamples;
-        var behind = await Task.WhenAll(ports.Select(each =>
-            _inquiry.SampleAsync(each.Proxy, each.Port, database.Login, samples, database.TakesWritesAt, cancel)));
+        List<(NamedContainer Proxy, int Port)> ports = [];
+        foreach (var proxy in all.Where(each => each.IsProxy && !each.Runs(_server.Programs)))
+        {
+            var ofMembers = await PortsOfMembersAsync(database, proxy);
+            database = ofMembers.Count == 0 ? database : database with { ProxyOfFixedPorts = proxy.ShortName };
+            ports.AddRange(
+                proxy.Ports.Union(usualPorts).Except([0, .. ofMembers]).Order().Select(port => (proxy, port)));
+        }
+
+        var behind = await Task.WhenAll(
+            ports.Select(each => SampleAsync(database, each.Proxy, each.Port, database.Login, cancel)));
         var addresses = ports.Where((_, index) => database.TakesWritesAt(behind[index]))
-            .Select(each => $"{each.Proxy.ShortName}:{each.Port}");
+            .Select(each => $"{each.Proxy.Host}:{each.Port}");
         var responding = ports.Where((_, index) => behind[index].Silence is not { Gap: Gap.Unreachable });
         return database with
         {
-            Proxies = [.. addresses.Select(address => new Entrance([address], "through " + address))],
-            SilentProxies = [.. ports.Select(each => each.Proxy).Except(responding.Select(each => each.Proxy))],
+            Proxies = [.. addresses.Select(address => Entrance.Through([address]))],
+            SilentProxies = database.ProxyOfFixedPorts is not null ? []
+                : [.. ports.Select(each => each.Proxy).Except(responding.Select(each => each.Proxy))],
         };
+    }
+
+    /// <summary>Returns the ports with which a proxy only exposes single members. None follows a successor.</summary>
+    private async Task<List<int>> PortsOfMembersAsync(ProjectDatabase database, NamedContainer proxy)
+    {
+        var ports = (await HaproxyFile.FixedPortsAsync(proxy)).Where(port => _names.Called(port.Value) is [var only]
+            && database.Members.Any(member => member.Node.Id == only.Id)).ToList();
+        return ports.DistinctBy(port => port.Value).Count() > 1 ? ports.ConvertAll(port => port.Key) : [];
     }
 
     private async Task<Entrance?> SentinelsAsync()
@@ -98,7 +179,7 @@ internal sealed class DatabaseSearch(SystemDescription system, IReadOnlyList<Nam
 
         var logins = await ContainerLogins.ReadAsync(sentinels[0], _server);
         var entrance = new Entrance(
-            [.. sentinels.Select(each => $"{each.ShortName}:{each.SentinelPort}")], "where the Sentinels direct it");
+            [.. sentinels.Select(each => $"{each.Host}:{each.SentinelPort}")], "where the Sentinels direct it");
         return entrance with { SentinelLogin = logins.Find(login => login.Password is not null) };
     }
 }

@@ -10,6 +10,14 @@ internal sealed record FoundNode(string Id, string Name, int Port, string? Addre
     /// <inheritdoc cref="NamedContainer.ShortName"/>
     public string ShortName { get => field ?? Name; init; }
 
+    /// <inheritdoc cref="NamedContainer.Host"/>
+    public string Host { get => field ?? ShortName; init; }
+
+    /// <summary>
+    /// Is equal for the nodes that copy each other's data, unless a cluster redirects requests itself.
+    /// </summary>
+    public string? Group { get; init; }
+
     /// <summary>"primary" or "replica" before the run, or null if the store has no such roles.</summary>
     public string? Role { get; init; }
 
@@ -35,6 +43,9 @@ internal sealed record FoundContainers(
     IReadOnlyList<FoundNode> Nodes, int? Primary, IReadOnlyList<string> Coordinators, IReadOnlyList<Neighbour> Others)
 {
     public WriterLayout Writers { get; init; }
+
+    /// <summary>The addresses of the load as the user knows them, or null if the client can reach each node.</summary>
+    public string? Entrance { get; init; }
 
     /// <summary>True if a fault can be aimed at a leader. A store with shards has several.</summary>
     public bool HasLeader => Primary is not null || Writers is WriterLayout.Sharded or WriterLayout.Forwarded;

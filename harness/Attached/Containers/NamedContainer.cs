@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Testbed.Clients;
@@ -17,6 +18,15 @@ internal interface INodeTunnel : IAsyncDisposable
     /// <summary>Lets the system's client describe the server at the other end.</summary>
     Task<ServerDescription> DescribeAsync(SystemDescription system, Detail detail, CancellationToken cancel) =>
         system.DescribeServerAsync(Address, detail, cancel);
+
+    /// <summary>Returns a clause on TLS that explains why the server did not respond, or null.</summary>
+    async Task<string?> TlsMismatchAsync(SystemDescription system, CancellationToken cancel)
+    {
+        // The SQL drivers negotiate TLS within their protocols, and report a mismatch themselves.
+        var security = system.Client.Kind?.Server is { Scheme.IsSql: false } ? system.File?.Security() : null;
+        var mismatch = security is null ? null : await security.TlsMismatchAsync(Address, hasFailed: true, cancel);
+        return mismatch?.Replace(Address, "it", StringComparison.Ordinal);
+    }
 }
 
 /// <summary>The platform's ways into one of the user's containers. None of them changes the container.</summary>
@@ -39,7 +49,10 @@ internal interface IContainerDoor
     /// <summary>Returns true if a client's address is a tunnel of the harness into this container.</summary>
     bool IsTunnel(string address) => false;
 
-    /// <summary>Returns the text of a small file in the container, or null if it cannot be read.</summary>
+    /// <summary>
+    /// Returns the text of a small file in the container, or null if the platform finds none. Throws
+    /// <see cref="IOException"/> if it cannot be read.
+    /// </summary>
     Task<string?> ReadAsync(string path);
 }
 
@@ -53,6 +66,9 @@ internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<stri
 
     private static readonly string[] Coordinators = ["consul", .. Companions.All.SelectMany(each => each.Coordinators)];
 
+    /// <summary>The reason why each file could not be read. It is null for a file that was not found.</summary>
+    private readonly ConcurrentDictionary<string, string?> _unread = new();
+
     public IReadOnlyList<string> Commands { get; } = [.. Commands.Select(WithoutEmulator)];
 
     public string? Image { get; init; }
@@ -62,6 +78,12 @@ internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<stri
 
     /// <summary>The name of its service if no other container has that, and otherwise its own name.</summary>
     public string ShortName { get => field ?? Name; init; }
+
+    /// <summary>
+    /// Its name in addresses. That is its short id if no host may have its name, which may be too long.
+    /// </summary>
+    public string Host =>
+        Uri.CheckHostName(ShortName) == UriHostNameType.Dns ? ShortName : Id[..Math.Min(12, Id.Length)];
 
     /// <summary>Its service, aliases, host name and IP addresses, by which other containers reach it.</summary>
     public IReadOnlyList<string> Hosts { get; init; } = [];
@@ -99,6 +121,9 @@ internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<stri
 
     public bool IsProxy => Runs(Proxies) || Companions.All.SelectMany(each => each.InterpretedProxies).Any(Mentions);
 
+    /// <summary>False for the parts of any database, and for an exporter of metrics, which watches one node.</summary>
+    public bool MayBeApplication => !KnownServer.All.Any(MayLeadTo) && !IsCoordinator && !Mentions("exporter");
+
     /// <summary>Throws unless <see cref="IsSentinel"/>.</summary>
     public int SentinelPort
     {
@@ -121,9 +146,33 @@ internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<stri
 
     public bool Runs(IReadOnlyList<string> programs) => CommandsOf(programs).Any();
 
-    public bool IsCalled(string host) => Hosts.Append(Name).Contains(host, StringComparer.OrdinalIgnoreCase);
+    public bool IsCalled(string host) =>
+        Hosts.Append(Name).Append(Host).Contains(host, StringComparer.OrdinalIgnoreCase);
 
-    public Task<string?> ReadAsync(string path) => Door.ReadAsync(path);
+    public bool MayLeadTo(KnownServer server) =>
+        Runs([.. server.Programs, .. server.Routers]) || IsProxy || (IsSentinel && server.Sentinels is not null);
+
+    public async Task<string?> ReadAsync(string path)
+    {
+        try
+        {
+            var text = await Door.ReadAsync(path);
+            return text ?? (_unread[path] = null);
+        }
+        catch (IOException e)
+        {
+            _unread[path] = e.Message;
+            return null;
+        }
+    }
+
+    /// <summary>Returns a sentence for each file that was asked for, but could not be read.</summary>
+    /// <param name="withMissing">False to omit those that were not found, since a script may only mention one.</param>
+    public IEnumerable<string> UnreadFiles(bool withMissing) =>
+        from file in _unread
+        where withMissing || file.Value is not null
+        orderby file.Key
+        select $"could not read {file.Key} in {ShortName}: {file.Value ?? "it is missing, or in a tmpfs"}";
 
     public string? Variable(string name) =>
         Variables.LastOrDefault(each => each.StartsWith(name + "=", StringComparison.Ordinal))?[(name.Length + 1)..]

@@ -37,18 +37,21 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
         var leaders = members.FindAll(each => each.Leads);
         var isRouted = entries.Values.Any(entry => entry.Role.Is(NodeRole.Router));
         var writers = isRouted && leaders.Count > 1 ? WriterLayout.Sharded : members.Max(each => each.Server.Writers);
-        var hasTooManyWriters = writers == WriterLayout.One && leaders.Count > 1;
+        var isCircle = leaders.Count > 1 && leaders.TrueForAll(each => each.Server.Link is not null);
+        var hasTooManyWriters = writers == WriterLayout.One && leaders.Count > 1 && !isCircle;
         UsageException.ThrowIf(!areChosen && hasTooManyWriters && leaders.Exists(each => each.Node.Address is null),
             $"{Membership.Names(leaders)} each accept writes, and may be separate stores; name the nodes with --containers");
 
         // Nodes keep the numbers that their addresses have without containers.
-        var nodes = members.Select(each => each.Node with { Role = Membership.RoleOf(each, members) })
+        var nodes =
+            members.Select(each => each.Node with { Role = Membership.RoleOf(each, members), Group = each.Group })
             .OrderBy(node => node.IsArbiter)
             .ThenBy(node => addresses.TakeWhile(address => address != node.Address).Count()).ToList();
         var others = all.Where(each => !nodes.Exists(node => node.Id == each.Id)).ToList();
         var directories = candidates.Where(each => each.Server.IsCoordinator).Select(each => each.Node.Id);
+        var primaries = isCircle ? await UsedAmongAsync(leaders, cancel) : leaders;
         return new FoundContainers(
-            nodes, leaders is [var only] ? nodes.FindIndex(node => node.Id == only.Node.Id) : null,
+            nodes, primaries is [var only] ? nodes.FindIndex(node => node.Id == only.Node.Id) : null,
             [.. others.Where(each => each.IsCoordinator || directories.Contains(each.Id)).Select(each => each.Id)],
             [.. others.Select(each => new Neighbour(each.Id, each.Name, each.ShortName))])
         {
@@ -69,6 +72,18 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
         [.. all.Where(each => each.Runs(Server?.Routers ?? []) && !each.Runs(Programs))
             .Select(each => (each, NodeOf(each)))];
 
+    /// <summary>Returns the writable servers to which the client's address leads. A balancer takes turns.</summary>
+    private async Task<List<Candidate>> UsedAmongAsync(List<Candidate> leaders, CancellationToken cancel)
+    {
+        List<string?> seen = [];
+        while (seen.Count < DatabaseSearch.ProxySamples)
+        {
+            seen.Add((await system.DescribeServerAsync(addresses[0], Detail.Role, cancel)).Process.Value);
+        }
+
+        return leaders.FindAll(each => seen.Contains(each.Server.Process.Value));
+    }
+
     private bool MayBeNode(NamedContainer named) =>
         (named.Runs(Programs) && (named.IsChosen || !named.IsMonitor))
         || named.GivenPort is not null || (named.IsChosen && Programs.Count == 0);
@@ -80,6 +95,6 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
             ?? system.Client.DefaultPort
             ?? throw new UsageException($"the port of {named.Name} is unknown; use --containers {named.Name}:PORT");
         var own = addresses.FirstOrDefault(address => named.Door.PortBehind(address) == port);
-        return new FoundNode(named.Id, named.Name, port, own) { ShortName = named.ShortName };
+        return new FoundNode(named.Id, named.Name, port, own) { ShortName = named.ShortName, Host = named.Host };
     }
 }

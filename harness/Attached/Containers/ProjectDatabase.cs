@@ -9,6 +9,18 @@ internal sealed record Entrance(IReadOnlyList<string> Addresses, string Words)
 {
     /// <summary>The Sentinels' own password, or null.</summary>
     public FoundLogin? SentinelLogin { get; init; }
+
+    /// <summary>The login of a pooler that does not know the database's, or null.</summary>
+    public FoundLogin? Login { get; init; }
+
+    /// <summary>The application's connection that names this entrance, or null if the entrance is a guess.</summary>
+    public AppConnection? Application { get; init; }
+
+    public static Entrance Through(IReadOnlyList<string> addresses) =>
+        new(addresses, "through " + string.Join(" and ", addresses));
+
+    public Entrance NamedBy(AppConnection application) =>
+        this with { Application = application, Words = $"{Words}, as {application.Source} says" };
 }
 
 /// <summary>One database among the user's containers, and the rules for choosing between several.</summary>
@@ -16,6 +28,9 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
 {
     /// <summary>The routers of a sharded cluster. Clients must not bypass them.</summary>
     public IReadOnlyList<Candidate> Routers { get; init; } = [];
+
+    /// <summary>The ways in that the project's applications name.</summary>
+    public IReadOnlyList<Entrance> Named { get; init; } = [];
 
     /// <summary>The ports of proxies that lead to the primary.</summary>
     public IReadOnlyList<Entrance> Proxies { get; init; } = [];
@@ -25,6 +40,9 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
     /// <summary>The proxies at whose ports no server responded.</summary>
     public IReadOnlyList<NamedContainer> SilentProxies { get; init; } = [];
 
+    /// <summary>The name of a proxy that has a port of its own for several members, or null.</summary>
+    public string? ProxyOfFixedPorts { get; init; }
+
     /// <summary>True for a Redis server that does not log its writes.</summary>
     public bool LacksLog { get; init; }
 
@@ -33,15 +51,21 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
 
     public IReadOnlyList<Entrance> Fronts => Sentinels is null ? Proxies : [.. Proxies, Sentinels];
 
-    /// <summary>The ways in that an application would use. A project has a proxy only for that purpose.</summary>
+    /// <summary>
+    /// The applications' ways in, or else those that one would use. A project has a proxy only for that.
+    /// </summary>
     public IReadOnlyList<Entrance> Entrances
     {
         get
         {
+            if (Named.Count > 0)
+            {
+                return Named;
+            }
+
             if (Routers.Count > 0)
             {
-                var addresses = AddressesOf(Routers);
-                return [new Entrance(addresses, "through " + string.Join(" and ", addresses))];
+                return [Entrance.Through(AddressesOf(Routers))];
             }
 
             return Proxies.Count > 0 ? Proxies : [Sentinels ?? Direct];
@@ -91,8 +115,11 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
     public static List<ProjectDatabase> Among(
         KnownServer server, List<Candidate> candidates, List<Candidate> routers, bool areChosen)
     {
-        var rest = candidates.FindAll(each => !each.Server.IsCoordinator);
+        // Since MongoDB 8, the configuration servers may be a shard too.
+        var listed = routers.SelectMany(router => Grouping.Behind(router.Server, candidates)).ToList();
+        var rest = candidates.FindAll(each => !each.Server.IsCoordinator || listed.Contains(each));
         var vague = routers.Find(each => each.Failure is not null || !each.Server.Members.IsKnown);
+        rest = rest.Count == 0 && vague is not null ? candidates : rest;
         var mayMissShard = routers.Count > 0 && rest.Exists(each => each.Failure is not null);
         if (rest.Count > 0 && (vague is not null || mayMissShard))
         {
@@ -139,9 +166,35 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
     public bool TakesWritesAt(ServerDescription behind) =>
         behind.Process.IsKnown && Members.Any(each => each.Leads && each.Server.Process.Is(behind.Process.Value));
 
+    /// <summary>Returns the entrance of an application that names servers of this database, or null.</summary>
+    /// <param name="ids">The containers that it names.</param>
+    public Entrance? EntranceAt(IReadOnlyList<string> ids, bool isDirectOnly)
+    {
+        var named = Entries.Where(each => ids.Contains(each.Node.Id)).ToList();
+        if (Routers.Count > 0)
+        {
+            return named.Count > 0 ? Entrance.Through(AddressesOf(named)) : null;
+        }
+
+        // A string that names only replicas is one for reads, unless the client finds the primary by itself.
+        var followsMembers = Server.ClientsFollowMembers
+            || named.Exists(each => each.Server.Writers == WriterLayout.Sharded);
+        if (named.Count > 0 && followsMembers && !isDirectOnly)
+        {
+            return Direct;
+        }
+
+        // A client can be given only one server that accepts writes, unless all belong to one cluster.
+        var first = ids.Select(id => named.Find(each => each.Node.Id == id && each.Leads)).OfType<Candidate>()
+            .FirstOrDefault();
+        var used =
+            named.Where(each => each == first || each.Server.Cluster.IsKnown || each.Server.Primaries.Count == 0);
+        return first is null ? null : Direct with { Addresses = AddressesOf(used) };
+    }
+
     public string UrlOf(Entrance entrance, string login = "") =>
         $"{Server.Scheme.Name}://{login}{string.Join(',', entrance.Addresses)}";
 
     private static string[] AddressesOf(IEnumerable<Candidate> servers) =>
-        [.. servers.Select(each => FormattableString.Invariant($"{each.Node.ShortName}:{each.Node.Port}"))];
+        [.. servers.Select(each => FormattableString.Invariant($"{each.Node.Host}:{each.Node.Port}"))];
 }

@@ -14,6 +14,9 @@ internal sealed class ServerInquiry(
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
+    /// <summary>The applications' logins, which are tried after those of the servers' own containers.</summary>
+    public IReadOnlyList<FoundLogin> FurtherLogins { get; init => field = Hidden(value); } = [];
+
     private KnownServer? Server => system.Client.Kind?.Server;
 
     /// <summary>Returns the system with a login, for questions that need no particular database.</summary>
@@ -33,7 +36,7 @@ internal sealed class ServerInquiry(
         IReadOnlyList<(NamedContainer Container, FoundNode Node)> servers, bool triesClient,
         Func<FoundLogin, bool> admits, CancellationToken cancel)
     {
-        var logins = new Lazy<Task<List<FoundLogin>[]>>(
+        var logins = new Lazy<Task<IReadOnlyList<FoundLogin>[]>>(
             () => Task.WhenAll(servers.Select(each => LoginsOfAsync(each.Container))));
         var candidates = await Task.WhenAll(servers.Select(async (server, index) =>
         {
@@ -46,7 +49,7 @@ internal sealed class ServerInquiry(
             }
 
             var all = await logins.Value;
-            var ordered = all[index].Concat(all.SelectMany(each => each)).Where(admits);
+            var ordered = all[index].Concat(all.SelectMany(each => each)).Concat(FurtherLogins).Where(admits);
             foreach (var login in ordered.DistinctBy(each => (each.User, each.Password, each.Database)))
             {
                 var next = await AskAsync(server.Container, server.Node with { Login = login }, tunnel, cancel);
@@ -97,13 +100,15 @@ internal sealed class ServerInquiry(
     private static bool NeedsOtherLogin(ServerDescription server) =>
         server.Refusal is not null || server.Process.Why is { Gap: not (Gap.Unreachable or Gap.Starting) };
 
-    private async Task<List<FoundLogin>> LoginsOfAsync(NamedContainer container)
+    private static IReadOnlyList<FoundLogin> Hidden(IReadOnlyList<FoundLogin> logins)
     {
-        var logins = Server is null ? [] : await ContainerLogins.ReadAsync(container, Server);
         PasswordFilter.Learn(logins.Select(login => login.Password).OfType<string>()
             .Select(password => KeyValuePair.Create(password, $"{{{Passwords.Placeholder}}}")));
         return logins;
     }
+
+    private async Task<IReadOnlyList<FoundLogin>> LoginsOfAsync(NamedContainer container) =>
+        Server is null ? [] : Hidden(await ContainerLogins.ReadAsync(container, Server));
 
     private async Task<Candidate> AskAsync(
         NamedContainer container, FoundNode node, INodeTunnel tunnel, CancellationToken cancel)
@@ -123,6 +128,11 @@ internal sealed class ServerInquiry(
         {
             SourceId = source is not null && names.Called(source) is [var only] ? only.Id : null,
         };
+        if (server.Silence is { Gap: Gap.Unreachable } && await tunnel.TlsMismatchAsync(asking, cancel) is { } mismatch)
+        {
+            return candidate with { Failure = new Unknown(Gap.LoginRefused, mismatch), HasTlsMismatch = true };
+        }
+
         var hasOwnProbes = Server is null || system.Source.Path is not null;
         return hasOwnProbes ? await ProbeAsync(candidate, asking, tunnel.Address, cancel) : candidate;
 

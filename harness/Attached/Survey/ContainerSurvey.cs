@@ -32,10 +32,17 @@ internal static class ContainerSurvey
         return store with
         {
             System = WithLayout(store, found),
-            Containers = found,
+            Containers = found with { Entrance = EntranceOf(setup, store, found) },
             Nodes = found.Nodes.Count,
             NodeNotes = [.. NotesOn(store, found, all), .. store.NodeNotes],
         };
+    }
+
+    private static string? EntranceOf(StoreSetup setup, StoreFacts store, FoundContainers found)
+    {
+        var hasAll = found.Nodes.All(node => node.IsArbiter || node.Address is not null);
+        return hasAll || store.System.Facts.IsSharded || found.Writers == WriterLayout.Sharded
+            ? null : string.Join(" and ", setup.AttachTo);
     }
 
     /// <summary>Returns the system with the shards and roles that its bundled description cannot know.</summary>
@@ -144,7 +151,7 @@ internal static class ContainerSurvey
             && all.FirstOrDefault(each => each.IsSentinel) is { } sentinel)
         {
             yield return "WARNING: the client ignores the Sentinels, and may stay on a deposed primary; to follow them, use "
-                + $"{Flags.Nodes.Name} {server.Scheme.Name}://{sentinel.ShortName}:{sentinel.SentinelPort}";
+                + $"{Flags.Nodes.Name} {server.Scheme.Name}://{sentinel.Host}:{sentinel.SentinelPort}";
         }
     }
 }

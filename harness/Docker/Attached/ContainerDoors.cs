@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Formats.Tar;
+using System.Net;
 using Docker.DotNet.Models;
 using Testbed.Harness.Attached.Containers;
 
@@ -100,20 +101,32 @@ internal sealed class ContainerDoors(Engine engine, string access) : IAsyncDispo
                     .GetArchiveFromContainerAsync(container.Id, parameters, false, cancel);
                 await using var tar = new TarReader(archive.Stream!);
                 var entry = await tar.GetNextEntryAsync(cancellationToken: cancel);
-                if (entry is not { DataStream: { } data, Length: <= MaxFileBytes })
+                if (entry is not { EntryType: TarEntryType.RegularFile, Length: <= MaxFileBytes })
                 {
                     return (null, archive.Stat?.LinkTarget);
                 }
 
-                using var reader = new StreamReader(data);
+                // At an entry's end, TarReader passes on a read of zero bytes. Docker.DotNet takes that for a closed
+                // connection if the response is chunked, as it is for any file of over 512 bytes.
+                var bytes = new byte[entry.Length];
+                await (entry.DataStream ?? Stream.Null).ReadExactlyAsync(bytes, cancel);
+                using var reader = new StreamReader(new MemoryStream(bytes));
                 return (await reader.ReadToEndAsync(cancel), null);
             });
-            return link is ['/', ..] && links < MaxLinks ? await ReadAsync(container, link, links + 1) : text;
+            if (link is ['/', ..] && links < MaxLinks)
+            {
+                return await ReadAsync(container, link, links + 1);
+            }
+
+            return text ?? throw new IOException("it is not a regular file of up to 1 MiB");
         }
-        catch (EngineException)
+        catch (EngineException e) when (e.Status == HttpStatusCode.NotFound)
         {
-            // The file does not exist, or is in a tmpfs, which Docker cannot copy from.
             return null;
+        }
+        catch (EngineException e)
+        {
+            throw new IOException(e.Message);
         }
     }
 

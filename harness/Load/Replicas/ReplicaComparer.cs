@@ -24,12 +24,15 @@ internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload,
 
     private readonly KeyFormat _keys = workload.CreateKeyFormat();
 
+    /// <summary>The shard of each node, or null if that is unknown.</summary>
+    public IReadOnlyList<string?>? Shards { get; init; }
+
     /// <param name="gaps">For each node, the reason why it cannot be queried, or null if it can.</param>
     /// <param name="settleNanos">The time without progress after which differences count as permanent.</param>
     public async Task<ReplicaComparison> CompareAsync(
         IReadOnlyList<ReplicaGapKind?> gaps, IEnumerable<long> keys, long settleNanos, CancellationToken cancel)
     {
-        var tally = new ReplicaTally(gaps);
+        var tally = new ReplicaTally(gaps, Shards);
         await AskAsync(tally, keys, isAgain: false, cancel);
         var differing = tally.Differing;
         var begun = clock.NowNanos;

@@ -7,7 +7,8 @@ namespace Testbed.Harness.Load.Replicas;
 /// Tallies the nodes' responses and finds disagreements. Stores only the keys that differ, and does no I/O.
 /// </summary>
 /// <param name="gaps">For each node, the reason why it cannot be queried, or null if it can.</param>
-internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
+/// <param name="shards">The shard of each node, or null if that is unknown.</param>
+internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps, IReadOnlyList<string?>? shards = null)
 {
     /// <summary>The nodes that responded for at least one key.</summary>
     private readonly SortedSet<int> _nodes = [];
@@ -51,7 +52,7 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
         _mayForward.UnionWith(answering.Where(node => answers[node].MayBeForwarded));
         foreach (var (index, key) in keys.Index())
         {
-            var said = Array.ConvertAll(answers, ofNode => ofNode.Holdings[index]);
+            var said = WithinShard(Array.ConvertAll(answers, ofNode => ofNode.Holdings[index]));
             if (_unequal.TryGetValue(key, out var before))
             {
                 // If a responsive node fails on this key, keep its earlier result. Drop the result of a node that
@@ -106,6 +107,15 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
             LastWrites = differences.Count == 0 || _lastWrites.Max() == 0 ? null
                 : _nodes.ToDictionary(Name, node => ValueIdentity.Format(_lastWrites[node])),
         };
+    }
+
+    /// <summary>A shard that has no copy of a key is not responsible for it, if another shard has one.</summary>
+    private Holding[] WithinShard(Holding[] said)
+    {
+        var owners = shards?.Where((_, node) => said[node].IsPresent).ToList();
+        return owners is not [_, ..] ? said : [.. said.Select((held, node) =>
+            held.Kind == HoldingKind.Absent && !owners.Contains(shards![node])
+                ? new Holding(HoldingKind.Elsewhere) : held)];
     }
 
     private void Add(long key, Holding[] said)

@@ -55,7 +55,7 @@ internal record StoreSetup(
     /// <summary>The cluster's name in messages, such as <c>raft (5 nodes)</c> or <c>ecc (5,3)</c>.</summary>
     public string Name => System.NameOf(Layout);
 
-    public StoreSetup WithTime(TimeProvider time) => this with { System = System.WithTime(time) };
+    public StoreSetup In(TimeProvider time, IServerAccess? servers) => this with { System = System.In(time, servers) };
 
     /// <summary>
     /// True if the described tolerance is that of this very cluster. A bundled one, also if inherited, is that of the

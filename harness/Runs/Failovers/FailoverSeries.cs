@@ -177,8 +177,9 @@ internal sealed class FailoverSeries(
         // Clients still reach a primary that is cut off, so it gets the time to show whether it accepts writes.
         var steadyNanos = faults.FailoverBy == FaultKinds.Partition ? PauseNanos : SecondNanos;
         var included = faults.FailoverBy.EndsNode ? "restart" : "whole " + faults.FailoverBy;
+        var missed = store.Containers?.Entrance is { } entrance ? $"{entrance} did not follow" : "writes did not reach";
         return await AwaitServiceAsync(steadyNanos, deadline, cancel) ? null
-            : $"writes did not reach the successor {witness.Shown(Round.Successor!)} {Within}, "
+            : $"{missed} the successor {witness.Shown(Round.Successor!)} {Within}, "
                 + $"so the outage includes the {included} of {OldPrimary}";
     }
 

@@ -64,7 +64,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
         // If every address claims to lead, they may all be proxies for one server. A proxy may also switch between
         // servers that are writable all along.
-        var doAllClaim = _claimants == cluster.Count;
+        var doAllClaim = _claimants == cluster.Count && !store.System.Facts.IsSharded;
         var hasWritableReplica = statuses.Any(status => status!.Seen.Link is { IsWritable: true });
         _seesOnlyAddresses = isTriggered && (!hasRoles || doAllClaim);
         _usesServers = (_seesOnlyAddresses || doAllClaim || hasWritableReplica)

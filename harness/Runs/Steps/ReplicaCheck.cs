@@ -1,5 +1,6 @@
 using Testbed.Checker;
 using Testbed.Client;
+using Testbed.Clients;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
@@ -101,8 +102,10 @@ internal static class ReplicaCheck
                 read = WithoutMisses(read);
             }
 
-            return await new ReplicaComparer(read, load.Own.Spec, clock).CompareAsync(
-                gaps, load.Own.WrittenKeys, settle, cancel);
+            var shards = store.Containers is { Writers: WriterLayout.Sharded } found ? found.Nodes.Take(holders) : null;
+            var comparer = new ReplicaComparer(
+                read, load.Own.Spec, clock) { Shards = shards?.Select(node => node.Group).ToList() };
+            return await comparer.CompareAsync(gaps, load.Own.WrittenKeys, settle, cancel);
         }
         finally
         {

@@ -49,7 +49,7 @@ internal static class DescribedClient
         : AsUsage(file, () => new ClientSecurity(new ExternalClientOptions
         {
             Nodes = [], Seed = 0, Directory = file.Here, Settings = file.Client.Expand(file.Values([]), "tls"),
-            Time = file.Time,
+            Time = file.Time, Servers = file.Servers,
         }, canNegotiate: true));
 
     private static string? PlaceOf(ClientSection client, NodeValues values) => client.Kind.Server?.PlaceOf(
@@ -72,7 +72,9 @@ internal static class DescribedClient
             values[Placeholders.All + port] = string.Join(',', addresses);
         }
 
-        return AsUsage(file, () => file.Client.Kind.Connect(new ExternalClientOptions
+        var connect = file.Servers is { } model ? each =>
+            model.Connect(file.Client.Kind, each) : file.Client.Kind.Connect;
+        return AsUsage(file, () => connect(new ExternalClientOptions
         {
             Nodes = options.Nodes, Ports = ports, MaxInFlight = options.MaxInFlight, Seed = options.Seed,
             PinnedNode = options.PinnedNode, Peers = further?.GetValueOrDefault(NodePlace.ReachName) ?? [],

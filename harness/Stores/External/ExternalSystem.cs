@@ -95,8 +95,9 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     public override SystemDescription WithRoundTrip(TimeSpan roundTrip) =>
         new ExternalSystem(File, program) { RoundTrip = roundTrip };
 
-    public override SystemDescription WithTime(TimeProvider time) =>
-        time == File.Time ? this : new ExternalSystem(File with { Time = time }, program) { RoundTrip = RoundTrip };
+    public override SystemDescription In(TimeProvider time, IServerAccess? servers) =>
+        time == File.Time && servers is null
+        ? this : new ExternalSystem(File with { Time = time, Servers = servers }, program) { RoundTrip = RoundTrip };
 
     public override SystemDescription WithClient(IReadOnlyDictionary<string, string> settings) =>
         settings.Count == 0 ? this : new ExternalSystem(File.WithClient(settings), program);

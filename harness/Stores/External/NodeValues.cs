@@ -79,6 +79,12 @@ internal sealed class NodeValues
 
     private Dictionary<string, string> ClientSettings => field ??= ExpandClientSettings();
 
+    private ExternalClientOptions ClientOptions => new()
+    {
+        IsAttached = Place!.IsAddressOnly, Time = _file.Time, Servers = _file.Servers,
+        Nodes = [Place.Address], Seed = 0, Directory = _file.Here, Settings = ClientSettings,
+    };
+
     public string this[string name] { get => _values[name]; set => _values[name] = value; }
 
     public string Redact(string text) => _file.Secrets.Redact(text);
@@ -95,12 +101,12 @@ internal sealed class NodeValues
         // A description that replaces the client of a bundled store still inherits that store's queries.
         var open = _file.Client.Kind.OpenQueries ?? ExternalSystems.Find(_file.Like ?? "")?.File.Client.Kind.OpenQueries
             ?? throw new UsageException("'query' requires a client of kind postgres, mysql, mongodb or resp; use 'command'");
-        return open(new ExternalClientOptions
-        {
-            IsAttached = Place!.IsAddressOnly, Time = _file.Time,
-            Nodes = [Place.Address], Seed = 0, Directory = _file.Here, Settings = ClientSettings,
-        });
+        return _file.Servers?.OpenQueries(_file.Client.Kind, ClientOptions) ?? open(ClientOptions);
     }
+
+    /// <summary>Sends a probe to the <see cref="SystemFile.Servers"/>. Returns null in a real run.</summary>
+    public Task<string>? SendToModel(string? request, CancellationToken cancel) =>
+        _file.Servers?.SendAsync(_file.Client.Kind, ClientOptions, request, cancel);
 
     /// <inheritdoc cref="ClientKind.LoginText"/>
     public string? LoginText() => _file.Client.Kind.LoginText?.Invoke(ClientSettings);

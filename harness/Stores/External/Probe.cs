@@ -138,13 +138,14 @@ internal record Probe : JsonSection
             result.ExitCode == 0 ? null : $"{Path.GetFileName(Command[0])} failed with exit code {result.ExitCode}");
     }
 
-    private Task<(string Text, string? Failure)> SendAsync(
+    private async Task<(string Text, string? Failure)> SendAsync(
         ProbeTransport transport, NodeValues node, CancellationToken cancel) => this switch
     {
-        { Http: not null } => PageAsync(transport, node, cancel),
-        { Query: { } query } => transport.QueryAsync(node, node.Expand(query), cancel),
-        { Command.Count: > 0 } => CommandAsync(node, cancel),
-        _ => LineAsync(transport.Security, node, cancel),
+        { Query: { } query } => await transport.QueryAsync(node, node.Expand(query), cancel),
+        { Command.Count: > 0 } => await CommandAsync(node, cancel),
+        _ when node.SendToModel(Http ?? Send, cancel) is { } response => (await response, null),
+        { Http: not null } => await PageAsync(transport, node, cancel),
+        _ => await LineAsync(transport.Security, node, cancel),
     };
 
     private async Task<(string Text, string? Failure)> PageAsync(

@@ -41,6 +41,9 @@ internal sealed record SystemFile : JsonSection
     /// <summary>The clock of the probes and clients that this file describes. A run sets its own.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>The model that stands in for the servers in a test, or null.</summary>
+    public IServerAccess? Servers { get; init; }
+
     [Key("A note that is printed below comparisons.")]
     public string? Notes { get; init; }
 

@@ -95,6 +95,21 @@ public sealed class UserContainerTests
         Assert.Empty(await DockerEngine.LeftOfAsync(results.Run.RunId));
     }
 
+    [Fact]
+    public async Task A_password_is_read_from_a_file_that_the_engine_sends_in_chunks_and_an_unreadable_file_is_named()
+    {
+        await using var project = new UserProject("files.yml");
+        await project.UpAsync("redis");
+        await project.AwaitAsync("long", "redis-cli ping | grep NOAUTH");
+        await project.AwaitAsync("unreadable", "redis-cli ping | grep NOAUTH");
+
+        var read = await HarnessProcess.RunAsync("run", "--compose", project.Name, "--containers", "long", "--dry-run");
+        var unread = await HarnessProcess.RunAsync("run", "--compose", project.Name, "--containers", "unreadable", "--dry-run");
+
+        Assert.Contains("/data/long.conf of long", read.Out, StringComparison.Ordinal);
+        Assert.Contains("could not read /data in unreadable", unread.Error, StringComparison.Ordinal);
+    }
+
     private static async Task RefusesAsync(UserProject project, string url, string fault, int exitCode, string reason)
     {
         using var results = new ResultsDirectory();

@@ -163,7 +163,7 @@ public sealed class MissingEvidenceTests
         catch (UsageException e)
         {
             Assert.Contains(", but cannot tell ", e.Message, StringComparison.Ordinal);
-            Assert.DoesNotContain("harness run", e.Message, StringComparison.Ordinal);
+            Assert.DoesNotContain("--nodes ", e.Message.Split('\n')[^1], StringComparison.Ordinal);
             return e.Message;
         }
     }

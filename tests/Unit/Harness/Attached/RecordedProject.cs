@@ -129,6 +129,9 @@ internal sealed class RecordedProject(Func<IEnumerable<RecordedContainer>> now) 
             return servers[_turn++ % servers.Length].DescribeAsync(system.Client.Kind!.Server!, login, detail);
         }
 
+        public Task<string?> TlsMismatchAsync(SystemDescription system, CancellationToken cancel) =>
+            Task.FromResult<string?>(null);
+
         public ValueTask DisposeAsync() => default;
     }
 }

@@ -102,6 +102,18 @@ public sealed class ReplicaTests
             ReplicaState.NotCompared, Compare((node, key, _) => key % 3 == node ? New : new Holding(notHere)).State);
     }
 
+    [Fact]
+    public void A_shard_that_holds_no_key_is_no_replica_but_an_empty_member_of_the_owning_shard_differs()
+    {
+        string[] shards = ["a", "a", "b"];
+
+        Assert.Equal(ReplicaState.Equal, Compare((node, _, _) => node < 2 ? New : Absent, shards: shards).State);
+        Assert.Equal(ReplicaState.NotCompared, Compare((node, _, _) => node == 2 ? New : Absent, shards: shards).State);
+        Assert.Equal(
+            [new ReplicaDifference("n1", Keys, "user0", "absent", "1.2")],
+            Compare((node, _, _) => node == 0 ? New : Absent, shards: shards).Differences);
+    }
+
     [Theory]
     [InlineData(599)]
     [InlineData(300)]
@@ -139,7 +151,8 @@ public sealed class ReplicaTests
         Assert.Equal(ReplicaState.NotCompared, Compare((_, _, _) => Absent).State);
 
     /// <param name="holds">By node, key and second; null: no answer.</param>
-    private ReplicaComparison Compare(Func<int, long, double, Holding?> holds, bool mayBeForwarded = false)
+    private ReplicaComparison Compare(
+        Func<int, long, double, Holding?> holds, bool mayBeForwarded = false, string[]? shards = null)
     {
         var time = new VirtualClock();
         var clock = new RunClock(time);
@@ -151,7 +164,7 @@ public sealed class ReplicaTests
                 node, long.Parse(Encoding.ASCII.GetString(key)[4..], CultureInfo.InvariantCulture),
                 clock.NowNanos / 1e9) ?? Holding.Unanswered);
             return Task.FromResult(new ReplicaAnswers(said, mayBeForwarded));
-        }, spec, clock);
+        }, spec, clock) { Shards = shards };
         var result = time.Run(() => comparer.CompareAsync(
             [null, null, null], Enumerable.Range(0, Keys).Select(key => (long)key),
             5 * Second, CancellationToken.None));

@@ -191,6 +191,34 @@ public sealed class ProjectDiscoveryTests
         Assert.Equal(areAlike, found.AreNumberedLike(addresses.Split(' ')));
     }
 
+    [Theory]
+    [InlineData("DATABASE_URL=postgres://u:p@db/d", "db:5432 u:p/d")]
+    [InlineData("DSN=host=db port=6432 user=u password=p dbname=d", "db:6432 u:p/d")]
+    [InlineData("PGHOST=db|PGPORT=5433|PGUSER=u|PGPASSWORD=p|PGDATABASE=d", "db:5433 u:p/d")]
+    [InlineData("DB_HOST=db:5433|DB_PORT=1", "db:5433 :/")]
+    [InlineData("DATABASE_URL=postgres://u:p@db,elsewhere.example/d", "")]
+    [InlineData("DATABASE_URL=postgres://u:p@localhost/d|DB_HOST=web|DB_NAME=db", "")]
+    [InlineData("CACHE=redis://db|A=mongodb+srv://db|B=mongodb://|C=x=y|D=://|E_HOST=db:|F_HOST=db:x|G", "")]
+    public void Only_a_connection_of_the_right_kind_to_the_projects_containers_is_an_applications(string variables, string found)
+    {
+        NamedContainer[] all = [Container("db", "postgres"), Container("web") with { Variables = variables.Split('|') }];
+
+        var connections = AppConnection.AllIn(all, ClientKind.Postgres.Server!, 5432)
+            .Select(each => $"{string.Join(',', each.Addresses)} {each.Login?.User}:{each.Login?.Password}/{each.Login?.Database}");
+
+        Assert.Equal(found, string.Join(" | ", connections));
+    }
+
+    [Theory]
+    [InlineData("listen a|  bind *:5001 # first|  server x pg1:5432 check|listen b|bind :5002|server x pg2", "5001=pg1 5002=pg2")]
+    [InlineData("frontend a|\tbind 0.0.0.0:5001\r|default_backend b|backend b|server x pg1:5432|#server y pg2:5432", "5001=pg1")]
+    [InlineData("listen a|bind :5000|server x pg1:5432|server y pg2:5432 backup", "")]
+    [InlineData("listen a|bind :5000|server-template pg 3 pg:5432", "")]
+    [InlineData("frontend a|bind :5000|use_backend c if ok|default_backend b|backend b|server x pg1", "")]
+    [InlineData("bind|server|listen|bind /run/socket|server x pg1", "")]
+    public void A_port_of_HAProxy_is_fixed_only_if_it_has_a_single_server(string lines, string ports) => Assert.Equal(
+        ports, string.Join(' ', HaproxyFile.FixedPortsIn(lines.Replace('|', '\n')).Select(each => $"{each.Key}={each.Value}")));
+
     [Fact]
     public void A_found_login_is_used_literally_and_is_not_among_the_saved_options()
     {
