@@ -15,6 +15,9 @@ public abstract record FaultEvidence
     /// </summary>
     public virtual string? Refutation => null;
 
+    /// <summary>For a fault that takes a while to set up, the time since it took effect. Otherwise null.</summary>
+    public virtual TimeSpan? Age => null;
+
     /// <summary>The time spent collecting this evidence after the fault had already been healed.</summary>
     public virtual TimeSpan Lag => TimeSpan.Zero;
 

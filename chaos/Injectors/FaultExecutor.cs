@@ -191,7 +191,8 @@ public sealed partial class FaultExecutor(
                 throw new NodeControlException($"the load ended before it could be injected, because {record.WhyLate}");
             }
 
-            record = StartingNow(record);
+            var due = record;
+            record = StartingAt(nowNanos(), due);
             var fault = record.Fault with { RemainingNanos = record.HealRequestedNanos - record.AppliedNanos };
             using var release = wait is null || record.Fault.Kind.StopsAtOnce ? null
                 : _time.CreateTimer(_ => wait.Release(), null, ShortHold, Timeout.InfiniteTimeSpan);
@@ -200,6 +201,14 @@ public sealed partial class FaultExecutor(
             // applies its own timeout to each injection.
             var evidence = await control.InjectAsync(fault, record.Node ?? FaultTarget.NoNode, CancellationToken.None);
             var observed = nowNanos();
+            if (evidence.Age is { } age)
+            {
+                var effect = observed - (long)age.TotalNanoseconds;
+                var setup = FormattableString.Invariant($"its setup took {(effect - record.AppliedNanos) / 1e9:F2} s");
+                var isMainDelay = effect - record.AppliedNanos > record.AppliedNanos - due.RequestedNanos;
+                record = StartingAt(effect, due) with { WhyLate = isMainDelay ? setup : due.WhyLate };
+            }
+
             record = record with
             {
                 State = FaultState.Applied,
@@ -242,9 +251,8 @@ public sealed partial class FaultExecutor(
     /// <summary>
     /// Records the start of a fault. A delayed fault keeps its duration, unless the phase ends first.
     /// </summary>
-    private FaultRecord StartingNow(FaultRecord record)
+    private FaultRecord StartingAt(long now, FaultRecord record)
     {
-        var now = nowNanos();
         var delay = now - record.RequestedNanos;
         record = record with { AppliedNanos = now, PlannedHealNanos = record.HealRequestedNanos };
         if (record.HealRequestedNanos is { } heal && delay > NegligibleDelay * (heal - record.RequestedNanos))

@@ -56,5 +56,5 @@ internal static class FreshPlan
     public static string Describe(int connections) => connections == 0
         ? "WARNING: too few connections are free to write over new ones too, so the run may miss writes that a second primary loses"
         : $"about {FreshWriter.PerSecond} more writes a second each use a new connection, which may reach another server; "
-            + "they are checked, but not timed";
+            + "they are checked, and their outages are reported";
 }

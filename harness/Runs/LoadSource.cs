@@ -133,7 +133,7 @@ internal class LoadSource : IAsyncDisposable
     public virtual RunFindings Report(RunFindings found) =>
         found.With(CauseKind.ClientFailed, Client.Fault) with
         {
-            ClientCounters = Client.Counters(), Notes = [.. found.Notes, .. Client.Warnings],
+            ClientCounters = Client.Counters(), Notes = [.. found.Notes, .. Client.Warnings, .. Fresh?.Notes ?? []],
             FreshWrites = Fresh?.Metrics,
         };
 

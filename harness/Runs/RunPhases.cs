@@ -38,6 +38,7 @@ internal sealed class RunPhases(
     private readonly FootprintMeter _footprint = new(cluster, run.Place.Kind, watch.Sampler, recording.Clock);
     private long _measuredFrom;
     private long _sentBefore;
+    private bool _hasMeasured;
 
     /// <summary>
     /// The findings so far. Each phase updates them, so they are available even if the run ends early.
@@ -78,6 +79,11 @@ internal sealed class RunPhases(
         finally
         {
             await LookAtStoreAsync(cancel);
+            if (_hasMeasured && watch.Shortfall is { } shortfall)
+            {
+                Found = Found.With(shortfall.Kind, shortfall.Detail);
+            }
+
             Found = Found with { Causes = [.. Found.Causes, .. cluster.Flaws] };
             var observed = load.Report(await watch.StopAsync(Found));
             Found = watch.Cpu.AddTo(observed, run.Place.Kind, run.Load, run.WaitsForFailovers) with
@@ -345,11 +351,7 @@ internal sealed class RunPhases(
         }
 
         RecordEarlyEnd(executor, report, await room, await futility);
-        if (watch.Shortfall is { } shortfall)
-        {
-            Found = Found.With(shortfall.Kind, shortfall.Detail);
-        }
-
+        _hasMeasured = true;
         view.Phase(PhaseNames.Drain);
         await LeaveOtherRunsAsync(cancel);
         if (!await HealAsync(executor, healing))

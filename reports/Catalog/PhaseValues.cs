@@ -63,9 +63,13 @@ internal static class PhaseValues
         }
 
         long longest = outages.Select(outage => outage.LengthNs).Append(run.Failovers?.WorstWritesDownNs ?? 0).Max();
-        return new MetricValue(longest, "the longest outage")
+        List<FreshOutage> refusals = [.. run.FreshWrites?.OutagesBeyond(outages) ?? []];
+        long refused = refusals.Select(outage => outage.LengthNs).DefaultIfEmpty().Max();
+        bool haveEnded = outages.All(outage => outage.HasEnded) && refusals.TrueForAll(outage => outage.HasEnded);
+        string words = refused > longest ? "the longest outage of new connections" : "the longest outage";
+        return new MetricValue(Math.Max(longest, refused), words)
         {
-            AtLeast = outages.All(outage => outage.HasEnded) ? null : "an outage lasted until the end of the run",
+            AtLeast = haveEnded ? null : "an outage lasted until the end of the run",
         };
     }
 

@@ -1,4 +1,3 @@
-using Testbed.Faults;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -22,7 +21,7 @@ internal static class FailoverChart
             yield break;
         }
 
-        string cause = findings.Run.Faults.All(fault => fault.Kind == FaultKinds.Kill.Name) ? "kill" : "trigger";
+        string cause = findings.Run.Faults is [var first, ..] ? first.Kind : "fault";
         double last = attempts.Max(each => OutagesOf(each, findings).Select(outage => outage.EndNs)
             .Append(each.TakeoverNs ?? each.StartNs).Max() - each.StartNs) / 1e9;
         double margin = Math.Clamp(last / 4, 1, 4);

@@ -16,11 +16,13 @@ internal static class RolesChart
     private const double MinLabelledShare = 0.02;
 
     private const long SplitShownNanos = 10_000_000_000;
+    private const long LossGapNanos = 500_000_000;
 
     private static readonly Fill Primary = new("primary", Tone.Green, 0.55);
     private static readonly Fill Replica = new("replica", Tone.Sky, 0.25);
     private static readonly Fill Rival = new("split brain", Tone.Vermilion, 0.7);
     private static readonly Fill WritesDown = new("writes down", Tone.Purple, 0.55);
+    private static readonly Fill Lost = new("acknowledged, then lost", Tone.Ink, 0.75);
 
     /// <summary>Returns the first chart of a series of failovers. Other runs have the bands in the timeline.</summary>
     public static IEnumerable<Chart> Build(Findings findings)
@@ -76,6 +78,12 @@ internal static class RolesChart
             ticks.Add(new Tick(-ticks.Count, "outages"));
         }
 
+        if (LossesOf(run) is [_, ..] losses)
+        {
+            bands.AddRange(losses.Select(period => new Band(-ticks.Count, period, Lost, Label: "")));
+            ticks.Add(new Tick(-ticks.Count, "lost writes"));
+        }
+
         bands.RemoveAll(band => findings.Clock.Seconds(band.Time.Until) < frame.X.Min
             || findings.Clock.Seconds(band.Time.From) > frame.X.Max);
         IEnumerable<Mark> marks = bands.SelectMany(band => Draw(band, findings.Clock, frame.X));
@@ -87,9 +95,18 @@ internal static class RolesChart
             Y = new Axis("", 0.5 - ticks.Count, 0.5, ticks) { Grid = false },
             Height = RowHeight * ticks.Count,
             Marks = [.. marks.OrderBy(mark => mark is TextMark), .. labels],
-            Legend = [.. fills.OrderBy(fill => (fill != Primary, fill != Replica, fill == WritesDown)).Select(KeyOf)],
+            Legend =
+            [
+                .. fills.OrderBy(fill => (fill != Primary, fill != Replica, fill == Lost, fill == WritesDown))
+                    .Select(KeyOf),
+            ],
         };
     }
+
+    /// <summary>Returns the periods in which lost writes were acknowledged. Short gaps are closed.</summary>
+    private static List<Period> LossesOf(RunData run) => Period.Union(run.Anomalies.Where(row => row.LostWrites > 0)
+            .Select(row => new Period(row.TNs, row.TNs + WindowSeries.WindowNs + LossGapNanos)))
+        .ConvertAll(period => period with { Until = period.Until - LossGapNanos });
 
     /// <summary>An outage is often too short for its label, which therefore may reach until the next one.</summary>
     private static IEnumerable<Mark> OutageLabels(List<Outage> outages, Findings findings, int row, Axis x)

@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Operations;
 using Testbed.Results;
 
@@ -21,7 +22,7 @@ internal static class NodeNames
     {
         if (ContainerOf(run, fault.Node) is not { } container)
         {
-            return WithSites(run, fault.Node);
+            return WithSites(run, FaultText.UsualSpelling(fault.Node));
         }
 
         return RoleAt(run, fault) is { } role ? $"{fault.Node} ({container.Service}, {role})" : Of(run, fault.Node);

@@ -30,7 +30,7 @@ internal static class FailoverBlocks
     private static string Successor(Failover failover, RunData run) => failover switch
     {
         { LateSuccessor: { } late } => NodeNames.Short(run, late) + " (late)",
-        { Outcome: FailoverOutcome.NobodyTookOver } => "nobody",
+        { Outcome: FailoverOutcome.NobodyTookOver } => failover.Unasked is null ? "nobody" : "none seen",
         _ => NodeNames.Short(run, failover.Successor ?? ""),
     };
 

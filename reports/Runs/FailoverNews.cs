@@ -60,7 +60,8 @@ internal static class FailoverNews
 
         List<Failover> vain = [.. attempts.Except(kills.Completed)];
         Manifest manifest = findings.Run.Manifest;
-        if (vain.Count > 0 && manifest is { Nodes: 1, Attached.Members: > 1 })
+        string[] unasked = [.. vain.SelectMany(each => each.Unasked ?? [])];
+        if (vain.Count > 0 && manifest.Nodes == 1 && (manifest.Attached?.Members > 1 || unasked.Length > 0))
         {
             yield return new News(
                 NewsRank.NotTested, "It is not known whether another node took over, since the run knew only one address");
@@ -73,13 +74,17 @@ internal static class FailoverNews
         {
             string times = attempts.Count == 1 ? "" : $" at {Units.Count(vain.Count)} of {Units.Count(attempts.Count, "kill")}";
             string advice = findings.Run.Faults is [{ HealRequestedNs: not null } kill] && manifest.MayTolerate(1)
+                && unasked.Length == 0
                 ? $", which was restarted after {Units.Nanos(kill.HealRequestedNs - kill.AppliedNs)}; "
                     + "to wait longer, raise --failover-wait"
                 : "";
 
+            string primaries = Names(vain.Select(each => each.Primary), findings.Run);
+            string text = unasked.Length == 0 ? $"Nobody took over{times} from the primary {primaries}"
+                : $"No successor of the primary {primaries} was seen{times}, and {Names(unasked, findings.Run)} could not be asked";
+
             // A single kill was meant to test a failover. Several may have been meant to take the store down.
-            yield return new News(advice.Length > 0 ? NewsRank.NotTested : NewsRank.Outage,
-                $"Nobody took over{times} from the primary {Names(vain.Select(each => each.Primary), findings.Run)}{advice}");
+            yield return new News(advice.Length > 0 ? NewsRank.NotTested : NewsRank.Outage, text + advice);
         }
     }
 

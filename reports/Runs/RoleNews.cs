@@ -22,7 +22,7 @@ internal static class RoleNews
             where failover.LateSuccessor is not null
             let delay = Units.Nanos(failover.LateTakeoverNs - failover.StartNs)
             select new News(NewsRank.Outage, $"{FailoverNews.Names([failover.LateSuccessor!], run)} took over late, after {delay}");
-        return alarms.Select(text => new News(NewsRank.Alarm, text)).Concat(late.Take(1));
+        return alarms.Select(text => new News(NewsRank.Alarm, text)).Concat(late.Take(1)).Concat(KeptConnection(run));
     }
 
     private static IEnumerable<string> LeftBehind(FinalState state, RunData run)
@@ -49,14 +49,34 @@ internal static class RoleNews
         }
     }
 
+    private static SplitBrain Worst(IReadOnlyList<SplitBrain> splits) =>
+        splits.MaxBy(split => (split.BothAcceptedWrites || split.AcknowledgedNs is not null, split.LengthNs))!;
+
     private static string Describe(IReadOnlyList<SplitBrain> splits, RunData run)
     {
-        SplitBrain worst = splits.MaxBy(split => (split.BothAcceptedWrites, split.LengthNs))!;
-        string what = worst.BothAcceptedWrites ? "both accepted writes" : "were both primary";
+        SplitBrain worst = Worst(splits);
         string lead = splits.Count == 1 ? "Split brain:" : $"Split brain, {Units.Count(splits.Count)} times: at worst,";
         bool goesOn = run.Summary.FinalState is { } state && worst == splits[^1]
             && worst.Nodes.All(state.Primaries.Contains);
-        what += goesOn ? " for at least" : " for";
-        return $"{lead} {FailoverNews.Names(worst.Nodes, run)} {what} {Units.Nanos(worst.LengthNs)}";
+        string length = (goesOn ? "at least " : "") + Units.Nanos(worst.LengthNs);
+        string writes = worst switch
+        {
+            { Deposed: { } node, AcknowledgedNs: long nanos } =>
+                $", and for {Units.Nanos(nanos)} {NodeNames.Short(run, node)} acknowledged writes that it later dropped",
+            { BothAcceptedWrites: true } => ", and both accepted writes",
+            _ => "",
+        };
+        return $"{lead} {FailoverNews.Names(worst.Nodes, run)} were both primary for {length}{writes}";
+    }
+
+    /// <summary>The run's client may leave a deposed primary much sooner than an application's driver does.</summary>
+    private static IEnumerable<News> KeptConnection(RunData run)
+    {
+        if (run.Summary.SplitBrains is [_, ..] splits && Worst(splits) is { Deposed: { } node } worst
+            && worst.ExposedNs - (worst.AcknowledgedNs ?? 0) >= SplitBrains.MinLengthNanos)
+        {
+            yield return new News(NewsRank.Aftermath, $"A client that stays connected to {NodeNames.Short(run, node)} "
+                + $"would lose {Units.Nanos(worst.ExposedNs)} of writes");
+        }
     }
 }

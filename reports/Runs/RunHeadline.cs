@@ -50,6 +50,7 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         SiteNews.Of,
         FaultNews.Injected,
         OutageNews.Of,
+        FreshNews.Of,
         FaultNews.Cost,
         FailoverNews.OfKills,
         RoleNews.Of,
@@ -145,6 +146,7 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         }
 
         HashSet<News> answers = [.. Answers(findings)];
+        answers.UnionWith(FreshNews.Of(findings));
         int last = news.FindLastIndex(each => each.Rank == NewsRank.Alarm || answers.Contains(each));
         int count = Math.Max(1, last + 1);
         while (count > 1 && Join(sentences[..count]).Length > MaxLeadChars)

@@ -35,6 +35,17 @@ public static class FailoverAnalysis
         return found;
     }
 
+    /// <summary>Names the members that could not be asked when the wait for a successor ended.</summary>
+    /// <param name="hidesMembers">True if the store may have members whose addresses the run does not have.</param>
+    public static Failover WithUnasked(Failover failover, RoleTimeline roles, long untilNanos, bool hidesMembers)
+    {
+        // The only address has been asked which server is behind it.
+        var unheard = roles.Nodes.Count == 1 ? [] : roles.UnheardAt(untilNanos);
+        List<string> unasked = [.. unheard.Except([failover.Primary])];
+        unasked.AddRange(hidesMembers ? [Failover.OtherMembers] : []);
+        return failover.Successor is null && unasked.Count > 0 ? failover with { Unasked = unasked } : failover;
+    }
+
     /// <summary>Names the node that took over after an attempt had been given up, and before the next fault.</summary>
     public static Failover WithLateSuccessor(Failover failover, RoleTimeline roles, IEnumerable<FaultRow> faults)
     {

@@ -8,6 +8,9 @@ namespace Testbed.Results;
 /// </summary>
 public sealed class RoleTimeline
 {
+    /// <summary>A busy node may miss a few probes, so an answer counts for this long.</summary>
+    private const long AnswerAgeNanos = 2_000_000_000;
+
     private readonly Dictionary<string, List<RoleSpan>> _byNode;
 
     public RoleTimeline(IEnumerable<RoleSpan> spans)
@@ -96,6 +99,11 @@ public sealed class RoleTimeline
             && !holders.Exists(holder => holder.Node == span.Node)
             && (IsNewClaim(span) || span.Term > former?.Term));
     }
+
+    /// <summary>Returns the nodes that might have taken over unseen, because they had not answered lately.</summary>
+    public IEnumerable<string> UnheardAt(long nanos) => Nodes.Where(node => RoleAt(node, nanos) == NodeRole.Unknown
+        && !Of(node).Any(span =>
+            span.Role != NodeRole.Unknown && span.FirstNs <= nanos && span.LastNs >= nanos - AnswerAgeNanos));
 
     /// <summary>Returns the first time after the given one at which the node was seen as primary, or null.</summary>
     public long? ResumedAt(string node, long afterNanos)

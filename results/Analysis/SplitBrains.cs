@@ -19,6 +19,9 @@ public sealed record RoleRules
 
     /// <summary>False if the store may have members that the run does not probe.</summary>
     public required bool KnowsAllMembers { get; init; }
+
+    /// <summary>True if the store reports more members than the run probes, or is behind a single address.</summary>
+    public bool HidesMembers { get; init; }
 }
 
 /// <summary>Decides which rivalries of primaries are split brains. In doubt, a rivalry is none.</summary>
@@ -68,10 +71,56 @@ public static class SplitBrains
             return readyNanos;
         }
 
-        return split.Nodes.SelectMany(roles.Of)
-            .Where(span => span.Role == NodeRole.Replica && span.FirstNs > split.EndNs)
-            .Min(span => (long?)span.FirstNs);
+        return Demotion(split, roles)?.FirstNs;
     }
+
+    /// <summary>
+    /// Adds the times for which the deposed primary acknowledged writes that it later dropped, and for which it would
+    /// have. These begin before the split brain if the node was cut off before it was replaced.
+    /// </summary>
+    /// <param name="anomalies">The windows in which lost writes were acknowledged.</param>
+    public static SplitBrain WithHarm(
+        SplitBrain split, RoleTimeline roles, RoleRules rules, IEnumerable<FaultRow> partitions,
+        IEnumerable<AnomalyRow> anomalies)
+    {
+        if (Demotion(split, roles) is not { Node: var deposed } demotion)
+        {
+            return split;
+        }
+
+        // Writes that were lost before the node came back as a primary are those of its crash.
+        var since = roles.Of(deposed).Where(span => span.FirstNs < split.StartNs)
+            .LastOrDefault(span => span.Role is not (NodeRole.Primary or NodeRole.Unknown))?.LastNs ?? 0;
+        var cut = partitions.Where(fault => fault.Node == deposed && !(fault.HealedNs < split.StartNs))
+            .Min(fault => fault.AppliedNs);
+        var from = Math.Min(cut ?? split.StartNs, split.StartNs);
+        var losses = anomalies.Where(row => row.LostWrites > 0 && row.TNs >= since && row.TNs < demotion.FirstNs)
+            .Select(row => row.TNs).OrderDescending();
+
+        // Probes see a promotion late, so the losses that lead up to it without a gap belong to the split brain too.
+        Period? dropped = null;
+        foreach (var at in losses)
+        {
+            if (at < from - MinLengthNanos)
+            {
+                break;
+            }
+
+            dropped = new Period(at, dropped?.Until ?? at + WindowRow.LengthNanos);
+            from = Math.Min(from, at);
+        }
+
+        var end = Math.Max(split.EndNs, dropped?.Until ?? 0);
+        return split with
+        {
+            Deposed = deposed,
+            AcknowledgedNs = dropped?.Length,
+            ExposedNs = rules.CommitsAlone ? end - Math.Max(from, since) : null,
+        };
+    }
+
+    private static RoleSpan? Demotion(SplitBrain split, RoleTimeline roles) => split.Nodes.SelectMany(roles.Of)
+        .Where(span => span.Role == NodeRole.Replica && span.FirstNs > split.EndNs).MinBy(span => span.FirstNs);
 
     /// <summary>
     /// Returns true if a write was lost although a later one was kept. One primary can lose only the end of its log,

@@ -44,7 +44,14 @@ public sealed record FailoverMetrics(int Planned, IReadOnlyList<Failover> Attemp
 /// <param name="StartNs">The time of the fault, or at which the trigger command was started.</param>
 public sealed record Failover(int FaultId, string Primary, long StartNs, FailoverOutcome Outcome)
 {
+    /// <summary>Stands in <see cref="Unasked"/> for the members whose addresses the run does not have.</summary>
+    public const string OtherMembers = "other members";
+
     public string? Successor { get; init; }
+
+    /// <summary>If no successor was seen, the nodes that could not be asked. Null if all members were.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Unasked { get; init; }
 
     /// <summary>The time at which a probe first saw the successor.</summary>
     public long? TakeoverNs { get; init; }

@@ -46,7 +46,20 @@ public sealed partial record RoleRow(
 /// <param name="LengthNs">The time for which both said so. It excludes the time in which one did not answer.</param>
 /// <param name="BothAcceptedWrites">True if the history proves that. False means that it is not known.</param>
 public sealed record SplitBrain(
-    IReadOnlyList<string> Nodes, long StartNs, long EndNs, long LengthNs, bool BothAcceptedWrites);
+    IReadOnlyList<string> Nodes, long StartNs, long EndNs, long LengthNs, bool BothAcceptedWrites)
+{
+    /// <summary>The node that became a replica afterwards, and so dropped its writes. Null if neither did.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Deposed { get; init; }
+
+    /// <summary>For how long that node acknowledged writes of the run that were lost. Null if none are known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? AcknowledgedNs { get; init; }
+
+    /// <summary>For how long it would have acknowledged such writes. Null if it may have refused them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? ExposedNs { get; init; }
+}
 
 /// <summary>The number of a store's primaries. The names are stored, so never rename one.</summary>
 [JsonConverter(typeof(LeadershipConverter))]

@@ -102,6 +102,7 @@ internal sealed record StoreFacts : StoreSetup
                 && Containers?.Writers is not (WriterLayout.Sharded or WriterLayout.All),
             CommitsAlone = System.CommitsAlone && !waitsForOthers,
             SeesNodes = !IsAttached || Containers is not null,
+            HidesMembers = IsAttached && (mayHideMembers || Attached?.Members > Nodes),
             KnowsAllMembers = !mayHideMembers
                 && (Attached?.Members is { } members ? members <= Nodes : Containers is not null),
         };

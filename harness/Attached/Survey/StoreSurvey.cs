@@ -1,5 +1,6 @@
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Options.Parts;
 
 namespace Testbed.Harness.Attached.Survey;
@@ -36,6 +37,12 @@ internal static class StoreSurvey
         if (store is { Nodes: > 1, Attached.Tolerance: null })
         {
             store = store with { System = store.System.WithRoles() };
+        }
+
+        if (hasFaults && store.Nodes > 1 && !store.System.Admin.ReportsLayout)
+        {
+            var names = store.AttachTo.Select((address, node) => $"{LinkPlan.NodeName(node)} is {address}");
+            store = store with { NodeNotes = [string.Join(", ", names), .. store.NodeNotes] };
         }
 
         return store;

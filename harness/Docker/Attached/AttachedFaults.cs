@@ -183,10 +183,14 @@ internal sealed class AttachedFaults(
         {
             var dropped = (await Task.WhenAll(cuts.Select(cut => ReconnectAsync(fault, cut)))).Sum();
             return dropped > 0 ? (FaultEvidence)Invariant($"routes removed; the kernel had discarded {dropped} packets")
-                : new Refuted("no packet met the partition; the nodes were idle, or reach each other through other addresses");
+                : new Refuted("no packet met the partition; the nodes were idle, or reach each other through other addresses; try a pause instead");
         };
-        return "blackhole routes in " + string.Join(", ", cuts.Select(cut => cut.Entry.Name))
+        var words = "blackhole routes in " + string.Join(", ", cuts.Select(cut => cut.Entry.Name))
             + (coordinators.Length == 0 ? "" : "; also cut off from " + string.Join(", ", coordinators.Select(each => each.Name)));
+
+        // One end's routes are enough to break a link.
+        var first = cuts.Select(cut => cut.Timestamp).DefaultIfEmpty(Stopwatch.GetTimestamp()).Min();
+        return new Routed(words, Stopwatch.GetElapsedTime(first));
     }
 
     private async Task<Cut> CutAsync(PlannedFault fault, AttachedNode node, List<string> addresses)
@@ -194,7 +198,7 @@ internal sealed class AttachedFaults(
         var container = node.Container;
         var entry = await RecordAsync(fault, container, UndoStep.RemoveRoutes, fault.Id);
         var unrouted = await Blackholes.AddAsync(toolbox, container, fault.Id, addresses);
-        return new Cut(node, container.State.Pid, entry, unrouted);
+        return new Cut(node, container.State.Pid, entry, unrouted, Stopwatch.GetTimestamp());
     }
 
     /// <summary>Returns the number of packets that the cut discarded.</summary>
@@ -214,7 +218,14 @@ internal sealed class AttachedFaults(
         return entry;
     }
 
-    private sealed record Cut(AttachedNode Node, long Pid, IUndoEntry Entry, long UnroutedBefore);
+    private sealed record Cut(AttachedNode Node, long Pid, IUndoEntry Entry, long UnroutedBefore, long Timestamp);
+
+    private sealed record Routed(string Text, TimeSpan Since) : FaultEvidence
+    {
+        public override TimeSpan? Age => Since;
+
+        protected override FormattableString Words => $"{Text}";
+    }
 
     private sealed record Refuted(string Why) : FaultEvidence
     {

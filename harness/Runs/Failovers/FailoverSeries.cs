@@ -31,7 +31,9 @@ internal sealed class FailoverSeries(
     private long? _roundBeganNanos;
     private int _round;
     private string? _failure;
-    private bool _hasUncountedTakeover;
+
+    /// <summary>The last round, if its fault had no effect or its trigger failed.</summary>
+    private Failover? _uncounted;
 
     /// <summary>An estimate of the length of the measurement, for the progress display.</summary>
     public long ExpectedNanos => _roundBeganNanos is not { } began ? plannedNanos
@@ -68,7 +70,10 @@ internal sealed class FailoverSeries(
         }
     }
 
-    /// <summary>Returns the cause for the verdict if a step failed or the run ended first, or else null.</summary>
+    /// <summary>
+    /// Returns the cause for the verdict if a step failed or the run ended first, or else null. Call this last, since a
+    /// node may still take over after the series has stopped.
+    /// </summary>
     public Cause? Shortfall()
     {
         var completed = new FailoverMetrics(0, Attempts).Completed;
@@ -81,8 +86,13 @@ internal sealed class FailoverSeries(
 
         var count = completed.Count == 0 ? "no failover"
             : FormattableString.Invariant($"only {completed.Count} of {faults.Failovers} failovers");
-        count += _hasUncountedTakeover ? " counted" : " took place";
-        return new Cause(CauseKind.NoFailover, $"{count}: {_failure ?? "the run ended too soon"}");
+
+        // To say that a failover did not take place needs the answers of all members.
+        var last = Attempts.FirstOrDefault(each => each.FaultId == _round);
+        var late = (last ?? _uncounted) is { Successor: null } ? witness.SeenSuccessor : null;
+        count += last is { Unasked: null } && late is null ? " took place" : " counted";
+        var remark = _uncounted is null || late is null ? "" : $"; {witness.Shown(late)} took over later";
+        return new Cause(CauseKind.NoFailover, $"{count}: {_failure ?? "the run ended too soon"}{remark}");
     }
 
     private async Task<string?> RunRoundAsync(PlannedFault fault, CancellationToken cancel)
@@ -129,14 +139,18 @@ internal sealed class FailoverSeries(
         }
 
         var isAlone = store.Nodes == 1;
-        Round = new Failover(_round, name, start, isAlone ? FailoverOutcome.Restarted : FailoverOutcome.NobodyTookOver);
+        Round = new Failover(_round, name, start, FailoverOutcome.NobodyTookOver);
+        if (isAlone)
+        {
+            Round = witness.WithUnasked(Round with { Outcome = FailoverOutcome.Restarted });
+        }
 
         // The failure is noted at once, because the run may end during the healing.
         _failure = isAlone ? null : await AwaitTakeoverAsync(cancel);
         record = await HealAsync(record, cancel);
         if (record.IsRefuted)
         {
-            _attempts.Remove(_round);
+            _attempts.Remove(_round, out _uncounted);
             return $"the {fault.Kind} of {witness.Shown(name)} had no effect: {record.Evidence}";
         }
 
@@ -162,7 +176,8 @@ internal sealed class FailoverSeries(
         {
             if (!await AwaitServiceAsync(PauseNanos, deadline, cancel))
             {
-                return $"nobody took over from {OldPrimary} {Within}";
+                Round = witness.WithUnasked(Round);
+                return $"writes did not succeed steadily without {OldPrimary} {Within}";
             }
 
             Round = Round with { Outcome = FailoverOutcome.NoPrimary };
@@ -171,7 +186,7 @@ internal sealed class FailoverSeries(
 
         if (!await AwaitSuccessorAsync(() => Now >= deadline, cancel))
         {
-            return $"nobody took over from {OldPrimary} {Within}";
+            return NoSuccessor();
         }
 
         // Clients still reach a primary that is cut off, so it gets the time to show whether it accepts writes.
@@ -211,7 +226,7 @@ internal sealed class FailoverSeries(
         var deadline = NewDeadline();
         try
         {
-            if (await AwaitSuccessorAsync(() => Now >= deadline || trigger.HasFailed, cancel))
+            if (await AwaitSuccessorAsync(IsWaitOver, cancel))
             {
                 await AwaitServiceAsync(SecondNanos, deadline, cancel);
             }
@@ -240,17 +255,23 @@ internal sealed class FailoverSeries(
             return null;
         }
 
-        _hasUncountedTakeover = Round.Successor is not null;
-        var how = result.Failure ?? $"succeeded, but nobody took over from {OldPrimary} {Within}";
-        var although = _hasUncountedTakeover ? $", although {Takeover}" : "";
+        var how = result.Failure ?? "succeeded, but " + NoSuccessor();
+        var although = Round.Successor is null ? "" : $", although {Takeover}";
         var failure = $"the trigger {how}{although}; {result.Output}";
         await FinishAsync(record with { IsRefuted = true, Evidence = failure });
         if (result.Failure is not null)
         {
-            _attempts.Remove(_round);
+            _attempts.Remove(_round, out _uncounted);
         }
 
         return failure;
+
+        // A manager's API may give up while the switchover goes on, so a failure only shortens the wait.
+        bool IsWaitOver()
+        {
+            deadline = trigger.HasFailed ? Math.Min(deadline, Now + PauseNanos) : deadline;
+            return Now >= deadline;
+        }
 
         async Task<TriggerResult> FinishAsync(FaultRecord open)
         {
@@ -281,6 +302,15 @@ internal sealed class FailoverSeries(
         Round = Round with { Outcome = FailoverOutcome.TookOver, Successor = successor, TakeoverNs = Now };
         Tell(Takeover);
         return true;
+    }
+
+    /// <summary>Notes who could not be asked, and says no more than the other answers prove.</summary>
+    private string NoSuccessor()
+    {
+        Round = witness.WithUnasked(Round);
+        return Round.Unasked is not { } unasked ? $"nobody took over from {OldPrimary} {Within}"
+            : $"no successor of {OldPrimary} was seen {Within}, and "
+                + $"{string.Join(" and ", unasked.Select(witness.Shown))} could not be asked";
     }
 
     /// <summary>Waits until the cluster is complete again, and has stayed so for a pause with service.</summary>
@@ -358,6 +388,8 @@ internal sealed class FailoverSeries(
     /// <summary>Returns why a completed round does not show a failover of a primary, or null.</summary>
     private string? WhyNoFailover(Failover round) => round.Outcome switch
     {
+        FailoverOutcome.Restarted when round.Unasked is not null =>
+            $"it is not known whether another node took over, since the run knows only {witness.Shown(round.Primary)}",
         FailoverOutcome.Restarted => $"nobody took over, since {witness.Shown(round.Primary)} is the only node",
         FailoverOutcome.NoPrimary when store.System.Facts.HasLeader =>
             $"the run cannot see the primary of {store.System.Facts.Title}, so a {faults.FailoverBy} may have hit a replica",

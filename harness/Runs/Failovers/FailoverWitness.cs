@@ -6,6 +6,7 @@ using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Reports;
+using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Failovers;
 
@@ -37,6 +38,14 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
     public string PrimaryNames =>
         _seesOnlyAddresses ? _servers!.FormerNames : string.Join(" or ", Primaries.Select(LinkPlan.NodeName));
+
+    /// <summary>The node that the timeline shows as the successor so far, or null.</summary>
+    public string? SeenSuccessor => Primaries is [var primary, ..]
+        ? roles.Timeline.SuccessorOf(LinkPlan.NodeName(primary), _rememberedNanos)?.Node : null;
+
+    /// <summary>Notes the members that cannot be asked now whether they have taken over.</summary>
+    public Failover WithUnasked(Failover round) =>
+        FailoverAnalysis.WithUnasked(round, roles.Timeline, roles.NowNanos, store.RoleRules().HidesMembers);
 
     /// <summary>Returns the name of a node's container, if it has one, and otherwise the given name.</summary>
     public string Shown(string name) => store.Containers?.Nodes
@@ -104,13 +113,13 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
         // The old primary is not asked, because the request may hang.
         await roles.AskAsync(Enumerable.Range(0, cluster.Count).Except(Primaries), cluster.QuickStatusAsync, cancel);
-        var successor = roles.Timeline.SuccessorOf(LinkPlan.NodeName(Primaries[0]), _rememberedNanos);
+        var successor = SeenSuccessor;
         if (successor is null && _usesServers && await _servers!.SuccessorAsync(cancel) is { } server)
         {
-            successor = roles.Timeline.Spans.LastOrDefault(span => span.Identity == server.Process);
+            successor = roles.Timeline.Spans.LastOrDefault(span => span.Identity == server.Process)?.Node;
         }
 
-        return successor?.Node;
+        return successor;
     }
 
     /// <summary>Returns a clause on what the cluster still lacks of its earlier state, or null.</summary>

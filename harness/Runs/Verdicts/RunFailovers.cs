@@ -9,9 +9,9 @@ internal static class RunFailovers
 {
     /// <summary>Returns null if no primary was killed, and no failover was asked for.</summary>
     public static FailoverMetrics? Of(
-        int planned, Summary summary, RunFindings found, RunDirectory directory, DiskGuard disk)
+        int planned, RoleRules rules, Summary summary, RunFindings found, RunDirectory directory, DiskGuard disk)
     {
-        var attempts = planned > 0 ? found.Failovers : OfKills(found);
+        var attempts = planned > 0 ? found.Failovers : OfKills(rules, found);
         if (attempts.Count == 0 && planned == 0)
         {
             return null;
@@ -38,16 +38,27 @@ internal static class RunFailovers
 
         // A cache may evict any key, and other runs may overwrite those of a data set.
         var history = found.History is { AllowsMisses: false, DataSet: null } own ? own.Parts : [];
-        return disk.Try(() => SplitBrains.Find(found.Roles, rules, history)) is [_, ..] splits ? splits : null;
+        if (disk.Try(() => SplitBrains.Find(found.Roles, rules, history)) is not [_, ..] splits)
+        {
+            return null;
+        }
+
+        var cuts = (found.FaultRows ?? []).Where(row => row.Kind == FaultKinds.Partition.Name);
+        var anomalies = found.Check!.Anomalies;
+        return [.. splits.Select(split => SplitBrains.WithHarm(split, found.Roles, rules, cuts, anomalies))];
     }
 
-    private static IReadOnlyList<Failover> OfKills(RunFindings found)
+    private static IReadOnlyList<Failover> OfKills(RoleRules rules, RunFindings found)
     {
         var ids = found.Faults.Where(record => record is
         {
             TookEffect: true, Fault: { Phase: FaultPhase.Measured, Kind: { EndsNode: true, EndsAtOnce: false } },
         }).Select(record => record.Fault.Id).ToHashSet();
-        var kills = (found.FaultRows ?? []).Where(row => ids.Contains(row.Id));
-        return FailoverAnalysis.OfKills(kills, found.Roles);
+        var kills = (found.FaultRows ?? []).Where(row => ids.Contains(row.Id)).ToDictionary(row => row.Id);
+        return
+        [
+            .. FailoverAnalysis.OfKills(kills.Values, found.Roles).Select(each => FailoverAnalysis.WithUnasked(
+                each, found.Roles, kills[each.FaultId].HealRequestedNs ?? long.MaxValue, rules.HidesMembers)),
+        ];
     }
 }

@@ -134,7 +134,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
         };
         return ThresholdCheck.Judge(summary with
         {
-            Failovers = RunFailovers.Of(asked.Failovers, summary, found, directory, disk),
+            Failovers = RunFailovers.Of(asked.Failovers, store.RoleRules(), summary, found, directory, disk),
             Judgements = [.. RunJudgements.Of(summary, found.PlannedFaults, store.Nodes)
                 .Select(judgement => judgement with { Because = store.System.Redact(judgement.Because) })],
             Outages = Downtime.WithLosses(summary, check),

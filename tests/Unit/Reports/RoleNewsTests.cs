@@ -37,8 +37,35 @@ public sealed class RoleNewsTests
         var run = Run(summary => summary with { SplitBrains = [Split, proven] });
 
         Assert.Equal(
-            "Split brain, 2 times: at worst, db1 and db2 both accepted writes for 1.00 s",
+            "Split brain, 2 times: at worst, db1 and db2 were both primary for 1.00 s, and both accepted writes",
             Assert.Single(RoleNews.Of(new Findings(run))).Text);
+    }
+
+    [Fact]
+    public void The_time_of_two_primaries_is_told_apart_from_that_of_dropped_writes_and_of_a_kept_connection()
+    {
+        var split = Split with { Deposed = "n0", AcknowledgedNs = Second, ExposedNs = 4 * Second };
+        var findings = new Findings(Run(summary => summary with { SplitBrains = [split] }));
+
+        Assert.Equal(
+            [
+                "Split brain: db0 and db1 were both primary for 3.00 s, and for 1.00 s db0 acknowledged writes that it later dropped",
+                "A client that stays connected to db0 would lose 4.00 s of writes",
+            ],
+            RoleNews.Of(findings).Select(news => news.Text));
+    }
+
+    [Fact]
+    public void The_bands_mark_when_lost_writes_were_acknowledged()
+    {
+        var run = Run(summary => summary with { SplitBrains = [Split], Phases = [new("steady", 0, 7 * Second)] });
+        AnomalyRow[] losses = [new(2 * Second, "n0", 0, 0, 3), new(24 * Second / 10, "n0", 0, 0, 1)];
+        var findings = new Findings(run with { Anomalies = losses });
+
+        var boxes = RolesChart.Bands(findings, new TimeFrame(findings))!.Marks.OfType<BoxMark>();
+
+        var lost = Assert.Single(boxes, box => box.Y2 < -2);
+        Assert.Equal((2, 2.5), (lost.X1, lost.X2));
     }
 
     [Fact]

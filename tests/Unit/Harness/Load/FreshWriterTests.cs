@@ -39,6 +39,32 @@ public sealed class FreshWriterTests
         Assert.All(_sink.Operations, timed => Assert.Equal(OperationType.Read, timed.Type));
     }
 
+    [Theory]
+    [InlineData(2, 7, Outcome.Failed)]
+    [InlineData(2, 7, Outcome.Unknown)]
+    [InlineData(0, 3, Outcome.Failed)]
+    [InlineData(6, 10, Outcome.Failed)]
+    public void A_period_in_which_all_writes_fail_is_an_outage(int from, int until, Outcome answer)
+    {
+        var refusing = new MemoryClient { Script = _ => answer };
+
+        var metrics = Run(() => _time.Nanos / 1e9 is var now && now >= from && now < until ? refusing : _primary);
+
+        var outage = Assert.Single(metrics.Outages!);
+        Assert.InRange(outage.LengthNs / 1e9, until - from - 0.6, until - from);
+        Assert.Equal(refusing.Submitted.Count, outage.Failed);
+        Assert.Equal(until < 10, outage.HasEnded);
+    }
+
+    [Fact]
+    public void The_addresses_of_replicas_make_no_outage()
+    {
+        var replica = new MemoryClient { Script = _ => Outcome.Failed };
+        var turn = 0;
+
+        Assert.Null(Run(() => turn++ % 9 == 0 ? _primary : replica, addresses: 9).Outages);
+    }
+
     [Fact]
     public void Writes_that_the_server_holds_beyond_their_timeout_do_not_fill_it() =>
         Assert.Equal(MaxConnections, Run(() => new Holding()).Attempted);
@@ -73,12 +99,15 @@ public sealed class FreshWriterTests
     }
 
     /// <summary>Writes for ten seconds, and then makes the final read at the primary.</summary>
-    private FreshWriteMetrics Run(Func<IKvClient> connect) => _time.Run(async () =>
+    private FreshWriteMetrics Run(Func<IKvClient> connect, int addresses = 1) => _time.Run(async () =>
     {
         var clock = new RunClock(_time);
         var spec = WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, []).Spec!;
         var load = new LoadGenerator(_primary, new YcsbWorkload(spec), new LoadOptions { Seed = 1 }, _sink, clock);
-        var options = new KvClientOptions { Strategy = "store", Nodes = ["proxy:1"], Seed = 1 };
+        var options = new KvClientOptions
+        {
+            Strategy = "store", Nodes = [.. Enumerable.Repeat("proxy:1", addresses)], Seed = 1,
+        };
         var writer = new FreshWriter(spec, options, MaxConnections, _ => connect(), e => _sink.Take([e], []), clock);
         await writer.RunAsync(clock.DelayUntilAsync(10_000_000_000, CancellationToken.None), 0, load.Engine.Written);
         await load.ReadAllAsync(null, CancellationToken.None);

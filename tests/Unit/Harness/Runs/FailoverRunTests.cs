@@ -95,7 +95,7 @@ public sealed class FailoverRunTests : IDisposable
         // A split brain is the cause of the losses, so they follow it directly.
         var split = run.Summary with { SplitBrains = [new SplitBrain(["n0", "n1"], 0, Second, Second, true)] };
         Assert.Contains(
-            $"accepted writes for 1.00 s. {lost:N0} acknowledged writes were lost, all in failover 2. 3 failovers",
+            $"for 1.00 s, and both accepted writes. {lost:N0} acknowledged writes were lost, all in failover 2. 3 failovers",
             RunHeadline.Of(new Findings(run.Run with { Summary = split })).Answer, StringComparison.Ordinal);
     }
 
@@ -110,6 +110,75 @@ public sealed class FailoverRunTests : IDisposable
         Assert.StartsWith("VOID  no failover took place: nobody took over from n0 within 10s", run.Text, StringComparison.Ordinal);
         Assert.Equal(4, _host.Launches.Count);
         Assert.True(Assert.Single(run.Summary.Outages!).HasEnded);
+    }
+
+    [Theory]
+    [InlineData("--failovers=1", "--failover-wait=10s")]
+    [InlineData("--trigger=switch", "--failover-wait=10s")]
+    [InlineData("--fault=kill:n0@7s for 4s", "--duration=14s")]
+    public void Without_the_answer_of_every_member_no_run_says_that_nobody_took_over(string fault, string limit)
+    {
+        _election = TimeSpan.FromHours(1);
+        _shell = (_, _) => Task.FromResult(new ProgramResult(0, "", ""));
+        var begun = _time.GetTimestamp();
+        _host.Says = node => new()
+        {
+            ["role"] = node switch
+            {
+                0 => "leader",
+                2 when _time.GetElapsedTime(begun).TotalSeconds > 3 => "",
+                _ => "follower",
+            },
+        };
+
+        var run = Run(fault, limit);
+
+        var line = run.Text.Split('\n')[0];
+        Assert.Equal(["n2"], Assert.Single(run.Summary.Failovers!.Attempts).Unasked!);
+        Assert.Contains("n2 could not be asked", line, StringComparison.Ordinal);
+        Assert.DoesNotMatch("(?i)nobody took over|took place", line);
+    }
+
+    [Theory]
+    [InlineData(1, ", although n1 took over from n0")]
+    [InlineData(3, ", although n1 took over from n0")]
+    [InlineData(3600, "failed with exit code 22")]
+    public void A_trigger_that_fails_does_not_deny_the_failover_that_may_follow(int seconds, string words)
+    {
+        long? startedAt = null;
+        _shell = (_, _) =>
+        {
+            startedAt = _time.GetTimestamp();
+            return Task.FromResult(new ProgramResult(22, "status unknown", ""));
+        };
+        _host.Says = node =>
+        {
+            var hasSwitched = startedAt is { } at && _time.GetElapsedTime(at).TotalSeconds >= seconds;
+            return new() { ["role"] = node == (hasSwitched ? 1 : 0) ? "leader" : "follower" };
+        };
+
+        var run = Run("--trigger=curl");
+
+        Assert.StartsWith("VOID  no failover counted: ", run.Text, StringComparison.Ordinal);
+        Assert.Contains(words, run.Summary.VerdictReason, StringComparison.Ordinal);
+        Assert.InRange(run.Summary.MeasuredNs / Second, 0, 15);
+    }
+
+    [Theory]
+    [InlineData(20, true)]
+    [InlineData(2.2, false)]
+    public void New_connections_that_fail_beyond_the_loads_outage_are_in_the_first_line_and_the_threshold(
+        double seconds, bool isOwnOutage)
+    {
+        var run = Run("--failovers=1");
+        var start = run.Summary.Outages![0].StartNs;
+        var refusal = new FreshOutage(start, start + (long)(seconds * Second), 9, HasEnded: true);
+        var summary = run.Summary with { FreshWrites = new FreshWriteMetrics(99, 90, 99, 99) { Outages = [refusal] } };
+
+        var lead = RunHeadline.Of(new Findings(run.Run with { Summary = summary })).Lead;
+
+        Assert.Equal(isOwnOutage, lead.Contains("New connections failed for about 20.0 s", StringComparison.Ordinal));
+        Assert.Equal(isOwnOutage, PhaseValues.WorstOutage(summary).Value > 10 * Second);
     }
 
     [Fact]
@@ -143,6 +212,7 @@ public sealed class FailoverRunTests : IDisposable
 
         Assert.Equal("n1", Assert.Single(run.Summary.Failovers!.Attempts).LateSuccessor);
         Assert.Matches(@"\n1 +n0 +n1 \(late\) ", run.Text);
+        Assert.DoesNotContain("took place", run.Summary.VerdictReason, StringComparison.Ordinal);
     }
 
     [Fact]

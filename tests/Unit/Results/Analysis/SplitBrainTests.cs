@@ -67,6 +67,33 @@ public sealed class SplitBrainTests
         Assert.Equal(caughtUpAt * Second, SplitBrains.CaughtUpAt(node, readyAt * Second, splits, roles));
     }
 
+    /// <param name="lost">The seconds in which lost writes were acknowledged.</param>
+    /// <param name="cutAt">The second at which n0 was cut off, or null.</param>
+    [Theory]
+    [InlineData("Pr Pr PP PP PP PP rP", "2", null, "n0 1 3")]
+    [InlineData("Pr Pr PP PP PP PP rP", "", null, "n0  3")]
+    [InlineData("Pr Pr Pr Pr PP PP PP PP rP", "123", 1, "n0 3 6")]
+    [InlineData("Pr Pr Pr Pr PP PP PP PP rP", "", 1, "n0  6")]
+    [InlineData("Pr Pr Pr Pr PP PP PP PP rP", "123", null, "n0 3 6")]
+    [InlineData("Pr Pr Pr Pr PP PP PP PP rP", "0456", null, "n0 3 3")]
+    [InlineData("Pr dP PP PP PP PP rP", "02", null, "n0 1 3")]
+    [InlineData("Pr Pr PP PP PP PP Pr", "2", 0, "n1 1 3")]
+    [InlineData("Pr Pr PP PP PP PP", "2", null, "  ")]
+    public void A_deposed_primary_has_the_time_of_its_dropped_writes_and_the_window_of_a_kept_connection(
+        string sketch, string lost, int? cutAt, string expected)
+    {
+        var roles = Timeline(sketch);
+        FaultRow[] cuts = [new(1, "partition", "n0", 0, cutAt * Second, null, null, null, "", "")];
+        var anomalies =
+            from second in lost
+            from tenth in Enumerable.Range(0, 10)
+            select new AnomalyRow(((second - '0') * Second) + (tenth * 100 * Milli), "", 0, 0, LostWrites: 1);
+
+        var split = SplitBrains.WithHarm(SplitBrains.Find(roles, Unfenced, [])[0], roles, Unfenced, cuts, anomalies);
+
+        Assert.Equal(expected, FormattableString.Invariant($"{split.Deposed} {split.AcknowledgedNs / 1e9} {split.ExposedNs / 1e9}"));
+    }
+
     [Fact]
     public void Shards_and_stores_with_several_writable_nodes_have_no_split_brain() =>
         Assert.Empty(SplitBrains.Find(Timeline(Split), Unfenced with { HasOnePrimary = false }, [Writes("lklk")]));
