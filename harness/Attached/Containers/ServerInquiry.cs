@@ -1,5 +1,4 @@
 using Testbed.Clients;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.Redaction;
