@@ -22,11 +22,12 @@ internal static class FaultTimeline
         }
 
         bool areKills = all.SelectMany(Measured).All(fault => fault.Kind == FaultKinds.Kill.Name);
-        LegendEntry onset = new(areKills ? "kill" : "fault", Tone.Vermilion);
+        string word = areKills ? "kill" : "fault";
+        LegendEntry onset = new(word + " (vertical)", Tone.Vermilion);
         LegendEntry healing = new(areKills ? "restart" : "healing", Tone.Muted, LegendShape.Dashed);
         AlignedRun[] aligned = [.. all.Select(Align)];
         Axis x = AxisScales.Linear(
-            $"seconds since the first {onset.Label}", -aligned.Min(run => run.Zero), aligned.Min(run => run.Until - run.Zero), 6)
+            $"seconds since the first {word}", -aligned.Min(run => run.Zero), aligned.Min(run => run.Until - run.Zero), 6)
             with { Grid = false };
         Panel[] panels = [.. Row("reads", run => run.Reads), .. Row("writes", run => run.Writes)];
         LegendEntry[] legend = [Slowest, Median, onset, healing];

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Results;
@@ -219,7 +220,8 @@ internal sealed class WorkloadFigures
         IEnumerable<string> codes = manifests.Where(m => m.SystemFacts.Redundancy == Redundancy.ErasureCoding)
             .Select(m => RunWords.Store(m)).Distinct();
         string?[] counts = [.. manifests.Select(m => m.WorkloadProperties.GetValueOrDefault("recordcount")).Distinct()];
-        string[] records = counts is [{ } count] ? [count + " records"] : [];
+        string[] records = counts is [var text] && long.TryParse(text, CultureInfo.InvariantCulture, out long count)
+            ? [Units.Count(count, "record")] : [];
         IEnumerable<string> shared = SweepText.Conditions(model.Plan, all).Split(" · ");
         string conditions = string.Join("; ", codes.Concat(records).Concat(shared.Except([RunWords.Workload(manifests[0])])));
         return new Chart($"workload-{words[cell]}{(isUnique ? "" : $"+{cell}")}-{name}", $"{Workload}: {title}", "", panels, columns)

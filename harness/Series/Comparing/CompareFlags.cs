@@ -58,7 +58,7 @@ internal static class CompareFlags
 
     public static readonly Flag<int> Repeat = new(
         "--repeat", Forms.Number(1, 100),
-        "Full runs per store, instead of short rounds; use 4 for verdicts. Sweeps default to 1, a list of workloads to 3.")
+        "Full runs per store, instead of short rounds; use 4 for verdicts. Sweeps default to 1.")
     { Default = 1, DefaultText = "until decided" };
 
     public static readonly Flag<long> Budget = new(
@@ -89,8 +89,8 @@ internal static class CompareFlags
     /// <summary>The option of a run, with the help that describes a list.</summary>
     public static readonly Flag<string> Workloads = Flags.Workload with
     {
-        Help = Flags.Workload.Help + " A list such as a,b is shorthand for --vary, with " + WorkloadList.Defaults
-            + " by default, and with --kill for each role.",
+        Help = "Workload, as for run. A list such as a,b is shorthand for --vary, by default with "
+            + WorkloadList.Defaults + "; --kill then hits each role.",
     };
 
     public static Flag[] All => [Systems, Sides, Vary, Programs, ImageTags, Repeat, Budget, Soak, FailOn, Force];
