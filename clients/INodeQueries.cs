@@ -21,6 +21,10 @@ internal interface INodeQueries : IDisposable
     /// <summary>Returns the further connections that the address would grant, or null if unknown.</summary>
     Task<SpareConnections?> FreeConnectionsAsync(CancellationToken cancel) => Task.FromResult<SpareConnections?>(null);
 
+    /// <summary>Confirms a count by its trial logins. Other clients may have to wait meanwhile.</summary>
+    Task<SpareConnections?> TryLimitAsync(SpareConnections reported, CancellationToken cancel) =>
+        Task.FromResult<SpareConnections?>(reported);
+
     /// <summary>
     /// Reads how much more the server can store, and what operations use up. Calls must not overlap with each other or
     /// with polls.

@@ -13,4 +13,8 @@ internal enum EntranceKind
 }
 
 /// <summary>The further connections that an address would grant, and the program that limits them.</summary>
-internal sealed record SpareConnections(long Count, EntranceKind LimitedBy = EntranceKind.Server);
+internal sealed record SpareConnections(long Count, EntranceKind LimitedBy = EntranceKind.Server)
+{
+    /// <summary>The logins that a trial needs to confirm the count, or 0 if it needs no trial.</summary>
+    public long TrialLogins { get; init; }
+}

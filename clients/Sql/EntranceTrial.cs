@@ -39,21 +39,29 @@ internal sealed class EntranceTrial(SqlLogin login, TimeSpan roundTrip, TimeProv
         static IPAddress Plain(IPAddress host) => host.IsIPv4MappedToIPv6 ? host.MapToIPv4() : host;
     }
 
-    /// <param name="free">The free connections of the server behind the pooler.</param>
-    public async Task<SpareConnections> OfPoolerAsync(long free, CancellationToken cancel)
+    /// <summary>Returns the spare connections as far as the server knows them, with the size of the trial.</summary>
+    /// <param name="free">The free connections of the server behind the proxy or pooler.</param>
+    public static SpareConnections Plan(EntranceKind entrance, long free)
     {
-        var tried = Math.Min(ConnectionPolicy.PoolerTrialLogins, free - 1);
-        var granted = await CountLoginsAsync(tried, atOnce: 1, cancel);
-        return new SpareConnections(granted < tried ? granted : free, EntranceKind.Pooler);
+        if (entrance == EntranceKind.Pooler)
+        {
+            return new(free, entrance) { TrialLogins = Math.Min(ConnectionPolicy.PoolerTrialLogins, free - 1) };
+        }
+
+        // A run takes up to half of the server's connections, so the proxy must have somewhat more than that.
+        return new(free) { TrialLogins = Math.Min(MaxProxyLogins, free * 3 / 5) };
     }
 
-    /// <param name="free">The free connections of the server behind the proxy.</param>
-    public async Task<SpareConnections> OfProxyAsync(long free, CancellationToken cancel)
+    public async Task<SpareConnections> RunAsync(SpareConnections plan, CancellationToken cancel)
     {
-        // A run takes up to half of the server's connections, so the proxy must have somewhat more than that.
-        var tried = Math.Min(MaxProxyLogins, free * 3 / 5);
-        var granted = await CountLoginsAsync(tried, ProxyLoginsAtOnce, cancel);
-        return granted < tried ? new SpareConnections(granted, EntranceKind.Proxy) : new SpareConnections(free);
+        var isPooler = plan.LimitedBy == EntranceKind.Pooler;
+        var granted = await CountLoginsAsync(plan.TrialLogins, isPooler ? 1 : ProxyLoginsAtOnce, cancel);
+        if (granted < plan.TrialLogins)
+        {
+            return new SpareConnections(granted, isPooler ? EntranceKind.Pooler : EntranceKind.Proxy);
+        }
+
+        return plan with { TrialLogins = 0 };
     }
 
     private static TimeSpan PatienceAfter(TimeSpan slowest) =>

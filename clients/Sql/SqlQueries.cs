@@ -105,10 +105,11 @@ internal sealed class SqlQueries : INodeQueries
             return new SpareConnections(free);
         }
 
-        var trial = new EntranceTrial(_login, await RoundTripAsync(cancel), _time);
-        return await (entrance == EntranceKind.Pooler
-            ? trial.OfPoolerAsync(free, cancel) : trial.OfProxyAsync(free, cancel));
+        return EntranceTrial.Plan(entrance, free);
     }
+
+    public async Task<SpareConnections?> TryLimitAsync(SpareConnections reported, CancellationToken cancel) =>
+        await new EntranceTrial(_login, await RoundTripAsync(cancel), _time).RunAsync(reported, cancel);
 
     public Task<StoreSpace> SpaceAsync(CancellationToken cancel) =>
         Task.FromResult(new StoreSpace(CostOf) { Doubt = "a SQL server does not report its disk" });

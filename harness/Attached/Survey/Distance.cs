@@ -25,6 +25,9 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
     /// <summary>The program that limits the connections.</summary>
     public EntranceKind LimitedBy { get; init; }
 
+    /// <summary>The logins of the trial that a preview has left out, or 0.</summary>
+    public long UntriedLogins { get; init; }
+
     /// <summary>True if a pooler is in front of the server. It may have far fewer connections than that.</summary>
     public bool IsPooled => LimitedBy == EntranceKind.Pooler;
 
@@ -87,7 +90,15 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
         List<SpareConnections?> spare = [];
         foreach (var driver in used.Select(node => node.Driver).OfType<INodeQueries>())
         {
-            spare.Add(await OrNullAsync(driver.FreeConnectionsAsync, time, cancel));
+            var reported = await OrNullAsync(driver.FreeConnectionsAsync, time, cancel);
+            if (reported is { TrialLogins: > 0 } && !store.IsPreview)
+            {
+                spare.Add(await OrNullAsync(limit => driver.TryLimitAsync(reported, limit), time, cancel));
+            }
+            else
+            {
+                spare.Add(reported);
+            }
         }
 
         var entrance = spare.Max(each => each?.LimitedBy) ?? EntranceKind.Server;
@@ -95,6 +106,7 @@ internal sealed record Distance(TimeSpan RoundTrip, TimeSpan Farthest, long? Fre
             used.Max(node => node.RoundTrip), nodes.Max(node => node.RoundTrip), spare.Min(each => each?.Count))
         {
             LimitedBy = used.Exists(node => node.IsPooler) ? EntranceKind.Pooler : entrance,
+            UntriedLogins = spare.Max(each => each?.TrialLogins) ?? 0,
         };
     }
 

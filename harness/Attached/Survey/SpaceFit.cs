@@ -79,6 +79,11 @@ internal static class SpaceFit
     {
         var grant = space.Admit(plan);
         List<string> notes = RequireSpareConnections(store, load) is { } pooler ? [pooler] : [];
+        if (store.Distance is { UntriedLogins: > 0 and var logins })
+        {
+            notes.Add($"the run will first open up to {Units.Count(logins, "connection")} to find the limit of the proxy, pooler "
+                + "or published port; other logins may then wait for 2 s, and a low limit changes this plan");
+        }
 
         // A limit above one second's operations hardly ever has an effect.
         if (plan.Shape?.Peak is { } peak

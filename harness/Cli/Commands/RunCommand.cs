@@ -60,7 +60,8 @@ internal static class RunCommand
             return;
         }
 
-        var plan = await RunPlanner.PlanAsync(run, cancel);
+        // Until the user has agreed, the store must be as unaffected as by a dry run.
+        var plan = await RunPlanner.PlanAsync(run.With(run.Spec.Derive(Flags.DryRun, true)), cancel);
         var harm = run.Faults.Failovers > 0 ? FailoverPlan.Harm(run.Faults, plan.Store) : "the faults are real";
         await Confirmation.RequireAsync(
             context, run.Spec, $"{found.Inference}, and {harm}", DryRun.Lines(PlanText.Of(plan)), cancel);

@@ -15,6 +15,9 @@ internal record StoreSetup(
 {
     public bool IsAttached { get; private init; }
 
+    /// <summary>True if the plan is only shown, so that the survey must not try a limit of the store.</summary>
+    public bool IsPreview { get; private init; }
+
     /// <summary>False if <see cref="System"/> is only the default, which attached nodes may contradict.</summary>
     public bool IsSystemGiven { get; private init; }
 
@@ -85,6 +88,7 @@ internal record StoreSetup(
         return new StoreSetup(system, nodes, dataElements, settings, level)
         {
             IsAttached = isAttached,
+            IsPreview = spec.Get(Flags.DryRun),
             IsSystemGiven = spec.Has(Flags.Strategy),
             IsCodeGiven = code is not null,
             InferredTitle = isAttached ? NodeChoice.InferredTitle(spec) : null,

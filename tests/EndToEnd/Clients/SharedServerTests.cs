@@ -275,6 +275,33 @@ public sealed class SharedServerTests : IDisposable
     }
 
     [Fact]
+    public async Task No_dry_run_tries_the_limit_of_a_proxy()
+    {
+        await using var cluster = await StartAsync("mariadb");
+        File.WriteAllLines(In("haproxy.cfg"), ["listen store", $"bind {Address}", $"server only {cluster.Addresses[0]}"]);
+        using var proxy = Start("haproxy", $"-db -n 200 -f {In("haproxy.cfg")}");
+        await using var application = await BesideAsync(ClientKind.MySql, $"mysql://root@{Address}");
+
+        foreach (var command in (string[])["run", "find-rate --max-read-p99 1s", "compare --vary rate=10,20"])
+        {
+            await ExpectAsync(0, "the run will first open up to", $"{command} --nodes {_nodes} --dry-run");
+        }
+
+        // The trial would take about 90.
+        var peak = await application.AskAsync("SHOW GLOBAL STATUS LIKE 'Max_used_connections'");
+        Assert.InRange(int.Parse(peak.Split(' ')[1], CultureInfo.InvariantCulture), 1, 15);
+    }
+
+    [Fact]
+    public async Task A_dry_run_refuses_a_database_that_Redis_lacks()
+    {
+        using var server = Start("redis-server", $"--bind 127.0.0.1 --port {Port}");
+        await using var application = await BesideAsync(ClientKind.Resp, $"redis://{Address}");
+
+        await ExpectAsync(Stopped, "cannot select database 99", $"run --nodes {_nodes}/99 --dry-run");
+    }
+
+    [Fact]
     public async Task Redis_keeps_its_last_connections()
     {
         using var server = Start("redis-server", $"--bind 127.0.0.1 --port {Port} --maxclients 16 --maxmemory 30mb");
