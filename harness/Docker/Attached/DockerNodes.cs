@@ -136,6 +136,10 @@ internal sealed class DockerNodes : IUserNodes
 
         await Task.WhenAll(_tunnels.Select(tunnel => tunnel.PrepareAsync()));
         await Task.WhenAll(_nodes.Select(PrepareForPartitionsAsync));
+        if (_options.Faults.Contains(FaultKinds.Partition))
+        {
+            await Detours.RequireNoneAsync(_toolbox, _nodes.ConvertAll(node => node.Container));
+        }
 
         // Without a first reading, all CPU time since the container's start would be charged to the run.
         var begun = Stopwatch.GetTimestamp();
