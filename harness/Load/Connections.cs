@@ -20,7 +20,11 @@ internal sealed class Connections : IKvClient
     // The client index is added to the high bits of the seed, because the generator index is added to the low bits.
     private const int SeedShift = 32;
 
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(15);
+    /// <summary>The logins before a first read: for the role, for the pool, and as long again for the table.</summary>
+    private const int FirstLogins = 3;
+
+    private static readonly TimeSpan NearbyStartTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan NearbyProbeTimeout = TimeSpan.FromSeconds(1);
 
     private readonly IKvClient[] _clients;
     private readonly Lazy<IKvClient>[] _pinned;
@@ -64,6 +68,9 @@ internal sealed class Connections : IKvClient
     /// <summary>True if the round trip, rather than CPU time, decides how long a login takes.</summary>
     public bool IsDistant { get; }
 
+    /// <summary>The time within which a new client of a healthy store gets its first response.</summary>
+    public TimeSpan StartTimeout => NearbyStartTimeout + (FirstLogins * LoginTravel);
+
     /// <summary>The key that probes read. It is never written.</summary>
     public string ProbeKey => KeyPrefix + "readiness";
 
@@ -74,6 +81,8 @@ internal sealed class Connections : IKvClient
         _working.OfType<ExternalClient>().SelectMany(one => one.Warnings).Distinct();
 
     public bool AcceptsBatches => Array.TrueForAll(_clients, one => one is IBatchClient { AcceptsBatches: true });
+
+    private TimeSpan LoginTravel => ConnectionPolicy.LoginTravel(Options.RoundTrip);
 
     private IEnumerable<IKvClient> Created =>
         _clients.Concat(_pinned.Where(one => one.IsValueCreated).Select(one => one.Value));
@@ -111,8 +120,11 @@ internal sealed class Connections : IKvClient
         }
     }
 
-    /// <summary>Sends a read to check whether the store responds.</summary>
-    public Task<KvResult> ProbeAsync() => ProbeAsync(this, null);
+    /// <summary>
+    /// Sends a read to check whether the store responds. A read that times out makes the client search for the primary
+    /// again, so the timeout must cover that search too. Otherwise each probe would make the next one fail.
+    /// </summary>
+    public Task<KvResult> ProbeAsync() => ProbeAsync(this, NearbyProbeTimeout + LoginTravel);
 
     /// <summary>
     /// JIT-compiles the clients' error handling in advance, so that compilation does not add latency to the first
@@ -162,7 +174,7 @@ internal sealed class Connections : IKvClient
     };
 
     // Probe with a transaction in transactional workloads, because the client may not support plain reads.
-    private Task<KvResult> ProbeAsync(IKvClient client, TimeSpan? timeout) => _hasTransactions
+    private Task<KvResult> ProbeAsync(IKvClient client, TimeSpan timeout) => _hasTransactions
         ? client.TransactAsync([new ListStep(0, ProbeKey)], timeout)
         : client.GetAsync(Encoding.UTF8.GetBytes(ProbeKey), timeout);
 }

@@ -30,7 +30,6 @@ internal sealed class RunPhases(
 
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan RestartTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan FirstAnswerTimeout = TimeSpan.FromSeconds(15);
 
     private readonly RunClock _clock = recording.Clock;
     private readonly CancellationToken _violation = recording.FailFast?.Stop ?? CancellationToken.None;
@@ -136,7 +135,8 @@ internal sealed class RunPhases(
         }
 
         view.Phase(PhaseNames.Load);
-        var deadline = _clock.NowNanos + (long)FirstAnswerTimeout.TotalNanoseconds;
+        var patience = load.Client.StartTimeout;
+        var deadline = _clock.NowNanos + (long)patience.TotalNanoseconds;
         while (load.Client.Fault is null && !crashes.TooMany.IsCancellationRequested)
         {
             cancel.ThrowIfCancellationRequested();
@@ -150,7 +150,7 @@ internal sealed class RunPhases(
             if (_clock.NowNanos >= deadline && load.Client.Fault is null)
             {
                 return Void(CauseKind.ClusterDidNotStart,
-                    Invariant($"the cluster started, but no read succeeded within {FirstAnswerTimeout.TotalSeconds} s")
+                    Invariant($"the cluster started, but no read succeeded within {patience.TotalSeconds:F0} s")
                     + (result.Reason is { } why ? ": " + why : ""));
             }
         }
