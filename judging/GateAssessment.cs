@@ -103,9 +103,15 @@ public sealed class GateAssessment
         PairedCheck[] open = [.. checks[FailState.Open].Where(check => check.Round == share.Kind)];
 
         // A check that all rounds measure is settled by whichever rounds come next.
-        if (open.Any(check => !check.IsInAllRounds) || own.Any(IsSuspicious))
+        if (open.Any(check => !check.IsInAllRounds && !check.MayHideLeak) || own.Any(IsSuspicious))
         {
             return share.Done < MaxUrgentRounds ? Urgency.Suspicion : Urgency.Doubt;
+        }
+
+        if (open.Any(check => check.MayHideLeak))
+        {
+            // These rounds are long, and must not displace those that could prove a regression.
+            return share.Done < LeakEstimate.MinPairs && !outcomes.Any(MayBeWorse) ? Urgency.LongRound : Urgency.Doubt;
         }
 
         if (isLong)

@@ -35,5 +35,12 @@ public sealed record PairedCheck(string Name, RoundKind Round, RepeatRule? Rule,
     /// <summary>True if the baseline has bad runs too, so that a regression is neither shown nor ruled out.</summary>
     public bool IsTooNoisy => State == FailState.Kept && (Rule?.IsTooNoisy(Pairs) ?? Events.Baseline > 0);
 
+    /// <summary>The bounds of a leak, or null if the check is of another kind or was not measured.</summary>
+    public LeakEstimate? Leak =>
+        Rule is { BoundsLeak: true } && Pairs.Count > 0 ? LeakEstimate.From(Pairs, Rule.Margin) : null;
+
+    /// <summary>True if the candidate does not look worse, but the pairs cannot rule out a large leak yet.</summary>
+    public bool MayHideLeak => Leak is { IsSmall: false } && Rule!.JudgeByCount(Pairs) == FailState.Kept;
+
     private EventCount Events => EventCount.From([.. Pairs.Select(pair => (pair.Baseline > 0, pair.Candidate > 0))]);
 }

@@ -2,7 +2,11 @@ namespace Testbed.Judging;
 
 /// <summary>A metric's values in the two runs of a pair.</summary>
 /// <param name="Floor">The absolute difference below which a change is ignored, regardless of its ratio.</param>
-public readonly record struct FlooredPair(double Baseline, double Candidate, double Floor);
+public readonly record struct FlooredPair(double Baseline, double Candidate, double Floor)
+{
+    /// <summary>The part of the floor that the candidate has earned by starting smaller than the baseline.</summary>
+    public double Credit { get; init; }
+}
 
 /// <summary>
 /// Judges a metric whose pairs are too few or too noisy for an interval, by counting the pairs that exceed both a
@@ -30,6 +34,9 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
     /// check open.
     /// </summary>
     public double MarginToFail { get; init; } = Margin;
+
+    /// <summary>True if the values are growths of memory, whose verdict also needs a <see cref="LeakEstimate"/>.</summary>
+    public bool BoundsLeak { get; init; }
 
     /// <summary>Returns the worst acceptable candidate value for the given baseline value.</summary>
     public double Limit(double baseline, double floor)
@@ -72,6 +79,21 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
 
     public FailState Judge(IReadOnlyList<FlooredPair> pairs)
     {
+        FailState counted = JudgeByCount(pairs);
+        if (!BoundsLeak || counted == FailState.Open)
+        {
+            return counted;
+        }
+
+        LeakEstimate leak = LeakEstimate.From(pairs, Margin);
+        bool isConfirmed = counted == FailState.Kept ? leak.IsSmall : leak.IsShown || FarWorse(pairs).Count >= Repeats;
+        return isConfirmed ? counted : FailState.Open;
+    }
+
+    public bool IsBeyond(FlooredPair pair) => Badness(pair.Candidate) > Badness(Limit(pair.Baseline, pair.Floor));
+
+    internal FailState JudgeByCount(IReadOnlyList<FlooredPair> pairs)
+    {
         if (3 * CountBeyond(pairs) <= pairs.Count || IsTooNoisy(pairs))
         {
             return FarWorse(pairs).Count > 0 || NeedsRepeat(pairs) ? FailState.Open : FailState.Kept;
@@ -79,8 +101,6 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
 
         return (this with { Margin = MarginToFail }).IsProven(pairs) ? FailState.Failed : FailState.Open;
     }
-
-    public bool IsBeyond(FlooredPair pair) => Badness(pair.Candidate) > Badness(Limit(pair.Baseline, pair.Floor));
 
     private bool IsProven(IReadOnlyList<FlooredPair> pairs)
     {

@@ -35,6 +35,12 @@ internal sealed record CheckSpec(
     /// <inheritdoc cref="RepeatRule.RepeatsNearLimit"/>
     public bool RepeatsNearLimit { get; init; } = true;
 
+    /// <inheritdoc cref="RepeatRule.BoundsLeak"/>
+    public bool BoundsLeak { get; init; }
+
+    /// <summary>Computes the <see cref="FlooredPair.Credit"/>, given the baseline and candidate runs.</summary>
+    public Func<SoakRun, SoakRun, double> Credit { get; init; } = (_, _) => 0;
+
     /// <summary>Gets the number of writes over which an amount of bytes accumulates. Null for other metrics.</summary>
     public Func<SoakRun, double>? Writes { get; init; }
 

@@ -57,7 +57,8 @@ public static class GateChecks
         // Much of the baseline's growth may be a heap that warms up, so a margin on it would hide a leak. But such a
         // heap also varies, so a difference that is small beside it only prevents a pass.
         Memory("memory-growth", "memory growth under load", AtFixedRate(MemoryGrowth),
-            new(Margin: 0, Amount, GrowthFloor) { MarginToFail = 0.25, Writes = run => run.WritesUntilLate }),
+            new(Margin: 0, Amount, GrowthFloor)
+                { MarginToFail = 0.25, BoundsLeak = true, Credit = Saved, Writes = run => run.WritesUntilLate }),
         Memory("memory-peak", "peak memory", AtFixedRate(run => Max(run.Memory)),
             new(Margin: 0.5, Timing, PerNode(4 * MemoryFloorPerNode))),
         Check("disk-written", "bytes written to disk", "disk use", Units.Bytes, AtFixedRate(run => Max(run.DiskWritten)),
@@ -137,7 +138,10 @@ public static class GateChecks
     internal static Metric AsRule(Metric check)
     {
         CheckScope scope = check.Check!.Scope == CheckScope.EachKind ? CheckScope.Soak : check.Check.Scope;
-        return check with { Check = check.Check with { Repeats = Amount, Scope = scope, RepeatsNearLimit = false } };
+        return check with
+        {
+            Check = check.Check with { Repeats = Amount, Scope = scope, RepeatsNearLimit = false, BoundsLeak = false },
+        };
     }
 
     private static Metric Check(
@@ -210,9 +214,11 @@ public static class GateChecks
     private static double? GrowthFloor(SoakRun baseline, SoakRun candidate)
     {
         double ofHeap = baseline.Footprint?.LoadedRssBytes / 10.0 ?? 0;
-        double saved = baseline.Footprint?.LoadedRssBytes - candidate.Footprint?.LoadedRssBytes ?? 0;
-        return Math.Max(ofHeap, MemoryFloorPerNode * baseline.Run.Manifest.Nodes) + Math.Max(0, saved);
+        return Math.Max(ofHeap, MemoryFloorPerNode * baseline.Run.Manifest.Nodes) + Saved(baseline, candidate);
     }
+
+    private static double Saved(SoakRun baseline, SoakRun candidate) =>
+        Math.Max(0, baseline.Footprint?.LoadedRssBytes - candidate.Footprint?.LoadedRssBytes ?? 0);
 
     /// <summary>Uses the whole run if the node was down too briefly to be sampled twice.</summary>
     private static double? DegradedCpuMicros(SoakRun run) =>

@@ -26,7 +26,8 @@ internal sealed class CheckFinding
             }
             else
             {
-                values.Add(new FlooredPair(baseline, candidate, floor));
+                double credit = spec.Credit(new SoakRun(pair.Baseline), new SoakRun(pair.Candidate));
+                values.Add(new FlooredPair(baseline, candidate, floor) { Credit = credit });
                 measured.Add(pair);
             }
         }
@@ -34,6 +35,7 @@ internal sealed class CheckFinding
         RepeatRule? rule = spec.IsEvent ? null : new(metric.Direction, margin, spec.Repeats)
         {
             RepeatsNearLimit = spec.RepeatsNearLimit, MarginToFail = margin > 0 ? margin : spec.MarginToFail,
+            BoundsLeak = spec.BoundsLeak,
         };
         Metric = metric;
         Runs = measured;
@@ -77,19 +79,13 @@ internal sealed class CheckFinding
     public double? Limit => Samples.Rule is { } rule ? Typical(pair => rule.Limit(pair.Baseline, pair.Floor)) : null;
 
     /// <summary>
-    /// The size of the regression that the limit allows, such as "+38.0 MB (about 1.20 kB per write)". Only a numeric
+    /// The size of the regression that a pass rules out, such as "+38.0 MB (about 1.20 kB per write)". Only a numeric
     /// check that was measured has one.
     /// </summary>
-    public string Allowance
-    {
-        get
-        {
-            double? amount = Typical(pair => Math.Abs(Samples.Rule!.Limit(pair.Baseline, pair.Floor) - pair.Baseline));
-            string size = (Metric.Direction == Direction.LowerIsBetter ? "+" : "-") + Metric.Format(amount);
-            double? writes = Runs.Average(pair => Metric.Check!.Writes?.Invoke(new SoakRun(pair.Candidate)));
-            return writes >= 1 ? $"{size} (about {Units.Bytes(amount / writes)} per write)" : size;
-        }
-    }
+    public string Allowance => HiddenLeak ?? SizeOf(Allowed);
+
+    /// <summary>The size of the leak that the heap could hide, or null if that is within the limit.</summary>
+    public string? HiddenLeak => Samples.Leak?.Most is double most && most > Allowed ? SizeOf(most) : null;
 
     public string Word => State switch
     {
@@ -121,8 +117,13 @@ internal sealed class CheckFinding
                 return change;
             }
 
-            // The medians would hide a minority of runs.
             string pairs = Units.Count(Values.Count, "pair");
+            if (Samples.MayHideLeak)
+            {
+                return $"{change} (after {pairs}, the heap could still hide a leak of {Metric.Format(Samples.Leak?.Most)})";
+            }
+
+            // The medians would hide a minority of runs.
             if (rule.FarWorse(Values) is [double worst, ..] far)
             {
                 return $"{Label} {Metric.Format(worst)} against {Metric.Format(rule.WorstBaseline(Values))} in each "
@@ -135,7 +136,17 @@ internal sealed class CheckFinding
         }
     }
 
+    private double? Allowed =>
+        Typical(pair => Math.Abs(Samples.Rule!.Limit(pair.Baseline, pair.Floor) - pair.Baseline));
+
     private IEnumerable<RunPair> WorsePairs => Runs.Where((_, i) => (Samples with { Pairs = [Values[i]] }).Beyond > 0);
+
+    private string SizeOf(double? amount)
+    {
+        string size = (Metric.Direction == Direction.LowerIsBetter ? "+" : "-") + Metric.Format(amount);
+        double? writes = Runs.Average(pair => Metric.Check!.Writes?.Invoke(new SoakRun(pair.Candidate)));
+        return writes >= 1 ? $"{size} (about {Units.Bytes(amount / writes)} per write)" : size;
+    }
 
     /// <summary>
     /// Returns the median of a numeric metric or, for an event, the fraction of runs in which it occurred.

@@ -35,9 +35,11 @@ internal sealed record GateCoverage(
             .Select(same => new MetricGroup(same.Key.Topic, same.Key.Condition, [.. same]))
             .ToLookup(same => same.Outcomes.All(o => o.RulesOutRegression));
         CheckFinding[] checks = [.. gate.Series.Checks.Where(check => check.State is not null)];
+        IEnumerable<string> leaks = checks.Where(check => check is { State: FailState.Kept, HiddenLeak: not null })
+            .Select(check => $"a leak of up to {check.HiddenLeak}, which the heap's own growth could hide");
         return new(
             [.. Bounded(isRuledOut[true]), .. Passed(checks)],
-            [.. Unbounded(isRuledOut[false]), .. checks.Where(check => !IsClean(check)).Select(Doubt)],
+            [.. Unbounded(isRuledOut[false]), .. checks.Where(check => !IsClean(check)).Select(Doubt), .. leaks],
             [.. Missing(gate.Series, model), .. gate.Unmeasured]);
     }
 

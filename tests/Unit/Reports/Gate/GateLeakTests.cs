@@ -19,7 +19,9 @@ public sealed class GateLeakTests
     [InlineData(2_000, 2_090, 3, FailState.Open)]
     [InlineData(220, 245, 1, FailState.Open)]
     [InlineData(220, 245, 3, FailState.Kept)]
-    [InlineData(220, 230, 1, FailState.Kept)]
+    [InlineData(220, 230, 2, FailState.Open)]
+    [InlineData(220, 230, 3, FailState.Kept)]
+    [InlineData(20, 30, 1, FailState.Kept)]
     public void A_leak_beside_a_growing_heap_is_repeated_and_fails_if_it_is_large_for_that_heap(
         int baseline, int candidate, int soaks, FailState state) =>
         Assert.Equal(state, Growth(Series(new(0.1), baseline, candidate, soaks)).State);
@@ -51,7 +53,7 @@ public sealed class GateLeakTests
     {
         const int seed = 1;
         Random random = new(seed);
-        RepeatRule rule = Growth(Series(new(0.1), 0, 0, soaks: 1)).Samples.Rule!;
+        RepeatRule rule = GrowthRule();
 
         int failed = Enumerable.Range(0, 2_000).Count(_ => Gate() == FailState.Failed);
 
@@ -74,17 +76,31 @@ public sealed class GateLeakTests
     [Fact]
     public void A_pass_gives_the_size_of_the_leak_that_it_ruled_out()
     {
-        GateCoverage coverage = GateCoverage.From(Gate(GateVerdict.Passed, Series(new(0.1), 220, 220, soaks: 1)));
+        GateCoverage coverage = GateCoverage.From(Gate(GateVerdict.Passed, Series(new(0.1), 220, 220, soaks: 3)));
 
         Assert.Matches(@"growth under load \+38.0 MB \(about (99\d B|1.00 kB) per write\)", string.Concat(coverage.RuledOut));
         Wording.Hold(string.Join('\n', coverage.RuledOut));
     }
 
     [Fact]
+    public void A_pass_gives_the_leak_that_a_varying_heap_could_hide()
+    {
+        GateSeries series = Series(Series(Series(new(0.1), 200, 240, 1), 240, 220, 1), 220, 200, 1);
+
+        GateCoverage coverage = GateCoverage.From(Gate(GateVerdict.Passed, series));
+
+        // Both sides have a mean of 220 MB and a deviation of 20 MB, so the bound is 3.747 * 20 MB * sqrt(2 / 3).
+        Assert.Equal(FailState.Kept, Growth(series).State);
+        Assert.Contains(coverage.NotRuledOut, doubt => doubt.StartsWith("a leak of up to +61.2 MB", StringComparison.Ordinal));
+        Assert.DoesNotContain("growth under load +38.0 MB", string.Concat(coverage.RuledOut), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void An_undecided_gate_says_how_close_or_how_far_the_candidate_was()
     {
         GateSeries once = Series(Series(new(0.1), 20, 20, soaks: 3), 20, 900, soaks: 1);
-        foreach (GateSeries series in new[] { Series(new(0.1), 220, 245, soaks: 1), once })
+        GateSeries equal = Series(new(0.1), 220, 220, soaks: 1);
+        foreach (GateSeries series in new[] { Series(new(0.1), 220, 245, soaks: 1), once, equal })
         {
             GateFindings gate = Gate(GateVerdict.Undecided, series) with { Doubt = GateDoubt.Suspicion };
 
@@ -94,6 +110,9 @@ public sealed class GateLeakTests
             Assert.NotEmpty(GateDocument.Page(gate, series.Model!).Blocks);
         }
     }
+
+    /// <summary>Returns the rule by which a default gate judges the growth of memory.</summary>
+    internal static RepeatRule GrowthRule() => Growth(Series(new(0.1), 0, 0, soaks: 1)).Samples.Rule!;
 
     private static CheckFinding Growth(GateSeries series) =>
         series.Checks.Single(check => check.Metric.Name == "memory-growth");

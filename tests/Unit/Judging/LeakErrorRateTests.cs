@@ -1,0 +1,78 @@
+using Testbed.Judging;
+using Testbed.Tests.Unit.Reports;
+
+namespace Testbed.Tests.Unit.Judging;
+
+/// <summary>
+/// Measures the gate's errors on generated heaps, beside those of a rule that only counts pairs. Sizes are multiples of
+/// the floor. A heap grows by 0.2 to 20, varies by 2 to 40 % between launches, and gets 3 to 10 soak rounds.
+/// </summary>
+public sealed class LeakErrorRateTests(ITestOutputHelper output)
+{
+    private const int Gates = 5_000;
+
+    /// <summary>The rule's constants were chosen with another seed.</summary>
+    private const int Seed = 101;
+
+    /// <summary>The ways in which launches differ. Each has a mean of 0 and a deviation of 1.</summary>
+    private static readonly Dictionary<string, Func<Random, double>> Noises = new()
+    {
+        ["normal"] = Normal,
+        ["uniform"] = random => (random.NextDouble() - 0.5) * Math.Sqrt(12),
+        ["skewed"] = random => -Math.Log(1 - random.NextDouble()) - 1,
+        ["two sizes"] = random => (random.Next(2) == 0 ? -0.99 : 0.99) + (0.14 * Normal(random)),
+    };
+
+    public static TheoryData<string> Kinds => [.. Noises.Keys];
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void At_most_2_percent_of_gates_pass_a_leak_of_three_floors_and_no_more_equal_builds_fail(string kind)
+    {
+        RepeatRule rule = GateLeakTests.GrowthRule();
+        RepeatRule counting = rule with { BoundsLeak = false };
+
+        ILookup<FailState, int> leaking = Simulate(kind, rule, leak: 3);
+        ILookup<FailState, int> equal = Simulate(kind, rule, leak: 0);
+
+        Assert.InRange(Simulate(kind, counting, leak: 3)[FailState.Kept].Count(), (Gates / 50) + 1, Gates);
+        Assert.InRange(leaking[FailState.Kept].Count(), 0, Gates / 50);
+        Assert.InRange(equal[FailState.Failed].Count(), 0, Simulate(kind, counting, leak: 0)[FailState.Failed].Count());
+        Assert.InRange(equal[FailState.Kept].Count(), Gates * 4 / 5, Gates);
+    }
+
+    private static double Normal(Random random) =>
+        Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(2 * Math.PI * random.NextDouble());
+
+    private static FailState Gate(Random random, Func<Random, double> noise, RepeatRule rule, double leak)
+    {
+        double growth = 0.2 * Math.Pow(100, random.NextDouble());
+        double deviation = growth * (0.02 + (0.38 * random.NextDouble()));
+        double loadedDeviation = deviation * random.NextDouble() / 2;
+        int soaks = random.Next(3, 11);
+        List<FlooredPair> pairs = [];
+        do
+        {
+            // A launch that is larger after loading has that much less left to grow.
+            double baseline = loadedDeviation * noise(random);
+            double candidate = loadedDeviation * noise(random);
+            double credit = Math.Max(0, baseline - candidate);
+            pairs.Add(new(Grown(-baseline), Grown(leak - candidate), Floor: 1 + credit) { Credit = credit });
+        }
+        while (pairs.Count < soaks && rule.Judge(pairs) == FailState.Open);
+
+        return rule.Judge(pairs);
+
+        double Grown(double added) => Math.Max(0, growth + (deviation * noise(random)) + added);
+    }
+
+    private ILookup<FailState, int> Simulate(string kind, RepeatRule rule, double leak)
+    {
+        Random seeds = new(Seed);
+        ILookup<FailState, int> ends = Enumerable.Range(0, Gates)
+            .ToLookup(_ => Gate(new Random(seeds.Next()), Noises[kind], rule, leak));
+        output.WriteLine($"seed {Seed}, {kind}, {(rule.BoundsLeak ? "bounded" : "counted")}, leak {leak}: "
+            + string.Join(", ", Enum.GetValues<FailState>().Select(state => $"{state} {ends[state].Count()}")));
+        return ends;
+    }
+}
