@@ -10,8 +10,11 @@ namespace Testbed.Reports;
 /// </summary>
 public static class TrendReport
 {
+    /// <summary>The limit of a file's size, which is enough for 40,000 runs.</summary>
+    private const int MaxMebibytes = 16;
+
     /// <summary>
-    /// Inserts a run in chronological order and returns a status line. Unsuccessful and duplicate runs are skipped.
+    /// Inserts a run in chronological order and returns a status line. Invalid and duplicate runs are skipped.
     /// Throws <see cref="ResultsException"/> if the run's setup differs from the file's, or if rewriting the file would
     /// drop an unknown column.
     /// </summary>
@@ -19,12 +22,17 @@ public static class TrendReport
     {
         RunData run = RunData.Load(runDirectory);
         Findings findings = new(run);
-        if (findings.Standing.Look != Look.Good)
+
+        // A run that misses a limit has valid metrics. Without it, a trend would hide the very change that it is for.
+        Standing standing = run.Summary.ExitCode == VerdictTable.MissedExitCode
+            ? Standing.Of(run.Summary with { ExitCode = 0 }) : findings.Standing;
+        if (standing.Look != Look.Good)
         {
-            return $"not added: {run.Manifest.RunId} is {findings.Standing.Word}, so its metrics are not valid";
+            return $"not added: {run.Manifest.RunId} is {standing.Word}, so its metrics are not valid";
         }
 
         TrendRow row = Row(findings, commit);
+        using IDisposable turn = FileLock.Take(file);
         List<TrendRow> rows = Read(file);
         if (rows.Any(r => r.Run == row.Run))
         {
@@ -48,7 +56,7 @@ public static class TrendReport
         rows.Insert(place, row);
         CsvRows.Write(file, rows);
         return $"added {row.Run} to {file}, which now has {Units.Count(rows.Count, "run")}"
-            + (SuccessRule.Failures(findings.Total) is { } failures ? $"; {failures}" : "");
+            + (SuccessRule.Failures(findings.Total) is { } failures ? $"; {failures}" : "") + Doubt(rows);
     }
 
     public static string Check(string file)
@@ -81,7 +89,16 @@ public static class TrendReport
                     ? $"; with fewer than {ChangePoints.Enough} runs, even a clear change can be missed" : "")
             : $"{Units.Count(table.RowCount, "change")} in {Units.Count(rows.Count, "run")} of '{setup}', each starting at the "
                 + "run shown";
-        return PlainWriter.Write(new Document("Trend", answer) { Blocks = [table] }, TableLayout.Unlimited);
+        return PlainWriter.Write(
+            new Document("Trend", answer + Doubt(rows)) { Blocks = [table] }, TableLayout.Unlimited);
+    }
+
+    /// <summary>Returns a clause on the rows that may have another durability than the rest, or nothing.</summary>
+    private static string Doubt(List<TrendRow> rows)
+    {
+        int unknown = rows.Count(r => TrendSetup.LacksDurability(r.Setup));
+        return unknown == 0 || unknown == rows.Count ? ""
+            : $"; the server's durability was not recorded for {Units.Count(unknown, "run")}, and may have differed";
     }
 
     /// <summary>
@@ -90,7 +107,7 @@ public static class TrendReport
     /// </summary>
     private static List<TrendRow> Read(string file)
     {
-        List<TrendRow> rows = [.. CsvRows.Read<TrendRow>(file)];
+        List<TrendRow> rows = [.. CsvRows.Read<TrendRow>(file, MaxMebibytes)];
         return rows.TrueForAll(r => TimeOf(r) is not null) ? [.. rows.OrderBy(r => TimeOf(r))] : rows;
     }
 

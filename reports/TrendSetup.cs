@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -6,10 +7,13 @@ namespace Testbed.Reports;
 /// <summary>
 /// Builds and compares a trend's <c>setup</c> column, which lists the settings that all runs in a series must share.
 /// Store, cluster and rate come first, followed by a semicolon and the load details. Version 0.1.0 wrote no details, so
-/// its rows match any details.
+/// its rows match any details. Versions before 0.10.0 wrote no durability of an attached server, so an unknown one
+/// matches any.
 /// </summary>
-internal static class TrendSetup
+internal static partial class TrendSetup
 {
+    private const string Unknown = "unknown";
+
     // Default values are omitted from the setup, so that adding a key does not break existing series.
     private static readonly (string Key, string Default)[] Properties =
     [
@@ -41,9 +45,10 @@ internal static class TrendSetup
             rate = m.Options.GetValueOrDefault("rate", "stages").Replace(' ', '_');
         }
 
+        string durability = m.Durability == Unknown ? m.Attached?.Durability ?? Unknown : m.Durability;
         string head = string.Create(CultureInfo.InvariantCulture,
             $"{m.Strategy} {m.Nodes}/{m.DataElements} workload {m.Workload} at {rate}/s ")
-            + $"{m.Durability} {m.Cluster} {m.NodeBuild}";
+            + $"{durability} {m.Cluster} {m.NodeBuild}";
         return $"{head.TrimEnd()}; " + string.Join(' ',
             [.. Given(Properties, m.WorkloadProperties), .. Given(Options, m.Options), "faults=" + Faults(run)]);
     }
@@ -54,15 +59,36 @@ internal static class TrendSetup
     public static (string One, string Other)? Conflict(IEnumerable<string> setups)
     {
         List<string> distinct = [.. setups.Select(setup => setup.Trim()).Distinct(StringComparer.Ordinal)];
-        string one = Fullest(distinct);
-        string? other = distinct.Find(setup =>
-            setup != one && !one.StartsWith(setup + ";", StringComparison.Ordinal));
-        return other is null ? null : (Only(one, other), Only(other, one));
+        for (int first = 0; first < distinct.Count; first++)
+        {
+            string one = distinct[first];
+            if (distinct.Skip(first + 1).FirstOrDefault(setup => !Match(one, setup)) is { } other)
+            {
+                return (Only(one, other), Only(other, one));
+            }
+        }
+
+        return null;
     }
 
-    /// <summary>Returns the first setup that includes details, or else the first setup.</summary>
-    public static string Fullest(IEnumerable<string> setups) =>
-        setups.OrderByDescending(setup => setup.Contains(';', StringComparison.Ordinal)).First().Trim();
+    /// <summary>Returns the first of the setups that say the most.</summary>
+    public static string Fullest(IEnumerable<string> setups) => setups
+        .OrderByDescending(setup => setup.Contains(';', StringComparison.Ordinal)).ThenBy(LacksDurability)
+        .First().Trim();
+
+    public static bool LacksDurability(string setup) => AttachedDurability().Match(setup).Value == Unknown;
+
+    private static bool Match(string one, string other)
+    {
+        if (LacksDurability(one) || LacksDurability(other))
+        {
+            one = AttachedDurability().Replace(one, Unknown);
+            other = AttachedDurability().Replace(other, Unknown);
+        }
+
+        return one == other || one.StartsWith(other + ";", StringComparison.Ordinal)
+            || other.StartsWith(one + ";", StringComparison.Ordinal);
+    }
 
     /// <summary>
     /// Returns the part before the semicolon if it differs, or else the details that the other setup lacks.
@@ -85,4 +111,7 @@ internal static class TrendSetup
         : string.Join('+', run.Summary.Faults.CountBy(fault => fault.Kind)
             .Select(kind => string.Create(CultureInfo.InvariantCulture, $"{kind.Value}x{kind.Key}"))
             .Order(StringComparer.Ordinal));
+
+    [GeneratedRegex(@"(?<=/s )\w+(?= attach\b)")]
+    private static partial Regex AttachedDurability();
 }

@@ -35,6 +35,9 @@ internal sealed class CliCommand : Command
     /// </summary>
     public string? OptionsAsOf { get; init; }
 
+    /// <summary>True if the command repeats a run, whose recorded options the environment must not change.</summary>
+    public bool IgnoresVariables { get; set; }
+
     /// <summary>The options that are read into a <see cref="RunSpec"/>.</summary>
     public IReadOnlyList<Flag> Flags => _flags;
 

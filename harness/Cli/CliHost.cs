@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using Testbed.Clients;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Kubernetes;
@@ -10,6 +11,7 @@ using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Injectors;
+using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli;
@@ -79,19 +81,22 @@ internal static class CliHost
         }
 
         context = context with { Out = new FilteredWriter(context.Out), Error = new FilteredWriter(context.Error) };
+        JUnitFile? junit = null;
         try
         {
             var root = CommandTree.CreateFor(context);
             var args = context.Argv.Count == 0 ? ["--help"] : WithPropertyFiles(context.Argv);
             var parse = root.Parse(args, Parsing);
+            junit = JUnitFile.Of(parse, context);
+            junit?.Begin();
             if (UsageErrors.Stray(parse, args) is { } stray)
             {
-                return Usage(context, stray);
+                throw new UsageException(string.Join('\n', stray));
             }
 
             if (parse.Errors.Count > 0 && parse.Action is null or ParseErrorAction)
             {
-                return Usage(context, UsageErrors.Lines(parse));
+                throw new UsageException(string.Join('\n', UsageErrors.Lines(parse)));
             }
 
             var invocation = new InvocationConfiguration
@@ -105,7 +110,11 @@ internal static class CliHost
         }
         catch (Exception e)
         {
-            return Explain(context, e, cancel);
+            var (exitCode, message) = Explain(context, e, cancel);
+            var lines = exitCode == ExitCodes.Usage ? PrintableLines(message, context.Argv) : [message];
+            Array.ForEach(lines, context.Error.WriteLine);
+            junit?.Fail(exitCode, string.Join('\n', lines));
+            return exitCode;
         }
     }
 
@@ -157,42 +166,28 @@ internal static class CliHost
     private static TextWriter Utf8Writer(Stream stream) =>
         TextWriter.Synchronized(new StreamWriter(stream, new UTF8Encoding(false)) { AutoFlush = true });
 
-    private static int Explain(CliContext context, Exception e, CancellationToken cancel)
-    {
-        switch (e)
+    private static (int ExitCode, string Message) Explain(CliContext context, Exception e, CancellationToken cancel) =>
+        e switch
         {
-            case UsageException or FaultPlanException:
-                return Usage(context, [e.Message]);
-            case OperationCanceledException when cancel.IsCancellationRequested:
-                context.Error.WriteLine("interrupted");
-                return ExitCodes.Interrupted;
-            case ClusterStartException:
-                context.Error.WriteLine("the cluster did not start: " + e.Message);
-                return ExitCodes.Void;
-            case NodeControlException or AttachException or KubeException:
-                context.Error.WriteLine(e.Message);
-                return ExitCodes.Void;
-            case ResultsException { IsDisk: false }:
-                return Usage(context, [e.Message]);
-            case ResultsException or IOException or UnauthorizedAccessException:
-                context.Error.WriteLine(FirstLine(e.Message));
-                return ExitCodes.Void;
-            default:
-                context.Error.WriteLine(
-                    $"this is a bug in the harness: {FirstLine(e.Message)}; the stack trace is "
-                        + $"in {WriteTrace(context, e)}");
-                return ExitCodes.Bug;
-        }
-    }
+            UsageException or FaultPlanException or ExternalClientException => (ExitCodes.Usage, e.Message),
+            OperationCanceledException when cancel.IsCancellationRequested => (ExitCodes.Interrupted, "interrupted"),
+            ClusterStartException => (ExitCodes.Void, "the cluster did not start: " + e.Message),
+            NodeControlException or AttachException or KubeException => (ExitCodes.Void, e.Message),
+            ResultsException { IsDisk: false } => (ExitCodes.Usage, e.Message),
+            ResultsException or IOException or UnauthorizedAccessException => (ExitCodes.Void, FirstLine(e.Message)),
+            OutOfMemoryException =>
+                (ExitCodes.Void, "the harness ran out of memory; give it more, or use a smaller input or load"),
+            _ => (ExitCodes.Bug,
+                $"this is a bug in the harness: {FirstLine(e.Message)}; the stack trace is in {WriteTrace(context, e)}"),
+        };
 
-    private static int Usage(CliContext context, IReadOnlyList<string> lines)
+    /// <summary>A usage error has a line for each mistake, and may quote any character of the user's.</summary>
+    private static string[] PrintableLines(string message, IReadOnlyList<string> argv)
     {
-        foreach (var line in lines.SelectMany(text => text.Split('\n')))
-        {
-            context.Error.WriteLine(line);
-        }
-
-        return ExitCodes.Usage;
+        // Passwords are hidden first, since a changed one would not be recognized.
+        var text = OutputFilter.Apply(message);
+        var mayQuoteBreak = argv.Any(word => word.Contains('\n', StringComparison.Ordinal));
+        return Array.ConvertAll(mayQuoteBreak ? [text] : text.Split('\n'), TableLayout.Printable);
     }
 
     private static string WriteTrace(CliContext context, Exception e)

@@ -10,11 +10,14 @@ namespace Testbed.Results;
 /// </summary>
 public static partial class CsvRows
 {
+    /// <summary>A file is read as one string, which .NET limits to a little less than 1 GiB.</summary>
+    private const int MaxMebibytes = 1000;
+
     /// <summary>
     /// Reads all rows, ignoring an incomplete last line in a partial file. Returns an empty list if the file does not
     /// exist.
     /// </summary>
-    public static IReadOnlyList<T> Read<T>(string path)
+    public static IReadOnlyList<T> Read<T>(string path, int maxMebibytes = MaxMebibytes)
     {
         var existing = PartialFile.Existing(path);
         if (existing is null)
@@ -22,7 +25,7 @@ public static partial class CsvRows
             return [];
         }
 
-        var text = SavedText.Read(existing);
+        var text = SavedText.Read(existing, maxMebibytes);
         if (existing.EndsWith(PartialFile.Suffix, StringComparison.Ordinal))
         {
             text = text[..(text.LastIndexOf('\n') + 1)];
@@ -59,7 +62,7 @@ public static partial class CsvRows
     /// <summary>Returns a file's column names, or an empty list if the file is missing or empty.</summary>
     public static IReadOnlyList<string> Columns(string path)
     {
-        var text = PartialFile.Existing(path) is { } existing ? SavedText.Read(existing) : "";
+        var text = PartialFile.Existing(path) is { } existing ? SavedText.Read(existing, MaxMebibytes) : "";
         if (text.Length == 0)
         {
             return [];

@@ -43,7 +43,7 @@ internal sealed partial class ResultsJson : JsonSerializerContext
             return null;
         }
 
-        var text = SavedText.Read(path);
+        var text = SavedText.Read(path, maxMebibytes: 64);
         try
         {
             var found = JsonText.Schema(text);

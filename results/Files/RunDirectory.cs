@@ -114,6 +114,11 @@ public sealed class RunDirectory
 
         full = new DirectoryInfo(full).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? full;
         var dir = new RunDirectory(Path.TrimEndingDirectorySeparator(full));
+        if (CopiedLatest.IsAt(dir.FullPath))
+        {
+            dir = CopiedLatest.Newest(dir);
+        }
+
         if (PartialFile.Existing(dir.ManifestPath) is null)
         {
             throw new ResultsException($"'{path}' is not a run directory: it has no manifest.json.");
@@ -283,7 +288,7 @@ public sealed class RunDirectory
         }
     }
 
-    /// <summary>Removes the <c>latest</c> link or text file. A real directory with that name is left alone.</summary>
+    /// <summary>Removes the <c>latest</c> link or text file, or the copy of a run that has taken its place.</summary>
     private static void RemoveLatest(string root)
     {
         var link = Path.Combine(root, LatestName);
@@ -293,6 +298,10 @@ public sealed class RunDirectory
         if (old is FileInfo { Exists: true } || old.LinkTarget is not null)
         {
             old.Delete();
+        }
+        else if (CopiedLatest.IsAt(link))
+        {
+            CopiedLatest.MoveAside(new RunDirectory(Path.GetFullPath(link)));
         }
     }
 

@@ -47,14 +47,25 @@ public static class SavedText
     }
 
     /// <summary>Reads one of a run's files. Throws <see cref="ResultsException"/> on failure.</summary>
-    internal static string Read(string path)
+    internal static string Read(string path, int maxMebibytes)
     {
         try
         {
             using var file = PartialFile.OpenRead(path);
             using var bytes = new MemoryStream();
-            file.CopyTo(bytes);
-            return Decode(bytes.ToArray(), mayBeCut: true);
+            var limit = (long)maxMebibytes << 20;
+            var length = file.CanSeek ? file.Length : 0;
+            var buffer = new byte[1 << 16];
+
+            // A pipe or a device has no length, and may have no end.
+            while (length <= limit && file.Read(buffer) is > 0 and var count)
+            {
+                bytes.Write(buffer, 0, count);
+                length = Math.Max(length, bytes.Length);
+            }
+
+            return length <= limit ? Decode(bytes.ToArray(), mayBeCut: true) : throw new ResultsException(
+                FormattableString.Invariant($"{path} is too large: the limit is {maxMebibytes} MiB"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

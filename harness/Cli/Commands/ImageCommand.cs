@@ -39,12 +39,24 @@ internal static class ImageCommand
     {
         var node = (program ?? context.NodeProgram) is { } given
             ? Path.GetFullPath(given, context.DirectoryPath) : null;
-        var (files, architecture) = (HarnessFiles.Of(node), NodeImage.OwnArchitecture);
-        using (var archive = File.Create(path))
+        var architecture = NodeImage.OwnArchitecture;
+        try
         {
+            var files = HarnessFiles.Of(node);
+            using var archive = File.Create(path);
             ImageArchive.Write(
                 archive, files, architecture, ImageArchive.HashOf(files, architecture),
                 [NodeImage.Whole(name)]);
+        }
+        catch
+        {
+            // A later step must load neither an old archive nor half of one. A link or a device must stay.
+            if (new FileInfo(path) is { Exists: true, LinkTarget: null, Length: > 0 } stale)
+            {
+                stale.Delete();
+            }
+
+            throw;
         }
 
         context.Out.WriteLine(FormattableString.Invariant(

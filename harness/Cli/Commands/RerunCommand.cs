@@ -42,9 +42,10 @@ internal static class RerunCommand
         Func<RunDirectory, RunRequest, string?, CancellationToken, Task<int>> action)
     {
         var name = new Argument<string>("run") { HelpName = "RUN", Description = $"The run to repeat. Accepts {RunChoice.Forms}." };
+        command.IgnoresVariables = true;
         return command.With(name).With([OptionSources.File]).Does((parse, cancel) =>
         {
-            var given = OptionSources.Read(parse, context, takesVariables: false);
+            var given = OptionSources.Read(parse, context);
             var directory = RunDirectory.Open(RunChoice.Resolve(parse.GetRequiredValue(name), context));
             var earlier = new EarlierRun(
                 directory, given, context.DirectoryPath, manifest => OptionSources.OfArguments(manifest, parse));

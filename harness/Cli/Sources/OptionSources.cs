@@ -20,13 +20,11 @@ internal static class OptionSources
         "File with more options: one per line, such as rate=500, or a JSON object. Environment variables such as "
         + "TESTBED_RATE override it, and the command line overrides both.");
 
-    /// <param name="takesVariables">False for a rerun, so that the environment cannot change the recorded
-    /// options.</param>
-    public static RunSpec Read(ParseResult parse, CliContext context, bool takesVariables = true)
+    public static RunSpec Read(ParseResult parse, CliContext context)
     {
         var command = (CliCommand)parse.CommandResult.Command;
         var spec = RunSpec.Read(Typed(parse), context.DirectoryPath);
-        if (takesVariables && command.Flags.Contains(File))
+        if (TakesVariables(command))
         {
             spec = Over(OfVariables(command, context));
         }
@@ -35,6 +33,44 @@ internal static class OptionSources
 
         RunSpec Over(IEnumerable<FlagText> lower) =>
             spec.Over(RunSpec.Read(lower.Where(text => spec.Admits(text.Flag)), context.DirectoryPath));
+    }
+
+    /// <summary>Reads only the given options, and ignores all errors and any options file that is a pipe.</summary>
+    public static RunSpec Peek(ParseResult parse, CliContext context, params Flag[] wanted)
+    {
+        var command = (CliCommand)parse.CommandResult.Command;
+        List<FlagText> texts = [.. Typed(parse), .. TakesVariables(command) ? OfVariables(command, context) : []];
+        try
+        {
+            if (texts.Find(text => text.Flag == File)?.Text is { } path
+                && UserTextFile.IsStored(Path.Combine(context.DirectoryPath, path)))
+            {
+                texts.AddRange(
+                    from line in OptionFile.Read(path, context.DirectoryPath)
+                    from flag in wanted
+                    where Plain(flag.Name) == Plain(line.Name)
+                    select new FlagText(flag, line.Value, Origin.Given));
+            }
+        }
+        catch (UsageException)
+        {
+            // The command itself reports the error.
+        }
+
+        var firsts = texts.Where(text => wanted.Contains(text.Flag)).DistinctBy(text => text.Flag);
+        return firsts.Aggregate(RunSpec.Empty, WithValid);
+
+        RunSpec WithValid(RunSpec spec, FlagText text)
+        {
+            try
+            {
+                return spec.Over(RunSpec.Read([text], context.DirectoryPath));
+            }
+            catch (UsageException)
+            {
+                return spec;
+            }
+        }
     }
 
     public static IEnumerable<(string Name, Flag Flag)> Variables(CliCommand command) =>
@@ -61,6 +97,8 @@ internal static class OptionSources
         var said = Typed(parse).Select(text => (text.Flag.Name, text.Text));
         return command == "run" ? said : EarlierRun.OfComparison(manifest, said);
     }
+
+    private static bool TakesVariables(CliCommand command) => !command.IgnoresVariables && command.Flags.Contains(File);
 
     private static IEnumerable<FlagText> Typed(ParseResult parse) =>
         from result in parse.CommandResult.Children.OfType<OptionResult>()

@@ -28,6 +28,21 @@ internal static class UserTextFile
         UsageException Wrong(string why) => new($"{name} {why}", about);
     }
 
+    /// <summary>Returns true for a file with content, and false for a pipe or a device.</summary>
+    public static bool IsStored(string path)
+    {
+        try
+        {
+            var file = new FileInfo(path);
+            var target = file.LinkTarget is null ? file : file.ResolveLinkTarget(returnFinalTarget: true);
+            return target is FileInfo { Exists: true, Length: > 0 };
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Returns the lines with their file:line locations, skipping comments and blank lines.</summary>
     public static IEnumerable<(string Place, string Line)> Lines(string file, string text) =>
         from numbered in text.ReplaceLineEndings("\n").Split('\n').Index()

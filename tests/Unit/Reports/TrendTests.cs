@@ -213,6 +213,57 @@ public sealed class TrendTests : IDisposable
         Assert.Equal(250_000, Assert.Single(CsvRows.Read<TrendRow>(file)).WriteP99Us);
     }
 
+    [Theory]
+    [InlineData("memory memory", 2)]
+    [InlineData("memory fsync", 1)]
+    [InlineData("fsync os", 1)]
+    [InlineData("- memory memory", 3)]
+    [InlineData("- memory - fsync", 3)]
+    public void The_durability_of_an_attached_server_is_part_of_the_setup_where_it_is_known(string levels, int added)
+    {
+        string file = _temporary.In("trend.csv");
+        string[] runs = [.. levels.Split(' ').Select((level, day) => Save(day, 50, change: m => m with
+        {
+            Cluster = "attach", Durability = "unknown", Attached = new AttachedStore(level == "-" ? null : level),
+        }))];
+
+        Array.ForEach(runs[..added], run => TrendReport.Add(file, run));
+
+        Assert.All(runs[added..], run => Assert.Throws<ResultsException>(() => TrendReport.Add(file, run)));
+        Assert.Equal(added, CsvRows.Read<TrendRow>(file).Count);
+        Assert.Equal(levels.Contains('-'), TrendReport.Check(file).Contains("not recorded", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_valid_run_is_added_although_it_missed_a_limit()
+    {
+        RunDirectory run = RunDirectory.Open(Save(1, 50));
+        run.Write(run.ReadSummary()! with { ExitCode = VerdictTable.MissedExitCode });
+
+        TrendReport.Add(_temporary.In("trend.csv"), run.FullPath);
+
+        Assert.Single(CsvRows.Read<TrendRow>(_temporary.In("trend.csv")));
+    }
+
+    [Fact]
+    public async Task Jobs_that_add_at_once_lose_no_row()
+    {
+        string file = _temporary.In("trends", "trend.csv");
+        string[] runs = [.. Enumerable.Range(0, 12).Select(day => Save(day, 50))];
+        using Barrier start = new(runs.Length);
+
+        await Task.WhenAll(runs.Select(run => Task.Factory.StartNew(
+            () =>
+            {
+                start.SignalAndWait();
+                TrendReport.Add(file, run);
+            },
+            TestContext.Current.CancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
+
+        Assert.Equal(runs.Select(Path.GetFileName), CsvRows.Read<TrendRow>(file).Select(row => row.Run));
+        Assert.Equal([file], Directory.GetFiles(_temporary.In("trends")));
+    }
+
     private string Save(
         int day, double cpu, VerdictKind verdict = VerdictKind.Valid, string strategy = "ecc",
         Func<Manifest, Manifest>? change = null, bool fails = false)
