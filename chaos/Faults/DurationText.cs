@@ -28,33 +28,16 @@ public static partial class DurationText
     /// <summary>Parses a duration of at most 30 days. A number without a unit is rejected.</summary>
     public static bool TryParse(string text, out long nanos)
     {
-        nanos = 0;
-        var match = Form().Match(text.Trim());
-        var (sum, before) = (0m, long.MaxValue);
-        for (var i = 0; i < match.Groups["number"].Captures.Count; i++)
-        {
-            var name = match.Groups["unit"].Captures[i].Value.ToLowerInvariant();
-            var unit = Array.Find(Units, u => u.Suffix == LongNames.GetValueOrDefault(name, name)).Nanos;
-            if (unit == 0 || unit >= before
-                || !decimal.TryParse(
-                    match.Groups["number"].Captures[i].Value, NumberStyles.AllowDecimalPoint,
-                    CultureInfo.InvariantCulture, out var value)
-                || value > MaxNanos)
-            {
-                return false;
-            }
-
-            sum += value * unit;
-            before = unit;
-        }
-
+        var sum = NanosOf(text);
         nanos = sum <= MaxNanos ? (long)sum : 0;
-        return match.Success && sum <= MaxNanos;
+        return sum <= MaxNanos;
     }
 
+    /// <summary>Returns true for a duration, or a number of seconds, that is rejected only for its length.</summary>
+    public static bool IsTooLong(string text) => NanosOf(WithUnit(text)) > MaxNanos;
+
     /// <summary>Parses a duration, treating a number without a unit as seconds.</summary>
-    public static bool TryParseOrSeconds(string text, out long nanos) =>
-        TryParse(BareSeconds().IsMatch(text) ? text + "s" : text, out nanos);
+    public static bool TryParseOrSeconds(string text, out long nanos) => TryParse(WithUnit(text), out nanos);
 
     /// <summary>
     /// Formats a duration in the largest unit that gives a whole number. The result round-trips through
@@ -74,6 +57,33 @@ public static partial class DurationText
         }
 
         return nanos == 0 ? "0s" : nanos.ToString(CultureInfo.InvariantCulture) + "ns";
+    }
+
+    private static string WithUnit(string text) => BareSeconds().IsMatch(text) ? text + "s" : text;
+
+    /// <summary>Returns null if the text is no duration.</summary>
+    private static decimal? NanosOf(string text)
+    {
+        var match = Form().Match(text.Trim());
+        var (sum, before) = (0m, long.MaxValue);
+        for (var i = 0; i < match.Groups["number"].Captures.Count; i++)
+        {
+            var name = match.Groups["unit"].Captures[i].Value.ToLowerInvariant();
+            var unit = Array.Find(Units, u => u.Suffix == LongNames.GetValueOrDefault(name, name)).Nanos;
+            if (unit == 0 || unit >= before
+                || !decimal.TryParse(
+                    match.Groups["number"].Captures[i].Value, NumberStyles.AllowDecimalPoint,
+                    CultureInfo.InvariantCulture, out var value))
+            {
+                return null;
+            }
+
+            // The cap keeps the product from overflowing.
+            sum += Math.Min(value, MaxNanos + 1) * unit;
+            before = unit;
+        }
+
+        return match.Success ? sum : null;
     }
 
     [GeneratedRegex(@"^((?<number>[0-9]+\.?[0-9]*|\.[0-9]+) *(?<unit>[a-zµμA-Z]+) *)+$",

@@ -75,8 +75,17 @@ internal sealed class RespQueries : INodeQueries
     public async Task<NodeSurvey?> SurveyAsync(CancellationToken cancel)
     {
         using var connection = new RespConnection(_address, _login, cancel);
-        var role = await RespRole.AskAsync(connection, _address, _login.SendAsync(connection), int.MaxValue);
+        var login = _login.SendAsync(connection);
+        var role = await RespRole.AskAsync(connection, _address, login, int.MaxValue);
         RequireLogin(role?.Refusal);
+        if (role?.Refusal is { Error: "ERR" } && await login is { } refusal)
+        {
+            var database = _settings.GetValueOrDefault(RoutingClient.DatabaseSetting);
+            throw new StoreFaultException(new StoreFault(refusal.Text)
+            {
+                Mistake = $"cannot select database {database} ({refusal.Text}); use database 0, or another that the server has",
+            });
+        }
 
         var survey = role switch
         {

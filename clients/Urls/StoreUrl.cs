@@ -69,6 +69,14 @@ internal sealed record StoreUrl(
             return url.WithDefault("prefix", "/" + location.Database);
         }
 
+        // Rails and Sidekiq put a namespace for their keys after the number of the database.
+        if (scheme == UrlScheme.Redis && location.Database.Split('/', 2) is [var number, var space]
+            && number.All(char.IsAsciiDigit))
+        {
+            string[] notes = space.Length == 0 ? [] : ["the namespace in the URL is ignored, because a run has its own keys"];
+            return url.WithDefault("database", number) with { Notes = [.. url.Notes, .. notes] };
+        }
+
         return url.WithDefault("database", location.Database);
     }
 

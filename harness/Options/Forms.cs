@@ -132,7 +132,8 @@ internal static class Forms
     /// <summary>A duration in nanoseconds; a bare number is seconds.</summary>
     public static ValueForm<long> Duration(bool zeroAllowed = false) => Of("TIME", text =>
         DurationText.TryParseOrSeconds(text, out var nanos) && (zeroAllowed || nanos > 0)
-            ? nanos : throw Wrong(text, NoDuration), DurationText.Format);
+            ? nanos : throw Wrong(text, DurationText.IsTooLong(text) ? "is longer than the limit of 30 days" : NoDuration),
+        DurationText.Format);
 
     public static ValueForm<long> Size(long min, long max) => Of("SIZE", text =>
         Quantity.TrySize(text, out var bytes) && bytes >= min && bytes <= max ? bytes : throw Wrong(

@@ -224,6 +224,10 @@ internal static class RunRules
         ThrowIf(workload.Weights[(int)OperationType.CompareAndSet] > 0 && !run.System.Client.CanCompareAndSet,
             $"{run.System.Name} has no compare-and-set; to run {workload.Name} without it, add -p compareandsetproportion=0",
             Flags.Workload);
+        ThrowIf(workload.Weights[(int)OperationType.CompareAndSet] > 0 && run.System.File is null
+            && 2L * workload.MaxValueBytes > Flags.MaxValueBytes,
+            "both values of a compare-and-set together must be at most 16 MiB; use --value-size 8MiB or less",
+            Flags.ValueSize, Flags.Workload);
         ThrowIf(run.Load.PinsClients && run.Store.Nodes == 0,
             $"--pin-clients requires nodes, but {run.System.Name} defines only a client; omit the option", Flags.PinClients);
         ThrowIf(run.Load.PinsClients && run.Load.Connections > 1,

@@ -63,8 +63,12 @@ internal static class NodeReadiness
             return NotReady(SilenceTimeout);
         }
 
-        string NotReady(TimeSpan waited) =>
-            $"no {store} node became ready at {address} within {(int)waited.TotalSeconds} s; is it up?"
-            + (probe.FailureAt(address) is { } last ? $" The probe failed: {last.Why}" : "");
+        string NotReady(TimeSpan waited)
+        {
+            var last = probe.FailureAt(address);
+            var doubt = last is { HasResponded: true } ? ", although it responds." : "; is it up?";
+            return $"no {store} node became ready at {address} within {(int)waited.TotalSeconds} s{doubt}"
+                + (last is null ? "" : $" The probe failed: {last.Why}");
+        }
     }
 }

@@ -168,17 +168,22 @@ internal static class KeyCommands
 
         try
         {
-            // Check the length first to avoid reading an oversized file.
-            var path = file is null ? null : Path.GetFullPath(file, context.DirectoryPath);
-            var bytes = path is null ? Encoding.UTF8.GetBytes(value ?? "")
-                : new FileInfo(path).Length <= MaxValueBytes ? File.ReadAllBytes(path) : null;
-            return bytes is { Length: <= MaxValueBytes }
-                ? bytes : throw new UsageException("a value must be at most 16 MiB");
+            var bytes = file is null
+                ? Encoding.UTF8.GetBytes(value ?? "") : StartOf(Path.GetFullPath(file, context.DirectoryPath));
+            return bytes.Length <= MaxValueBytes ? bytes : throw new UsageException("a value must be at most 16 MiB");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new UsageException($"--file: {e.Message.ReplaceLineEndings(" ")}");
         }
+    }
+
+    /// <summary>Reads at most one byte more than a value may have, since a pipe or a device may have no end.</summary>
+    private static byte[] StartOf(string path)
+    {
+        using var file = File.OpenRead(path);
+        var bytes = new byte[MaxValueBytes + 1];
+        return bytes[..file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)];
     }
 
     private static void WriteValue(CliContext context, ReadOnlySpan<byte> value, bool raw)

@@ -37,6 +37,9 @@ internal static class UserCommand
         { set -m; fg; } >/dev/null 2>/dev/tty
         """;
 
+    /// <summary>The login shells of accounts that may not log in. Many real shells are not in /etc/shells.</summary>
+    private static readonly string?[] NoShells = ["false", "true", "nologin", "sync", "git-shell", "rssh", "scponly"];
+
     /// <summary>The time to read the rest of a command's output, if a server keeps that open.</summary>
     private static readonly TimeSpan DrainTime = TimeSpan.FromMilliseconds(500);
 
@@ -50,8 +53,16 @@ internal static class UserCommand
             return RunAsync(info, directory, stop);
         }
 
-        var shell = Environment.GetEnvironmentVariable("SHELL") is { } own && File.Exists(own) ? own : "/bin/sh";
+        var shell = ShellFor(Environment.GetEnvironmentVariable("SHELL"));
         return RunAsync(OnUnix([shell, "-c", command]), directory, stop);
+    }
+
+    /// <summary>Returns the account's login shell if that runs commands, and otherwise the system's shell.</summary>
+    public static string ShellFor(string? login)
+    {
+        var isProgram = File.Exists(login)
+            && (OperatingSystem.IsWindows() || File.GetUnixFileMode(login).HasFlag(UnixFileMode.UserExecute));
+        return isProgram && !NoShells.Contains(Path.GetFileName(login)) ? login! : "/bin/sh";
     }
 
     /// <summary>Returns the start info of a shell whose only child is the command.</summary>

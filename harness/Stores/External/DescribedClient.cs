@@ -27,7 +27,7 @@ internal static class DescribedClient
             RunsProgram = client.Program is { Length: > 0 },
             NeedsSpaceGuard = true,
             OpenQueries = client.Kind.OpenQueries is null
-                ? null : address => file.Values(NodePlace.Of([address])).OpenQueries(),
+                ? null : address => AsUsage(file, file.Values(NodePlace.Of([address])).OpenQueries),
             CaveatsOf = file.ClientCaveats,
             PlaceAt = addresses => PlaceOf(client, file.Values(NodePlace.Of(addresses))),
         };

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.Versioning;
 using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Machine;
@@ -51,6 +52,22 @@ public sealed class UserCommandTests : IDisposable
         Assert.True(result is { IsStopped: true, IsEndless: false });
         await EndsAsync(result);
         await ServerSurvivesAsync();
+    }
+
+    [Theory]
+    [InlineData("false", true, false)]
+    [InlineData("true", true, false)]
+    [InlineData("nologin", true, false)]
+    [InlineData("null", false, false)]
+    [InlineData("fish", true, true)]
+    [SupportedOSPlatform("linux")]
+    public void A_login_shell_is_used_only_if_it_runs_commands(string name, bool isExecutable, bool isUsed)
+    {
+        File.WriteAllText(In(name), "");
+        File.SetUnixFileMode(In(name), isExecutable ? UnixFileMode.UserExecute : UnixFileMode.UserRead);
+
+        Assert.Equal(isUsed ? In(name) : "/bin/sh", UserCommand.ShellFor(In(name)));
+        Assert.All([null, "", In("missing")], shell => Assert.Equal("/bin/sh", UserCommand.ShellFor(shell)));
     }
 
     [Fact]
