@@ -23,22 +23,26 @@ public sealed class LeakErrorRateTests(ITestOutputHelper output)
         ["two sizes"] = random => (random.Next(2) == 0 ? -0.99 : 0.99) + (0.14 * Normal(random)),
     };
 
-    public static TheoryData<string> Kinds => [.. Noises.Keys];
+    private static readonly RepeatRule Rule = GateLeakTests.GrowthRule();
+    private static readonly RepeatRule Counting = Rule with { BoundsLeak = false };
 
-    [Theory]
-    [MemberData(nameof(Kinds))]
-    public void At_most_2_percent_of_gates_pass_a_leak_of_three_floors_and_no_more_equal_builds_fail(string kind)
+    [Fact]
+    public void At_most_2_percent_of_gates_pass_a_leak_of_three_floors_whatever_the_noise() =>
+        Assert.All(Noises.Keys, kind =>
+        {
+            Assert.InRange(Simulate(kind, Counting, leak: 3)[FailState.Kept].Count(), (Gates / 50) + 1, Gates);
+            Assert.InRange(Simulate(kind, Rule, leak: 3)[FailState.Kept].Count(), 0, Gates / 50);
+        });
+
+    /// <summary>Failures are so rare that only their sum over all kinds of noise can be compared.</summary>
+    [Fact]
+    public void Equal_builds_fail_no_more_often_than_by_counting_and_four_of_five_pass()
     {
-        RepeatRule rule = GateLeakTests.GrowthRule();
-        RepeatRule counting = rule with { BoundsLeak = false };
+        ILookup<FailState, int>[] ends = [.. Noises.Keys.Select(kind => Simulate(kind, Rule, leak: 0))];
+        int failedByCounting = Noises.Keys.Sum(kind => Simulate(kind, Counting, leak: 0)[FailState.Failed].Count());
 
-        ILookup<FailState, int> leaking = Simulate(kind, rule, leak: 3);
-        ILookup<FailState, int> equal = Simulate(kind, rule, leak: 0);
-
-        Assert.InRange(Simulate(kind, counting, leak: 3)[FailState.Kept].Count(), (Gates / 50) + 1, Gates);
-        Assert.InRange(leaking[FailState.Kept].Count(), 0, Gates / 50);
-        Assert.InRange(equal[FailState.Failed].Count(), 0, Simulate(kind, counting, leak: 0)[FailState.Failed].Count());
-        Assert.InRange(equal[FailState.Kept].Count(), Gates * 4 / 5, Gates);
+        Assert.InRange(ends.Sum(each => each[FailState.Failed].Count()), 0, failedByCounting);
+        Assert.All(ends, each => Assert.InRange(each[FailState.Kept].Count(), Gates * 4 / 5, Gates));
     }
 
     private static double Normal(Random random) =>
