@@ -279,7 +279,10 @@ public sealed class SeriesJudgeTests
                 _ => (0, factor - 1),
             };
             double seconds = metric.Round == RoundKind.Soak ? 35 : 5;
-            return new GateRoundRow(0, "", IsDiscarded: false, seconds, metric.Name, baseline, candidate, Floor: 5);
+
+            // A heap that grows by many floors would need more soak rounds.
+            double floor = metric.Name == "memory-growth" ? 60 : 5;
+            return new GateRoundRow(0, "", IsDiscarded: false, seconds, metric.Name, baseline, candidate, floor);
         }
     }
 }

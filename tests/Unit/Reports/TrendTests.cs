@@ -255,7 +255,7 @@ public sealed class TrendTests : IDisposable
         await Task.WhenAll(runs.Select(run => Task.Factory.StartNew(
             () =>
             {
-                start.SignalAndWait();
+                start.SignalAndWait(TestContext.Current.CancellationToken);
                 TrendReport.Add(file, run);
             },
             TestContext.Current.CancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)));

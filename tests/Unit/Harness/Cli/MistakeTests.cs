@@ -81,7 +81,9 @@ public sealed class MistakeTests : IDisposable
         from flag in AnyOf(Flags.In(
             Flags.OfWorkload, Flags.OfLoad, Flags.OfNetwork, Flags.OfFaults, Flags.OfThresholds))
         where flag != Flags.DataSet
-        from value in Changed(AnyOf("1", "2s", "700h", "1ns", "1000000000", "max", "a=1"))
+        from extreme in AnyOf("0", "1", "2s", "700h", "1ns", "1000000000", "max", "a=1")
+        from changed in Changed(Gen.Const(extreme))
+        from value in AnyOf(extreme, changed)
         select new[] { "run", $"{flag.Name}={value}" });
 
     [Theory]

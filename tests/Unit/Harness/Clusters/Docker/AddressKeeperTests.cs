@@ -178,7 +178,8 @@ public sealed class AddressKeeperTests
         }
 
         public Dictionary<string, string> AddressesOfTarget() => Networks
-            .Where(each => each.Members.ContainsKey(Target)).ToDictionary(each => each.Id, each => each.AddressOf(Target));
+            .Where(each => each.Members.ContainsKey(Target))
+            .ToDictionary(each => each.Id, each => each.AddressOf(Target));
 
         public Task<NetworkResponse> InspectAsync(string network) => Task.FromResult(Named(network).Inspect());
 
