@@ -192,7 +192,7 @@ public sealed partial class FaultExecutor(
             }
 
             var due = record;
-            record = StartingAt(nowNanos(), due);
+            record = BeginInjection(due);
             var fault = record.Fault with { RemainingNanos = record.HealRequestedNanos - record.AppliedNanos };
             using var release = wait is null || record.Fault.Kind.StopsAtOnce ? null
                 : _time.CreateTimer(_ => wait.Release(), null, ShortHold, Timeout.InfiniteTimeSpan);
@@ -246,6 +246,21 @@ public sealed partial class FaultExecutor(
         ];
         var (nanos, what) = steps.MaxBy(step => step.Nanos);
         return FormattableString.Invariant($"{what} for {nanos / 1e9:F2} s");
+    }
+
+    /// <summary>Dates the fault under the lock, so that the log learns of it before any later fault.</summary>
+    private FaultRecord BeginInjection(FaultRecord record)
+    {
+        lock (_lock)
+        {
+            var starting = StartingAt(nowNanos(), record);
+            if (!record.Fault.Kind.RunsOut)
+            {
+                log.Injecting(record.Fault.Id, starting.AppliedNanos!.Value);
+            }
+
+            return starting;
+        }
     }
 
     /// <summary>

@@ -23,6 +23,7 @@ internal sealed class PhaseTracker(
 
     private readonly Lock _lock = new();
     private readonly SortedDictionary<int, FaultRecord> _records = [];
+    private readonly FaultOrder _order = new();
     private long _lastAppliedNanos;
     private long _phaseFromNanos;
     private long _untilNanos;
@@ -104,6 +105,9 @@ internal sealed class PhaseTracker(
     {
         lock (_lock)
         {
+            _order.AssumeApplied(nanos);
+            FollowChanges();
+            PassTime(nanos - 1);
             BeginRecovered(nanos);
             EndTrial(nanos);
             Phase = null;
@@ -117,16 +121,18 @@ internal sealed class PhaseTracker(
     {
         lock (_lock)
         {
-            // Check for recovery first. If a heal began during the "fault" phase and this tick is late, the "degraded"
-            // phase must be skipped.
-            BeginRecovery(Math.Min(nowNanos, _lastAppliedNanos + PlannedPhases.TransientNanos));
-            if (Phase == PhaseNames.Fault && nowNanos >= _lastAppliedNanos + PlannedPhases.TransientNanos)
-            {
-                Enter(PhaseNames.Degraded, _lastAppliedNanos + PlannedPhases.TransientNanos);
-            }
-
-            BeginRecovery(nowNanos);
+            _order.AssumeApplied(nowNanos - FaultOrder.PatienceNanos);
+            FollowChanges();
+            PassTime(Math.Min(nowNanos, _order.KnownUntilNanos - 1));
             BeginRecovered(nowNanos);
+        }
+    }
+
+    public void Injecting(int faultId, long nanos)
+    {
+        lock (_lock)
+        {
+            _order.Injecting(faultId, nanos);
         }
     }
 
@@ -144,7 +150,7 @@ internal sealed class PhaseTracker(
 
             if (record.State != before?.State)
             {
-                FollowPhase(record);
+                Follow(record);
             }
 
             // Ignore a full disk here. The file is written again at the end of the run, and the error is reported then.
@@ -159,42 +165,82 @@ internal sealed class PhaseTracker(
         }
     }
 
-    private void FollowPhase(FaultRecord record)
+    private void Follow(FaultRecord record)
     {
-        if (Phase is null or PhaseNames.Upgrade)
+        // The count of successes must be taken before the fault, and not when its evidence arrives.
+        if (record.State == FaultState.Requested && Phase == PhaseNames.Steady)
         {
-            return;
+            Goodput?.End(CountAt(record.RequestedNanos));
         }
 
-        if (record.State == FaultState.Applied && record.AppliedNanos is { } applied)
+        _order.Add(record);
+        FollowChanges();
+    }
+
+    private void FollowChanges()
+    {
+        while (_order.Take() is { } change)
         {
-            EndTrial(applied);
-            _wasGoodputDown = false;
-            Goodput?.End(CountAt(applied));
-            _lastAppliedNanos = applied;
-            var wereAllHealed = _silentFromNanos is not null;
-            _silentFromNanos = null;
-            if (wereAllHealed || Phase is not (PhaseNames.Fault or PhaseNames.Recovery))
+            if (Phase is null or PhaseNames.Upgrade)
             {
-                Enter(PhaseNames.Fault, applied);
+                continue;
             }
+
+            if (change.IsHealed)
+            {
+                FollowHealing(change.Nanos);
+            }
+            else
+            {
+                FollowFault(change.Nanos);
+            }
+        }
+    }
+
+    private void FollowFault(long appliedNanos)
+    {
+        PassTime(appliedNanos - 1);
+        EndTrial(appliedNanos);
+        _wasGoodputDown = false;
+        Goodput?.End(CountAt(appliedNanos));
+        _lastAppliedNanos = appliedNanos;
+        var wereAllHealed = _silentFromNanos is not null;
+        _silentFromNanos = null;
+        if (wereAllHealed || Phase is not (PhaseNames.Fault or PhaseNames.Recovery))
+        {
+            Enter(PhaseNames.Fault, appliedNanos);
+        }
+    }
+
+    private void FollowHealing(long healedNanos)
+    {
+        PassTime(healedNanos);
+        if (Phase == PhaseNames.Recovery && InForce.All(record => record.AppliedNanos > healedNanos))
+        {
+            _silentFromNanos = healedNanos;
+            _successesBefore = successes();
+        }
+    }
+
+    /// <summary>Enters the phases "degraded" and "recovery" if their times have come.</summary>
+    private void PassTime(long nanos)
+    {
+        // Check for recovery first. If a heal began during the "fault" phase, the "degraded" phase must be skipped.
+        var transientEnd = _lastAppliedNanos + PlannedPhases.TransientNanos;
+        BeginRecovery(Math.Min(nanos, transientEnd));
+        if (Phase == PhaseNames.Fault && nanos >= transientEnd)
+        {
+            Enter(PhaseNames.Degraded, transientEnd);
         }
 
-        if (record.HealedNanos is { } healedNanos)
-        {
-            BeginRecovery(healedNanos);
-            if (Phase == PhaseNames.Recovery && !InForce.Any())
-            {
-                _silentFromNanos = healedNanos;
-                _successesBefore = successes();
-            }
-        }
+        BeginRecovery(nanos);
     }
 
     /// <summary>Enters the "recovered" phase once goodput is back and all nodes have caught up.</summary>
     private void BeginRecovered(long nowNanos)
     {
-        if (Phase != PhaseNames.Recovery || _silentFromNanos is not { } silentFrom || InForce.Any())
+        var mayBeInForce = _order.IsInjecting || InForce.Any();
+        if (Phase != PhaseNames.Recovery || _silentFromNanos is not { } silentFrom || mayBeInForce)
         {
             return;
         }
@@ -244,6 +290,7 @@ internal sealed class PhaseTracker(
     {
         var wanted = _records.Values.Where(
             r => r.State is FaultState.Applied or FaultState.NotHealed or FaultState.Healed)
+            .Where(r => !(r.HealRequestedNanos < r.AppliedNanos))
             .Select(r => r.HealRequestedNanos ?? long.MaxValue).Where(t => t >= _phaseFromNanos)
             .DefaultIfEmpty(long.MaxValue)
             .Min();

@@ -43,7 +43,7 @@ public sealed class RecoveryPhaseTests : IDisposable
         _caughtUp = second * Second;
         _tracker.Tick(15 * Second);
         _tracker.End(20 * Second);
-        Assert.Equal("steady 0, fault 6, " + phases, string.Join(", ", _phases));
+        Assert.Equal("steady 0, fault 6, degraded 7, " + phases, string.Join(", ", _phases));
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class RecoveryPhaseTests : IDisposable
     {
         _tracker.Updated(Applied(1, 13));
         _tracker.Tick(15 * Second);
-        Assert.Equal(["steady 0", "fault 6", "recovery 9", "fault 13", "degraded 14"], _phases);
+        Assert.Equal(["steady 0", "fault 6", "degraded 7", "recovery 9", "fault 13", "degraded 14"], _phases);
     }
 
     [Fact]

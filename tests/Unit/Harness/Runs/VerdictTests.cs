@@ -158,11 +158,11 @@ public sealed class VerdictTests : IDisposable
         });
         follow.Tick(11 * Second);
         follow.Tick(12 * Second);
-        Assert.Equal(["steady 5", "fault 6", "recovery 9"], phases);
+        Assert.Equal(["steady 5", "fault 6", "degraded 7", "recovery 9"], phases);
         ok++;
         follow.Tick(13 * Second);
         follow.End(20 * Second);
-        Assert.Equal(["steady 5", "fault 6", "recovery 9", "recovered 12", "drain 20"], phases);
+        Assert.Equal(["steady 5", "fault 6", "degraded 7", "recovery 9", "recovered 12", "drain 20"], phases);
     }
 
     [Fact]
