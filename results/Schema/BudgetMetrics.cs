@@ -10,12 +10,15 @@ namespace Testbed.Results;
 public sealed record BudgetMetrics(BudgetSpan UntilOutage, BudgetSpan UntilLoss)
 {
     /// <summary>Computes the metrics for an interval. Returns null if it contains no sample.</summary>
-    public static BudgetMetrics? Of(IEnumerable<BudgetRow> rows, long fromNanos, long untilNanos)
+    /// <param name="lastFaultNanos">The time at which the interval's last fault was in effect. The next sample counts,
+    /// even if the interval ended before it.</param>
+    public static BudgetMetrics? Of(
+        IEnumerable<BudgetRow> rows, long fromNanos, long untilNanos, long? lastFaultNanos = null)
     {
         var since = rows.Where(row => row.TNs >= fromNanos).ToList();
+        var until = Math.Max(untilNanos, since.Find(row => row.TNs >= lastFaultNanos)?.TNs + 1 ?? 0);
         return !since.Exists(row => row.TNs < untilNanos) ? null : new BudgetMetrics(
-            SpanOf(since, row => row.NodesUntilOutage, untilNanos),
-            SpanOf(since, row => row.NodesUntilLoss, untilNanos));
+            SpanOf(since, row => row.NodesUntilOutage, until), SpanOf(since, row => row.NodesUntilLoss, until));
     }
 
     /// <summary>

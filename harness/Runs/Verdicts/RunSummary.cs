@@ -235,8 +235,14 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
         disk.Try(() => CsvRows.Write(directory.BudgetPath, budget));
 
         // While the link proxy pauses, the nodes report that they could serve, although no client reaches them.
-        return found.MeasuredFromNanos is { } from && LongestProxyPause(metrics) is null
-            ? BudgetMetrics.Of(budget, from, from + metrics.MeasuredNs) : null;
+        if (found.MeasuredFromNanos is not { } from || LongestProxyPause(metrics) is not null)
+        {
+            return null;
+        }
+
+        var lastFault = found.Faults.Where(record => record.Fault.Phase == FaultPhase.Measured)
+            .Max(record => record.ObservedNanos);
+        return BudgetMetrics.Of(budget, from, from + metrics.MeasuredNs, lastFault);
     }
 
     private static SyncMetrics? Syncs(RunFindings found, RunMetrics metrics) => found.Syncs is null ? null

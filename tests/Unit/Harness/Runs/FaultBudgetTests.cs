@@ -204,6 +204,18 @@ public sealed class FaultBudgetTests
         Assert.Null(BudgetMetrics.Of(rows, 70, 80));
     }
 
+    /// <summary>The measurement lasts from 0 to 50, and the second sample is the first that sees two kills.</summary>
+    [Theory]
+    [InlineData(20, 30)]
+    [InlineData(20, 50)]
+    [InlineData(49, 70)]
+    [InlineData(55, 70)]
+    public void Kills_count_although_the_next_sample_comes_after_the_measurement(long killed, long sampled)
+    {
+        BudgetRow[] rows = [new(0, 2, 2), new(sampled, 0, 0), new(90, 2, 2), new(100, -1, -1)];
+        Assert.Equal(new BudgetSpan(2, 0, 90 - sampled), BudgetMetrics.Of(rows, 0, 50, killed)!.UntilOutage);
+    }
+
     /// <summary>The budget of five nodes of which all processes live, under a fault.</summary>
     private static string Watched(
         NodeStatus?[] said, string level, FaultRecord fault)
