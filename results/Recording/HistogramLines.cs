@@ -8,12 +8,13 @@ namespace Testbed.Results;
 /// </summary>
 internal static class HistogramLines
 {
-    /// <summary>Formats the line for one second. The tag is either empty or includes the <c>Tag=</c> prefix.</summary>
-    public static string Of(string tag, double second, IntervalHistogram histogram, HistogramText encoding)
+    /// <summary>Formats the line for an interval. The tag is empty or includes the <c>Tag=</c> prefix.</summary>
+    public static string Of(
+        string tag, double second, IntervalHistogram histogram, HistogramText encoding, double seconds = 1)
     {
         var max = histogram.MaxValue / 1e6;
         return string.Create(CultureInfo.InvariantCulture,
-            $"{(tag.Length == 0 ? "" : tag + ",")}{second:F3},1.000,{max:F3},{encoding.Encode(histogram)}");
+            $"{(tag.Length == 0 ? "" : tag + ",")}{second:F3},{seconds:F3},{max:F3},{encoding.Encode(histogram)}");
     }
 
     /// <summary>

@@ -1,13 +1,19 @@
 using System.Globalization;
 using System.Text;
+using HdrHistogram;
 using Testbed.Operations;
 
 namespace Testbed.Results;
 
+/// <summary>The latencies of the answered operations of one type in one phase.</summary>
+/// <param name="Time">The time from the phase's first start to its last end.</param>
+internal sealed record PhaseAnswers(string Operation, string Phase, Period Time, LongHistogram Latency);
+
 /// <summary>
 /// Writes <c>histograms.hlog</c> in HdrHistogram's log format 1.3 with V2 encoding. Each second has one line per
 /// operation and outcome, tagged like <c>Tag=read.ok</c>, and an untagged line for all answered operations, which tools
-/// read by default. The file is UTF-8 without a BOM; the library's own writer emits UTF-16, which other tools reject.
+/// read by default. Each phase has one line per operation, tagged like <c>Tag=read@measured</c>, with the histogram of
+/// the summary. The file is UTF-8 without a BOM; the library's own writer emits UTF-16, which other tools reject.
 /// Lines are in chronological order, because some readers stop at the end of a time range.
 /// </summary>
 /// <remarks>Lines are written during the run. Operations that complete after their second has been written are appended
@@ -82,25 +88,31 @@ internal sealed class HistogramLog : IDisposable
         _file.Stream.Flush();
     }
 
-    public void Complete()
+    /// <summary>Completes the file, with a line for each operation and phase.</summary>
+    public void Complete(IEnumerable<PhaseAnswers> phases)
     {
         EndInterval();
+        var inTime = _linesInTime ?? _lines;
+        foreach (var (operation, phase, time, latency) in phases)
+        {
+            _total.Reset();
+            _total.Add(latency);
+            Write(HistogramLines.Of($"Tag={operation}@{phase}", time.From / 1e9, _total, _encoding, time.Length / 1e9));
+        }
+
         Close();
         _file.Complete();
-        if (_linesInTime is { } inTime)
+        using var sorted = new PartialFile(_path);
+        using (var text = new StreamWriter(sorted.Stream, new UTF8Encoding(false)) { NewLine = "\n" })
         {
-            using var sorted = new PartialFile(_path);
-            using (var text = new StreamWriter(sorted.Stream, new UTF8Encoding(false)) { NewLine = "\n" })
+            var late = File.ReadLines(_path).Skip(inTime).OrderBy(HistogramLines.Start);
+            foreach (var line in HistogramLines.Merge(File.ReadLines(_path).Take(inTime), late, _encoding))
             {
-                foreach (var line in HistogramLines.Merge(
-                    File.ReadLines(_path).Take(inTime), File.ReadLines(_path).Skip(inTime), _encoding))
-                {
-                    text.WriteLine(line);
-                }
+                text.WriteLine(line);
             }
-
-            sorted.Complete();
         }
+
+        sorted.Complete();
     }
 
     /// <summary>

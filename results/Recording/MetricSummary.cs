@@ -33,6 +33,24 @@ internal sealed class MetricSummary(PhaseBook phases, long endNanos)
         }
     }
 
+    /// <summary>Returns the histograms behind the summary's latencies of the measurement and of its phases.</summary>
+    public IEnumerable<PhaseAnswers> Answers()
+    {
+        foreach (var (phase, cells) in AllCells().Where(each => PhaseNames.IsMeasured(each.Phase)))
+        {
+            var spans = _spans.Where(span => phase == PhaseNames.Measured
+                ? PhaseNames.IsMeasured(span.Name) : span.Name == phase).ToList();
+            foreach (var type in Enum.GetValues<OperationType>())
+            {
+                if (spans.Count > 0 && Answered(type, cells, cell => cell.Latency) is { } latency)
+                {
+                    var time = new Period(spans[0].StartNs, spans[^1].EndNs);
+                    yield return new PhaseAnswers(OperationNames.Of(type), phase, time, latency);
+                }
+            }
+        }
+    }
+
     public RunMetrics ToMetrics(Dictionary<string, long> reasons, long clamped, string? problem)
     {
         var measuredNs = _spans.Where(span => PhaseNames.IsMeasured(span.Name))
@@ -95,6 +113,18 @@ internal sealed class MetricSummary(PhaseBook phases, long endNanos)
         yield return (PhaseNames.Measured, _measured);
     }
 
+    /// <summary>Merges a histogram over the outcomes that are answers. Returns null if there was no answer.</summary>
+    private static LongHistogram? Answered(OperationType type, PhaseCell?[] cells, Func<PhaseCell, LongHistogram?> part)
+    {
+        LongHistogram? sum = null;
+        foreach (var outcome in Enum.GetValues<Outcome>().Where(outcome => outcome.IsAnswer()))
+        {
+            Histograms.Merge(ref sum, cells[Window.CellOf(type, outcome)] is { } cell ? part(cell) : null);
+        }
+
+        return sum;
+    }
+
     private static OperationSummary? Metrics(string phase, OperationType type, PhaseCell?[] cells, long nanos)
     {
         long Count(Outcome outcome) => cells[Window.CellOf(type, outcome)]?.Count ?? 0;
@@ -102,8 +132,8 @@ internal sealed class MetricSummary(PhaseBook phases, long endNanos)
         long Sum(Func<PhaseCell, long> count) => Enum.GetValues<Outcome>()
             .Select(outcome => cells[Window.CellOf(type, outcome)]).OfType<PhaseCell>().Sum(count);
 
-        LongHistogram? latency = null;
-        LongHistogram? service = null;
+        var latency = Answered(type, cells, cell => cell.Latency);
+        var service = Answered(type, cells, cell => cell.Service);
         long degraded = 0;
         long all = 0;
         long answeredAfterRetry = 0;
@@ -115,8 +145,6 @@ internal sealed class MetricSummary(PhaseBook phases, long endNanos)
             if (((Outcome)outcome).IsAnswer())
             {
                 answeredAfterRetry += cell?.Retried ?? 0;
-                Histograms.Merge(ref latency, cell?.Latency);
-                Histograms.Merge(ref service, cell?.Service);
             }
         }
 

@@ -238,7 +238,7 @@ public sealed class RunRecorder : IDisposable
             {
                 _windowsFile.Complete();
                 _lateFile.Complete();
-                _log.Complete();
+                _log.Complete(summing.Answers());
                 CsvRows.Write(_directory.PausesPath, _pauses.Rows());
                 CsvRows.Write(_directory.LatencyPath, summing.LatencyRows());
             });

@@ -1,7 +1,10 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using System.IO.Compression;
 using HdrHistogram;
 using Testbed.Operations;
+using Testbed.Results;
+using Testbed.Tests.Unit.Architecture;
 using Testbed.Tests.Unit.Support;
 using static Testbed.Tests.Unit.Results.RecordedRun;
 
@@ -23,6 +26,19 @@ public sealed class HistogramLogTests
         }
         """;
 
+    // Sums the lines of each tag, and prints the tag, the count and the percentiles in nanoseconds.
+    private const string JavaScriptSums = """
+        const hdr = require('hdr-histogram-js');
+        const log = new hdr.HistogramLogReader(require('fs').readFileSync(process.argv[1], 'utf8'));
+        const sums = {};
+        for (let next; (next = log.nextIntervalHistogram());) {
+          (sums[next.tag] ??= hdr.build({ highestTrackableValue: 3.6e12 })).add(next);
+        }
+        for (const [tag, sum] of Object.entries(sums)) {
+          console.log([tag, sum.totalCount, ...[50, 90, 99, 99.9].map(p => sum.getValueAtPercentile(p))].join());
+        }
+        """;
+
     [Fact]
     public void The_log_is_read_back_by_the_library()
     {
@@ -41,7 +57,7 @@ public sealed class HistogramLogTests
             text[3]);
         Assert.StartsWith("Tag=read.ok,0.000,1.000,", text[4], StringComparison.Ordinal);
 
-        var histograms = Read(run);
+        var histograms = Read(run).FindAll(IsOfSecond);
         Assert.Equal(["read.ok", "update.ok", "update.failed", ""],
             histograms.Take(4).Select(histogram => histogram.Tag ?? ""));
         var total = histograms.Where(histogram => histogram.Tag is null).ToList();
@@ -54,7 +70,7 @@ public sealed class HistogramLogTests
     {
         using var run = new RecordedRun();
         RecordWithLateOnes(run);
-        var histograms = Read(run);
+        var histograms = Read(run).FindAll(IsOfSecond);
         Assert.Equal(
             [
                 "0 read.ok 1", "0 read.failed 1", "0  1", "1 read.ok 2", "1  2", "2 read.ok 2", "2  2",
@@ -134,6 +150,103 @@ public sealed class HistogramLogTests
         Assert.Equal(
             Read(run).Select(h => $"{h.Tag ?? "NO TAG"} {h.StartTimeStamp} {h.TotalCount}"),
             text.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    [Fact]
+    [Slow]
+    public void The_command_of_the_manual_gives_the_figures_of_the_summary()
+    {
+        Installed.Require(File.Exists(Jar), $"{Jar} is not there (Debian: libhdrhistogram-java)");
+        Installed.Program("java");
+        using var run = new RecordedRun();
+        var summary = RecordPhases(run).Single(each => each is { Phase: PhaseNames.Measured, Operation: "read" });
+        var command = File.ReadLines(Path.Combine(ProjectReferenceTests.Root, "docs", "reference", "results-format.md"))
+            .Single(line => line.StartsWith("    java ", StringComparison.Ordinal));
+        File.CreateSymbolicLink(Path.Combine(run.DirectoryPath.FullPath, "HdrHistogram.jar"), Jar);
+
+        var (exitCode, _) = Programs.Run("sh", "-c", $"cd \"$0\" && {command}", run.DirectoryPath.FullPath);
+
+        Assert.Equal(0, exitCode);
+        var table = File.ReadLines(Path.Combine(run.DirectoryPath.FullPath, "read.csv")).TakeLast(2).ToList();
+        var cells = table[0].Split(',').Zip(table[1].Split(',')).ToDictionary(
+            cell => cell.First.Trim('"'), cell => double.Parse(cell.Second, CultureInfo.InvariantCulture));
+        string[] columns = ["Total_50%", "Total_90%", "Total_99%", "Total_99.9%"];
+        AssertFigures(summary, cells["Total_Count"], [.. columns.Select(column => 1000 * cells[column])]);
+    }
+
+    [Fact]
+    [Slow]
+    public void The_reader_for_JavaScript_gets_the_summary_of_each_phase_and_the_whole_run_from_the_released_tags()
+    {
+        Programs.NeedNodePackage("hdr-histogram-js");
+        using var run = new RecordedRun();
+        var summaries = RecordPhases(run);
+
+        var (exitCode, text) = Programs.Run("node", "-e", JavaScriptSums, run.DirectoryPath.HistogramsPath);
+
+        Assert.Equal(0, exitCode);
+        var sums = text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(',')).ToDictionary(
+            cells => cells[0],
+            cells => cells[1..].Select(cell => double.Parse(cell, CultureInfo.InvariantCulture)).ToList());
+        foreach (var summary in summaries.Where(each => PhaseNames.IsMeasured(each.Phase)))
+        {
+            var found = sums[$"{summary.Operation}@{summary.Phase}"];
+            AssertFigures(summary, found[0], [.. found[1..].Select(nanos => nanos / 1000)]);
+        }
+
+        var phases = summaries.Where(each => each.Phase != PhaseNames.Measured).ToList();
+        Assert.Equal(phases.Where(each => each.Operation == "read").Sum(each => each.Ok), sums["read.ok"][0]);
+        Assert.Equal(phases.Sum(each => each.Ok + each.NotFound), sums["NO TAG"][0]);
+    }
+
+    [Fact]
+    public void The_lines_of_the_phases_keep_the_log_in_order()
+    {
+        using var run = new RecordedRun();
+        RecordPhases(run);
+
+        var starts = File.ReadLines(run.DirectoryPath.HistogramsPath).Select(HistogramLines.Start).ToList();
+
+        Assert.Equal(starts.Order(), starts);
+        Assert.Contains(1.35, starts);
+    }
+
+    private static bool IsOfSecond(HistogramBase histogram) =>
+        histogram.Tag?.Contains('@', StringComparison.Ordinal) != true;
+
+    private static void AssertFigures(OperationSummary summary, double count, double[] micros)
+    {
+        Assert.Equal(summary.Ok + summary.NotFound, count);
+        double?[] expected = [summary.LatencyP50Us, summary.LatencyP90Us, summary.LatencyP99Us, summary.LatencyP999Us];
+        Assert.All(expected.Zip(micros), pair => Assert.Equal(pair.First!.Value, pair.Second, tolerance: 1));
+    }
+
+    /// <summary>Phases that begin within seconds and differ in their latency. Some operations end very late.</summary>
+    private static IReadOnlyList<OperationSummary> RecordPhases(RecordedRun run)
+    {
+        (string Name, long From, long Until, int Factor)[] phases =
+        [
+            (PhaseNames.WarmUp, 0, 1350, 30), (PhaseNames.Steady, 1350, 3700, 1), (PhaseNames.Fault, 3700, 4200, 10),
+            (PhaseNames.Recovered, 4200, 5100, 2), (PhaseNames.Fault, 5100, 6350, 7),
+            (PhaseNames.Drain, 6350, 7000, 50),
+        ];
+        Outcome[] outcomes = [Outcome.Ok, Outcome.Ok, Outcome.Ok, Outcome.NotFound, Outcome.Failed];
+        var random = new Random(1);
+        var worker = run.Recorder.CreateWorker();
+        foreach (var (name, from, until, factor) in phases)
+        {
+            run.Recorder.SetPhase(name, from * Ms);
+            for (var at = from; at < until; at++)
+            {
+                var type = random.Next(3) == 0 ? OperationType.Update : OperationType.Read;
+                var outcome = outcomes[random.Next(outcomes.Length)];
+                worker.Record(Operation(type, outcome, at * Ms, factor * random.NextInt64(Ms, 9 * Ms)));
+            }
+        }
+
+        run.Recorder.Collect(20 * Second);
+        worker.Record(Operation(OperationType.Read, Outcome.Ok, 2 * Second, 19 * Second));
+        return run.Recorder.Finish(21 * Second).Operations;
     }
 
     private static void RecordThreeSeconds(RecordedRun run)
