@@ -85,7 +85,8 @@ internal static class PhaseValues
         MetricValue value = worst switch
         {
             { HasFailed: true } => new MetricValue(
-                double.PositiveInfinity, Words, $"no {Units.Nanos(ServiceRules.RecoveryNanos)} of normal service followed"),
+                double.PositiveInfinity, Words, $"no {Units.Nanos(ServiceRules.RecoveryNanos)} of normal service followed"
+                + (worst.Shortfall is { } shortfall ? $" ({ShortfallText.Figures(shortfall)})" : "")),
             { State: RecoveryState.Disturbed } => new MetricValue(null, Words, "latency did not return to normal"),
             { TookNs: null } => new MetricValue(null, Words, $"the recovery was not measured: it needs more than {Units.Nanos(RecoveryMetrics.MinBaselineNanos)} "
                 + $"of normal service before a fault or spike, and {Units.Nanos(RecoveryMetrics.MinObservedNanos)} of load after its end"),

@@ -34,6 +34,10 @@ internal sealed class StageSteps
     /// <summary>The step before <see cref="FirstBehind"/>, or null if there is none.</summary>
     public StageRow? LastKeptUp { get; }
 
+    /// <summary>The kind of operation that fell behind first at the limit.</summary>
+    public LimitingKind LimitingKind => LimitingKind.Of(
+        All.Where(step => step.StartNs >= FirstBehind?.StartNs && step.StartNs <= Peak?.StartNs));
+
     /// <summary>True if the store fell behind during a fault, and so has not shown its capacity.</summary>
     public bool IsFaulted { get; }
 

@@ -66,22 +66,30 @@ internal static class OverloadNews
 
         string name = count == 1 ? "the spike" : $"the worst of {count} spikes";
         string during = top.KeptUp ? $"The store kept up with {Units.Rate(top.PlannedPerSecond)} in {name}"
-            : $"Goodput was {Units.Rate(top.GoodputPerSecond)} of {Units.Rate(top.OfferedPerSecond)} in {name}";
+            : $"{Goodput(top)} in {name}";
         string doubt = FaultSentences.Doubt(spike.UndisturbedNs is not null);
-        string later = $"had not recovered {Units.Nanos(spike.ObservedNs)} later{doubt}";
+        string later = $"had not recovered {Units.Nanos(spike.ObservedNs)} later{ShortfallText.Suffix(spike)}{doubt}";
         StageRow last = steps.Within(spike.StartNs, spike.FromNs + spike.ObservedNs)[^1];
         return spike.State switch
         {
             RecoveryState.Recovered => new News(top.KeptUp ? NewsRank.Aftermath : NewsRank.Outage,
                 $"{during}, and {(top.LimitedBy == StageLimits.Store ? "the store" : "latency")} recovered {FaultSentences.WithinWindow(spike.TookNs)} after {EndOf(spike, top, steps)}{doubt}"
                 + (spike.MayBeLonger ? ". The overload may have ended earlier, at a higher rate" : "")
-                + (spike.AtLeastNs is null ? "" : ". The load paused, so it may have recovered much sooner")),
+                + (spike.AtLeastNs is null ? "" : ". The load paused or the next incident came early, so it may have recovered much sooner")),
             RecoveryState.GoodputDown => new News(NewsRank.Outage,
                 $"{during}, and {later}{Retries(last.OfferedPerSecond, last.AttemptsPerSecond)}"),
             RecoveryState.LatencyHigh when top.KeptUp => new News(NewsRank.Outage, $"{during}, but latency {later}"),
             RecoveryState.LatencyHigh => new News(NewsRank.Outage, $"{during}. It came back, but latency {later}"),
-            _ => new News(NewsRank.NotTested, $"{during}. {WhyUnknown(spike.State, "spike")}"),
+            _ => new News(NewsRank.NotTested, $"{during}. {WhyUnknown(spike, "spike")}"),
         };
+    }
+
+    private static string Goodput(StageRow step)
+    {
+        LimitingKind limiting = LimitingKind.Of([step]);
+        return step.Behind.Length == 0
+            ? $"Goodput was {Units.Rate(step.GoodputPerSecond)} of {Units.Rate(step.OfferedPerSecond)}"
+            : $"The goodput of {step.Behind} was {Units.Rate(limiting.GoodputOf(step))} of {Units.Rate(limiting.Share * step.PlannedPerSecond)}";
     }
 
     private static string EndOf(RecoveryMetrics spike, StageRow top, StageSteps steps)
@@ -90,8 +98,10 @@ internal static class OverloadNews
         return relief.StartNs == top.EndNs ? "it" : $"the rate fell to {Units.Rate(relief.PlannedPerSecond)}";
     }
 
-    private static string WhyUnknown(RecoveryState state, string incident) => state switch
+    private static string WhyUnknown(RecoveryMetrics recovery, string incident) => recovery.State switch
     {
+        RecoveryState.TooShort when recovery.ObservedNs >= RecoveryMetrics.MinObservedNanos =>
+            $"Whether the store recovered is unknown, because the load ended before service had been normal for {Units.Nanos(ServiceRules.RecoveryNanos)}",
         RecoveryState.Disturbed => "Whether latency recovered is unknown, because the machine was disturbed",
         RecoveryState.NoBaseline => $"To measure the recovery, the store must keep up for more than {Units.Nanos(RecoveryMetrics.MinBaselineNanos)} before a {incident}",
         _ => $"To measure the recovery, the load must go on for {Units.Nanos(RecoveryMetrics.MinObservedNanos)} after a {incident}",
@@ -112,7 +122,7 @@ internal static class OverloadNews
 
         string name = count == 1 ? "the fault" : $"fault {fault.Id} ({fault.Kind})";
         string doubt = FaultSentences.Doubt(recovery.UndisturbedNs is not null);
-        string later = $"had not recovered {Units.Nanos(recovery.ObservedNs)} later{doubt}";
+        string later = $"had not recovered {Units.Nanos(recovery.ObservedNs)} later{ShortfallText.Suffix(recovery)}{doubt}";
         long back = findings.Outages.Where(outage => outage.FaultIds.Contains(fault.Id)).Select(outage => outage.EndNs)
             .Append(fault.CaughtUpNs ?? fault.HealedNs ?? 0).Max();
         bool isLate = recovery.FromNs + (recovery.UndisturbedNs ?? recovery.TookNs) > back + NotableDelayNanos;
@@ -123,25 +133,24 @@ internal static class OverloadNews
         return recovery.State switch
         {
             RecoveryState.LatencyHigh when endsRecovered && !hasStages => null,
-            RecoveryState.GoodputDown => new News(NewsRank.Outage, LastingLoss(findings, $"after {name}, and {later}")),
+            RecoveryState.GoodputDown => new News(NewsRank.Outage, $"Goodput fell after {name}, and {later}{LastRetries(findings)}"),
             RecoveryState.LatencyHigh => new News(NewsRank.Aftermath, $"Goodput came back after {name}, but latency {later}"),
             RecoveryState.Recovered when hasStages || isLate => new News(NewsRank.Aftermath,
                 $"The store recovered {FaultSentences.WithinWindow(recovery.TookNs)} of {name}{doubt}"),
-            _ when hasStages && !recovery.IsKnown => new News(NewsRank.NotTested, WhyUnknown(recovery.State, "fault")),
+            _ when hasStages && !recovery.IsKnown => new News(NewsRank.NotTested, WhyUnknown(recovery, "fault")),
             _ => null,
         };
     }
 
-    /// <summary>Gives the goodput of the last phase of the measurement.</summary>
-    private static string LastingLoss(Findings findings, string when)
+    /// <summary>Names the retries of the last phase of the measurement, if they multiplied the load.</summary>
+    private static string LastRetries(Findings findings)
     {
         string phase = findings.Run.Summary.Phases.Last(each => PhaseNames.IsMeasured(each.Name)).Name;
         OperationSummary[] operations = [.. findings.Ordered(phase)];
         double seconds = findings.Clock.Phases.Where(each => each.Name == phase).Sum(each => each.End - each.Start);
         double offered = operations.Sum(each => each.Offered) / seconds;
         double attempts = operations.Sum(each => each.Attempts) / seconds;
-        double goodput = operations.Sum(each => each.GoodputPerSecond);
-        return $"Goodput was {Units.Rate(goodput)} of {Units.Rate(offered)} {when}{Retries(offered, attempts)}";
+        return Retries(offered, attempts);
     }
 
     private static string Retries(double offered, double attempts) =>

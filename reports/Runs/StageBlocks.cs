@@ -50,8 +50,11 @@ internal static class StageBlocks
             .Number("failed", row => Units.Count(row.Failed + row.Unknown + row.Shed))
             .Number("p50", row => Latency(row, row.OfferedP50Us))
             .Number("p99", row => Latency(row, row.OfferedP99Us))
-            .Text("limit", row => row.KeptUp ? "" : row.LimitedBy);
+            .Text("limit", row => row.KeptUp ? "" : Limit(row));
     }
+
+    private static string Limit(StageRow row) =>
+        row.Behind.Length == 0 ? row.LimitedBy : $"{row.LimitedBy} ({row.Behind})";
 
     private static string Latency(StageRow row, double? micros) =>
         row.Offered == 0 ? Units.None : Units.Micros(micros ?? double.PositiveInfinity);

@@ -74,7 +74,7 @@ internal static class FaultSentences
             yield return Upgrade(upgrade);
         }
 
-        if (findings.Run.Summary.Budget is { } budget)
+        if (findings.Run.Summary.Budget is { } budget && !MissesFaults(budget, findings))
         {
             bool areAlike = budget.UntilOutage == budget.UntilLoss;
             yield return Budget(budget.UntilOutage, areAlike ? "an outage or data loss" : "an outage", "was out of service");
@@ -122,7 +122,7 @@ internal static class FaultSentences
             RecoveryMetrics.AllOf(findings.Run.Summary).Where(each => each.FaultId is not null);
         if (RecoveryMetrics.Worst(recoveries) is { } worst)
         {
-            yield return Recovery(worst, findings.AreFaultsDisturbed);
+            yield return Recovery(worst, findings);
         }
     }
 
@@ -162,17 +162,25 @@ internal static class FaultSentences
     }
 
     /// <summary>Distinguishes a store that did not recover from a run that was too short to show a recovery.</summary>
-    private static string Recovery(RecoveryMetrics worst, bool isDisturbed)
+    private static string Recovery(RecoveryMetrics worst, Findings findings)
     {
         const string Unmeasured = "the return to full speed was not measured";
-        string doubt = Doubt(isDisturbed || worst.UndisturbedNs is not null);
+        string doubt = Doubt(findings.AreFaultsDisturbed || worst.UndisturbedNs is not null);
+        string missed = $"did not recover in the {Units.Nanos(worst.ObservedNs)} after the last node rejoined"
+            + ShortfallText.Suffix(worst) + doubt;
         return worst.State switch
         {
             RecoveryState.Unnoticed => "goodput and latency stayed normal, so there was nothing to recover from",
             RecoveryState.Recovered => $"goodput and latency recovered {WithinWindow(worst.TookNs)} of the fault{doubt}",
             RecoveryState.NoBaseline => $"{Unmeasured}: it needs a baseline of more than {Units.Nanos(RecoveryMetrics.MinBaselineNanos)} before the first fault",
+            RecoveryState.TooShort when worst.ObservedNs >= RecoveryMetrics.MinObservedNanos =>
+                $"{Unmeasured}: the load ended before service had been normal for {Units.Nanos(ServiceRules.RecoveryNanos)}",
             RecoveryState.TooShort => $"{Unmeasured}: the run must continue for {Units.Nanos(RecoveryMetrics.MinObservedNanos)} after the last node rejoins",
-            _ => $"goodput or latency did not recover in the {Units.Nanos(worst.ObservedNs)} after the last node rejoined{doubt}",
+            RecoveryState.Disturbed => "whether latency recovered is unknown, because the machine was disturbed",
+            RecoveryState.GoodputDown => $"goodput {missed}",
+
+            // Releases before 0.9.0 did not record which of the two stayed bad.
+            _ => findings.Run.Summary.Recoveries is null ? $"goodput or latency {missed}" : $"latency {missed}",
         };
     }
 
@@ -215,6 +223,10 @@ internal static class FaultSentences
         + (rebuild.ReadBytes == 0 ? ""
             : $": read {Units.Bytes(rebuild.ReadBytes)} to rebuild {Units.Bytes(rebuild.RebuiltBytes)}")
         + (rebuild.ReadPerRebuilt is double perByte ? $" ({Units.Times(perByte)} as much)" : "");
+
+    /// <summary>Returns true if nodes were down only between two samples of the budget.</summary>
+    private static bool MissesFaults(BudgetMetrics budget, Findings findings) =>
+        budget.UntilOutage.BelowMostNs == 0 && findings.WhileDown is { Nodes: > 0 };
 
     private static string Budget(BudgetSpan span, string harm, string state)
     {

@@ -25,9 +25,19 @@ internal static class StageText
             return $"The client's connections could not carry {rate}, {unknown}; {PoolText.Advice}";
         }
 
-        string text = steps.LastKeptUp is { } kept
-            ? $"The store kept up with {Units.Rate(kept.PlannedPerSecond)}, and fell behind at {rate}"
-            : $"The store was behind from the start, at {rate}";
-        return $"{text}; goodput peaked at {Units.Rate(steps.All.Max(step => step.GoodputPerSecond))}";
+        LimitingKind limiting = steps.LimitingKind;
+        bool isOneKind = limiting.Kind.Length > 0;
+        string peakGoodput = $"{(isOneKind ? "their " : "")}goodput peaked at {Units.Rate(steps.All.Max(limiting.GoodputOf))}";
+        if (steps.LastKeptUp is not { } kept)
+        {
+            string who = isOneKind ? $"The store's {limiting.Kind} were" : "The store was";
+            return $"{who} behind from the start, at {rate}; {peakGoodput}";
+        }
+
+        return $"The store kept up with {Units.Rate(kept.PlannedPerSecond)}, and {FellBehind(steps)}; {peakGoodput}";
     }
+
+    /// <summary>Names the rate of <see cref="StageSteps.FirstBehind"/>, such as "writes fell behind at 200/s".</summary>
+    public static string FellBehind(StageSteps steps) =>
+        $"{steps.LimitingKind.Kind} fell behind at {Units.Rate(steps.FirstBehind!.PlannedPerSecond)}".TrimStart();
 }

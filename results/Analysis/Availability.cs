@@ -26,7 +26,7 @@ public static class Availability
     {
         conditions ??= new RunConditions();
         times ??= OperationTimes.Of(faults.Count == 0 ? [] : rows);
-        var windows = new ServiceWindows(rows, conditions.WaitNanos);
+        var windows = new ServiceWindows(rows, conditions);
         var end = windows.End;
         List<FaultRow> ordered = [.. faults.OrderBy(fault => fault.Id)];
         var metrics = ordered.ConvertAll(Timed);
@@ -112,8 +112,8 @@ public static class Availability
 
             var isNoticed = window.Bad > 0 || (baseline.IsKnown && baseline.IsSlow(window));
             detect ??= isNoticed && i * Window < firstUndo ? Math.Max(0, (i * Window) - applied) : null;
-            withoutReads += window.LacksReads ? Window : 0;
-            withoutWrites += window.LacksWrites ? Window : 0;
+            withoutReads += window.Reads.IsLacking ? Window : 0;
+            withoutWrites += window.Writes.IsLacking ? Window : 0;
         }
 
         return fault with { DetectNs = detect, UnavailableReadNs = withoutReads, UnavailableWriteNs = withoutWrites };

@@ -10,20 +10,21 @@ internal sealed record LoadPeak(StageRow Top, long StartNanos, List<StageRow> De
     public static List<LoadPeak> AllOf(IReadOnlyList<StageRow> stages)
     {
         var steps = StageRow.Finest(stages);
+        var limiting = LimitingKind.Of(stages);
         List<LoadPeak> peaks = [];
         for (var first = 0; first < steps.Count;)
         {
             var top = EndOf(steps, first, (rate, next) => next >= rate);
             var last = EndOf(steps, top, (rate, next) => next <= rate);
             var start = top;
-            while (start > first && !steps[start].KeptUp && !steps[start - 1].KeptUp)
+            while (start > first && !steps[start].KeptUp && WasOverloaded(steps[start - 1], steps[top]))
             {
                 start--;
             }
 
             // The steps of a ramp are too short to prove their rate, and may have been lucky.
             var proven = steps[..top].Where(step => step is { Step: 0, KeptUp: true })
-                .Select(step => step.PlannedPerSecond).Concat(steps.Select(step => step.GoodputPerSecond)).Max();
+                .Select(step => step.PlannedPerSecond).Concat(steps.Select(limiting.CarriedIn)).Max();
             peaks.Add(new LoadPeak(steps[top], steps[start].StartNs, steps[(top + 1)..(last + 1)], proven));
             first = last + 1;
         }
@@ -32,13 +33,13 @@ internal sealed record LoadPeak(StageRow Top, long StartNanos, List<StageRow> De
     }
 
     /// <summary>Joins each peak with the next one, if the store may have been overloaded in between.</summary>
-    /// <param name="endsWell">Returns true if service was normal at the end of a step.</param>
-    public static List<LoadPeak> Joined(List<LoadPeak> peaks, Func<StageRow, bool> endsWell)
+    /// <param name="isBearable">Returns true if service was normal in a step.</param>
+    public static List<LoadPeak> Joined(List<LoadPeak> peaks, Func<StageRow, bool> isBearable)
     {
         List<LoadPeak> joined = [];
         foreach (var peak in peaks)
         {
-            if (joined is [.., var last] && peak.Descent.Count > 0 && last.FirstBearable(endsWell) is null)
+            if (joined is [.., var last] && peak.Descent.Count > 0 && last.FirstBearable(isBearable) is null)
             {
                 joined[^1] = last with { Descent = [.. last.Descent, peak.Top, .. peak.Descent] };
             }
@@ -55,11 +56,19 @@ internal sealed record LoadPeak(StageRow Top, long StartNanos, List<StageRow> De
     /// Returns the first step of the descent that no longer overloads the store. If none is known to be low enough,
     /// returns the first with the lowest rate.
     /// </summary>
-    public StageRow Relief(Func<StageRow, bool> endsWell) =>
-        FirstBearable(endsWell) ?? Descent.MinBy(step => step.PlannedPerSecond)!;
+    public StageRow Relief(Func<StageRow, bool> isBearable) =>
+        FirstBearable(isBearable) ?? Descent.MinBy(step => step.PlannedPerSecond)!;
 
-    private StageRow? FirstBearable(Func<StageRow, bool> endsWell) =>
-        Descent.Find(step => step.PlannedPerSecond <= ProvenRate || endsWell(step));
+    /// <summary>A stage that the harness held up only briefly has a far lower median than the top.</summary>
+    private static bool WasOverloaded(StageRow step, StageRow top)
+    {
+        var wasHeldUp = step is { LimitedBy: StageLimits.Harness, Step: 0 }
+            && step.OfferedP50Us < (top.OfferedP50Us ?? double.PositiveInfinity) / 2;
+        return !step.KeptUp && !wasHeldUp;
+    }
+
+    private StageRow? FirstBearable(Func<StageRow, bool> isBearable) =>
+        Descent.Find(step => step.PlannedPerSecond <= ProvenRate || isBearable(step));
 
     private static int EndOf(List<StageRow> steps, int first, Func<double, double, bool> goesOn)
     {

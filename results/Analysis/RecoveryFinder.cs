@@ -12,12 +12,16 @@ internal sealed class RecoveryFinder
     /// <summary>The number of windows in a second, which is enough to detect a relapse.</summary>
     private const int Brief = 10;
 
+    /// <summary>With stages, a shorter lull before the next incident may be chance, and gives only a bound.</summary>
+    private const int Lull = 15;
+
     private readonly ServiceWindows _windows;
     private readonly List<FaultMetrics> _faults;
     private readonly List<LoadPeak> _peaks;
     private readonly List<Period> _disturbed;
     private readonly List<long> _undisturbed;
     private readonly Period _measured;
+    private readonly bool _isDistant;
 
     // Each overload, and each fault until its node was back, in the order of their starts.
     private readonly List<Period> _incidents;
@@ -30,25 +34,20 @@ internal sealed class RecoveryFinder
         _windows = windows;
         _faults = [.. faults.Where(fault => fault.AppliedNs is not null)];
         _disturbed = conditions.Disturbed;
+        _isDistant = conditions.Waits is not null;
         _undisturbed = [.. ServiceWindows.Range(0, windows.End).Where(index => !IsDisturbed(index))];
         _measured = conditions.Measured ?? new Period(windows.Begin * Window, windows.End * Window);
 
+        var limiting = LimitingKind.Of(conditions.Stages ?? []);
         var peaks = LoadPeak.AllOf(conditions.Stages ?? [])
-            .ConvertAll(peak => peak with { ProvenRate = Math.Max(peak.ProvenRate, RateAtStart(peak)) });
+            .ConvertAll(peak => peak with { ProvenRate = Math.Max(peak.ProvenRate, RateAtStart(peak, limiting)) });
         peaks.RemoveAll(peak => peak is { Descent: [], Top.KeptUp: true });
 
-        // A fault that was healed before the measurement began does not affect the baseline. A peak that the store kept
-        // up with provides one, if nothing precedes it.
-        var shortest = (windows.Begin + Brief) * Window;
-        var calmUntil = _faults.Where(fault => !(fault.HealedNs / Window < windows.Begin))
-            .Select(fault => fault.AppliedNs!.Value)
-            .Concat(peaks.Select(peak => Math.Max(peak.StartNanos, peak.Top.KeptUp ? shortest : 0)))
-            .Append(windows.End * Window).Min();
-        Baseline = new Baseline(windows.Sample(windows.Begin, calmUntil / Window), conditions);
-        _peaks = LoadPeak.Joined(peaks, EndsWell);
+        Baseline = new Baseline(BaselineWindows.Of(windows, _faults, peaks, conditions), conditions);
+        _peaks = LoadPeak.Joined(peaks, IsBearable);
 
         var overloads = _peaks.Where(peak => !IsHarmless(peak)).Select(peak => new Period(
-            peak.StartNanos, peak.Descent.Count == 0 ? _measured.Until : peak.Relief(EndsWell).StartNs));
+            peak.StartNanos, peak.Descent.Count == 0 ? _measured.Until : peak.Relief(IsBearable).StartNs));
         _incidents = [.. overloads.Concat(_faults.Select(TimeOf)).OrderBy(incident => incident.From)];
     }
 
@@ -80,16 +79,14 @@ internal sealed class RecoveryFinder
         var over = fault.CaughtUpNs ?? (nextStarts.Where(next => next > fault.HealedNs).Min() - (Brief * Window));
         var first = time.From / Window;
         var last = over / Window ?? _windows.End;
-        if (fault.FirstSuccessNs is not null && IsUnnoticed(first, Math.Min(last + Brief, CalmEnd(time.Until))))
+        var wasUnnoticed = IsUnnoticed(first, Math.Min(last + Brief, CalmEnd(time.Until)));
+        if (fault.FirstSuccessNs is not null && wasUnnoticed && !StaysSlow(time.Until))
         {
             return recovery with { State = RecoveryState.Unnoticed, TookNs = 0 };
         }
 
-        return Judge(recovery, time.Until, isLenient =>
-        {
-            var success = (time.From + fault.FirstSuccessNs) / Window ?? (isLenient ? first : _windows.End);
-            return Math.Max(success, AfterLastRelapse(first, last, isLenient));
-        });
+        var firstSuccess = (time.From + fault.FirstSuccessNs) / Window;
+        return Judge(recovery, time.Until, firstSuccess, isLenient => AfterLastRelapse(first, last, isLenient));
     }
 
     private static Period TimeOf(FaultMetrics fault)
@@ -102,29 +99,30 @@ internal sealed class RecoveryFinder
     /// Returns the rate at which the store answered a peak's operations until the first one failed, or 0 if that was
     /// too brief to tell. Once requests time out, goodput no longer shows what the store can carry.
     /// </summary>
-    private double RateAtStart(LoadPeak peak)
+    private double RateAtStart(LoadPeak peak, LimitingKind limiting)
     {
         var first = (peak.StartNanos + Window - 1) / Window;
         var served = ServiceWindows.Range(first, peak.Top.EndNs / Window).Select(_windows.At)
             .TakeWhile(window => window is { Bad: 0 }).OfType<ServiceWindow>().ToList();
         var nanos = served.Max(window => (long?)window.EndedNanos) - (first * Window);
-        return nanos >= Brief * Window / 2 ? served.Sum(window => window.Good) * 1e9 / nanos.Value : 0;
+        var carried = served.Sum(window => limiting.PartOf(window.Good, window.Writes.Good)) / limiting.Share;
+        return nanos >= Brief * Window / 2 ? carried * 1e9 / nanos.Value : 0;
     }
 
     private RecoveryMetrics AfterSpike(LoadPeak peak)
     {
-        if (IsHarmless(peak))
+        if (IsHarmless(peak) && !StaysSlow(peak.Top.EndNs))
         {
             var end = peak.Top.EndNs;
             return Unknown(null, peak.StartNanos, end, end) with { State = RecoveryState.Unnoticed, TookNs = 0 };
         }
 
-        var from = peak.Relief(EndsWell).StartNs;
+        var from = peak.Relief(IsBearable).StartNs;
         var recovery = Unknown(null, peak.StartNanos, from, from) with
         {
             MayBeLonger = peak.Descent.Exists(step => step.StartNs < from && !ServiceRules.IsServing(step)),
         };
-        return Judge(recovery, from, _ => (from + Window - 1) / Window);
+        return Judge(recovery, from, firstSuccess: 0, _ => (from + Window - 1) / Window);
     }
 
     /// <summary>Returns a recovery that has not been judged yet.</summary>
@@ -138,17 +136,28 @@ internal sealed class RecoveryFinder
     }
 
     /// <param name="backNanos">The time at which the overload had ended, or the node was back.</param>
+    /// <param name="firstSuccess">The window by which both kinds had succeeded, or null if they never did.</param>
     /// <param name="earliest">Returns the first window in which normal service may begin. Its argument says whether
     /// disturbed windows are ignored.</param>
-    private RecoveryMetrics Judge(RecoveryMetrics recovery, long backNanos, Func<bool, long> earliest)
+    private RecoveryMetrics Judge(
+        RecoveryMetrics recovery, long backNanos, long? firstSuccess, Func<bool, long> earliest)
     {
-        var took = Took(isLenient: false);
-        var least = _disturbed.Count == 0 ? null : Took(isLenient: true);
+        var calm = earliest(false);
+        var proven = Math.Max(calm, firstSuccess ?? _windows.End);
+        var took = (Baseline.HasStages ? Took(proven, Lull) : null) ?? Took(proven, Brief);
+        var least = _disturbed.Count == 0 ? null
+            : Took(Math.Max(earliest(true), firstSuccess ?? 0), Brief, isLenient: true);
         least -= new Period(recovery.FromNs, recovery.FromNs + least ?? 0).CoveredBy(_disturbed);
         var judged = recovery with { TookNs = took, UndisturbedNs = least >= took ? null : least };
         if (took is not null)
         {
+            // Service may have been back earlier: in a brief lull, or long before the next rare write showed it.
             var atLeast = FailedUntilPause(recovery.FromNs + took.Value) - recovery.FromNs;
+            if (Baseline.HasStages && Took(calm, enough: 1) is { } soonest && soonest < took - (Brief * Window))
+            {
+                atLeast = Math.Min(soonest, atLeast ?? soonest);
+            }
+
             return judged with
             {
                 State = RecoveryState.Recovered,
@@ -163,10 +172,11 @@ internal sealed class RecoveryFinder
 
         var hadTime = NextIncident(backNanos) - backNanos >= RecoveryMetrics.MinObservedNanos;
         var until = hadTime ? CalmEnd(backNanos) : _windows.End;
-        if (!Baseline.HasGoodput(_windows.Sample(until - Needed, until), ServiceRules.NormalGoodput))
+        var last = _windows.Sample(until - Needed, until);
+        if (Baseline.LostGoodput(last, ServiceRules.NormalGoodput) is { } lost)
         {
             // A disturbance can explain a high latency, but not a store that has stopped answering.
-            return recovery with { State = RecoveryState.GoodputDown };
+            return recovery with { State = RecoveryState.GoodputDown, Shortfall = lost };
         }
 
         if (least is not null)
@@ -174,19 +184,34 @@ internal sealed class RecoveryFinder
             return judged with { State = RecoveryState.Disturbed };
         }
 
-        return judged with { State = Baseline.IsKnown ? RecoveryState.LatencyHigh : RecoveryState.NoBaseline };
+        if (!Baseline.IsKnown)
+        {
+            return judged with { State = RecoveryState.NoBaseline };
+        }
 
-        long? Took(bool isLenient) => FirstNormal(earliest(isLenient), CalmEnd(backNanos), isLenient) is { } index
-            ? Math.Max(0, IdleSince(index, recovery.FromNs) - recovery.FromNs) : null;
+        // If the last seconds were normal as a whole, the load ended too soon after a brief relapse to tell.
+        return ServiceRules.ShortfallOf(last, Baseline, ServiceRules.NormalGoodput) switch
+        {
+            null => judged,
+            { IsOfGoodput: true } failures => judged with { State = RecoveryState.GoodputDown, Shortfall = failures },
+            var slowness => judged with { State = RecoveryState.LatencyHigh, Shortfall = slowness },
+        };
+
+        long? Took(long first, int enough, bool isLenient = false) =>
+            FirstNormal(first, CalmEnd(backNanos), enough, isLenient) is { } index
+                ? Math.Max(0, IdleSince(index, recovery.FromNs) - recovery.FromNs) : null;
     }
 
     /// <summary>Returns the first window from which service was normal, or null if there is none.</summary>
-    /// <param name="calmEnd">The window in which the next incident may show. A second before it is enough.</param>
-    private long? FirstNormal(long first, long calmEnd, bool isLenient)
+    /// <param name="calmEnd">The window in which the next incident may show.</param>
+    /// <param name="enough">The number of normal windows that suffices just before that incident.</param>
+    private long? FirstNormal(long first, long calmEnd, int enough, bool isLenient)
     {
         for (var from = first; from < _windows.End; from++)
         {
-            var isCutShort = calmEnd < _windows.End && from + Brief <= calmEnd;
+            // A backlog may outlast the next stage, and end just before a later incident.
+            calmEnd = Baseline.HasStages && from > calmEnd ? CalmEnd(from * Window) : calmEnd;
+            var isCutShort = calmEnd < _windows.End && from + enough <= calmEnd;
             if (!isCutShort && from + Needed > _windows.End)
             {
                 return null;
@@ -273,7 +298,8 @@ internal sealed class RecoveryFinder
         {
             // A second counts as normal if most of its windows are, which would hide the end of a relapse. Check those
             // last windows individually.
-            var goesOn = from > first && from == after && Counts(from) && _windows.At(from)?.P99Us > Baseline.NormalUs;
+            var goesOn = from > first && from == after && Counts(from)
+                && _windows.At(from) is { } window && Baseline.IsHigh(window);
             var second = _windows.Sample([.. ServiceWindows.Range(from, from + Brief).Where(Counts)]);
             if (goesOn || !ServiceRules.HasRecovered(second, Baseline, ServiceRules.BriefGoodput))
             {
@@ -293,10 +319,29 @@ internal sealed class RecoveryFinder
             .Select(from => _windows.Sample(from, from + Brief));
         return until - first >= Brief
             && !_windows.Sample(first, until).Windows.Exists(window => window.Bad > 0 || Baseline.IsSlow(window))
-            && seconds.All(each => !Baseline.IsRaised(each) && Baseline.HasGoodput(each, ServiceRules.BriefGoodput));
+            && seconds.All(each =>
+                !Baseline.IsRaised(each) && Baseline.LostGoodput(each, ServiceRules.BriefGoodput) is null);
+    }
+
+    /// <summary>Returns true if latency was high in the last seconds before the next incident or the end.</summary>
+    private bool StaysSlow(long backNanos)
+    {
+        var until = CalmEnd(backNanos);
+        var last = _windows.Sample(Math.Max(backNanos / Window, until - Needed), until);
+        return last.Length >= Brief && Baseline.HighLatency(last) is not null;
     }
 
     private bool IsHarmless(LoadPeak peak) => peak.Top.KeptUp && EndsWell(peak.Top);
+
+    /// <summary>Returns true if service was normal at the end of a step, or for two seconds before a mishap.</summary>
+    private bool IsBearable(StageRow step)
+    {
+        var first = (step.StartNs + Window - 1) / Window;
+        var seconds = ServiceWindows.Range(0, (((step.EndNs / Window) - first) / Brief) - 1)
+            .Select(second => _windows.Sample(first + (second * Brief), first + ((second + 2) * Brief)));
+        return EndsWell(step)
+            || seconds.Any(each => ServiceRules.HasRecovered(each, Baseline, ServiceRules.NormalGoodput));
+    }
 
     private bool EndsWell(StageRow step)
     {
@@ -311,5 +356,11 @@ internal sealed class RecoveryFinder
     /// <summary>Returns the first window whose operations may meet the next incident, or the end.</summary>
     private long CalmEnd(long nanos) => Math.Min((NextIncident(nanos) / Window) - 1 ?? _windows.End, _windows.End);
 
-    private bool IsDisturbed(long index) => new Period(index * Window, (index + 1) * Window).Among(_disturbed).Any();
+    private bool IsDisturbed(long index)
+    {
+        // The requests to a distant node are still under way when a later disturbance begins.
+        var end = (index + 1) * Window;
+        var underWay = _isDistant ? Math.Clamp(_windows.At(index)?.EndedNanos - end ?? 0, 0, Brief * Window) : 0;
+        return new Period(index * Window, end + underWay).Among(_disturbed).Any();
+    }
 }

@@ -14,14 +14,14 @@ public sealed record RunConditions
     /// <summary>The figures of the load's stages, or null if it has none.</summary>
     public IReadOnlyList<StageRow>? Stages { get; init; }
 
-    /// <summary>
-    /// For each window, the longest time by which an operation exceeded its node's normal latency. Null if no node is
-    /// distant, in which case the latencies themselves are judged.
-    /// </summary>
-    public IReadOnlyList<long>? WaitNanos { get; init; }
+    /// <summary>Null if no node is distant, in which case the latencies themselves are judged.</summary>
+    public WindowWaits? Waits { get; init; }
 
     /// <summary>The periods in which the machine may have slowed operations down, disjoint and in order.</summary>
     internal List<Period> Disturbed { get; init; } = [];
+
+    /// <summary>The part of <see cref="Disturbed"/> that is due to the harness's own pauses.</summary>
+    internal List<Period> Paused { get; init; } = [];
 
     /// <summary>Returns the periods that other programs or the harness's own pauses may have affected.</summary>
     internal static List<Period> DisturbedBy(DisturbanceMetrics? disturbance, List<Period> pauses)

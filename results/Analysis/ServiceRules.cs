@@ -17,8 +17,8 @@ public static class ServiceRules
 
     private const int AnswersPerFailure = 20;
 
-    /// <summary>The number of slow windows that are tolerated, since the machine causes occasional stalls.</summary>
-    private const int MaxSlowWindows = 2;
+    /// <summary>Failures are no strays if this many windows in a row have some.</summary>
+    private const int FailingWindows = 10;
 
     /// <summary>Returns true if an interval had answers, and at most stray failures.</summary>
     public static bool IsServing(long answered, long failed) => answered > 0 && failed * AnswersPerFailure <= answered;
@@ -30,21 +30,34 @@ public static class ServiceRules
         return IsServing(stage.Offered - failed, failed);
     }
 
+    internal static bool HasRecovered(ServiceSample sample, Baseline baseline, double goodputShare) =>
+        ShortfallOf(sample, baseline, goodputShare) is null;
+
     /// <summary>
-    /// Returns true if reads and writes succeeded throughout the sample, and its goodput and latency were normal. A
-    /// sample in which no operation was due is normal, unless the load should have offered some.
+    /// Returns null if reads and writes succeeded throughout the sample, and their goodput and latency were normal.
+    /// Otherwise returns the first figure that was not. A sample in which no operation was due is normal, unless the
+    /// load should have offered some.
     /// </summary>
-    internal static bool HasRecovered(ServiceSample sample, Baseline baseline, double goodputShare)
+    internal static Shortfall? ShortfallOf(ServiceSample sample, Baseline baseline, double goodputShare)
     {
         if (sample.Windows.Count == 0)
         {
-            return baseline.HasStages || sample.Length == 0;
+            return baseline.HasStages || sample.Length == 0 ? null : baseline.TotalGoodput(sample);
         }
 
-        return !sample.Windows.Exists(window => window.LacksReads || window.LacksWrites)
-            && sample.Windows.Count(baseline.IsSlow) <= MaxSlowWindows
-            && baseline.HasGoodput(sample, goodputShare)
-            && sample.P99Us <= baseline.NormalUs;
+        if (baseline.LostGoodput(sample, goodputShare) is { } lost)
+        {
+            return lost;
+        }
+
+        if (sample.Windows.Count >= FailingWindows && sample.Windows.TrueForAll(window => window.Bad > 0))
+        {
+            return sample.Failures(null);
+        }
+
+        var lacking = KindNames.Both.FirstOrDefault(kind => sample.Windows.Exists(window => window.Of(kind).IsLacking));
+        return lacking is null ? baseline.HighLatency(sample) ?? baseline.Stalls(sample)
+            : sample.Failures(lacking);
     }
 
     /// <summary>

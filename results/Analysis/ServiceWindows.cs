@@ -2,20 +2,44 @@ using Testbed.Operations;
 
 namespace Testbed.Results;
 
-/// <summary>The operations that were due in one window.</summary>
-internal sealed class ServiceWindow
+/// <summary>The reads or the writes that were due in one window.</summary>
+internal sealed class KindWindow
 {
-    public long GoodReads { get; private set; }
+    public long Good { get; private set; }
 
-    public long GoodWrites { get; private set; }
+    public long All { get; private set; }
 
-    public long AllReads { get; private set; }
+    /// <summary>The p99 of the slowest operation type.</summary>
+    public double LatencyP99Us { get; private set; }
 
-    public long AllWrites { get; private set; }
+    /// <summary>The latency that is judged. It excludes the distance if a node is distant.</summary>
+    public double JudgedUs { get; private set; }
 
-    /// <summary>The p99 of the slowest operation type. Like <see cref="MaxUs"/>, it may exclude the distance.</summary>
-    public double P99Us { get; private set; }
+    public bool IsLacking => All > 0 && Good == 0;
 
+    public void Add(WindowRow row, double? waitUs)
+    {
+        All += row.Count;
+        if (OutcomeNames.IsAnswer(row.Outcome) && row.Count > 0)
+        {
+            Good += row.Count;
+            LatencyP99Us = Math.Max(LatencyP99Us, row.LatencyP99Us ?? 0);
+            JudgedUs = waitUs ?? LatencyP99Us;
+        }
+    }
+}
+
+/// <summary>The operations that were due in one window.</summary>
+/// <param name="plannedPerSecond">The rate of the window's stage or step, or 0 if the load has no stages.</param>
+internal sealed class ServiceWindow(double plannedPerSecond)
+{
+    public double PlannedPerSecond => plannedPerSecond;
+
+    public KindWindow Reads { get; } = new();
+
+    public KindWindow Writes { get; } = new();
+
+    /// <summary>The longest latency. It excludes the distance if a node is distant.</summary>
     public double MaxUs { get; private set; }
 
     /// <summary>The time by which all of its operations had ended.</summary>
@@ -23,39 +47,37 @@ internal sealed class ServiceWindow
 
     public bool IsMeasured { get; private set; }
 
-    public long Good => GoodReads + GoodWrites;
+    public long Good => Reads.Good + Writes.Good;
 
-    public long All => AllReads + AllWrites;
+    public long All => Reads.All + Writes.All;
 
     public long Bad => All - Good;
 
-    public bool LacksReads => AllReads > 0 && GoodReads == 0;
+    /// <param name="kind">One of <see cref="KindNames"/>.</param>
+    public KindWindow Of(string kind) => kind == KindNames.Reads ? Reads : Writes;
 
-    public bool LacksWrites => AllWrites > 0 && GoodWrites == 0;
-
-    /// <param name="waitUs">The window's longest latency without the distance, or null to use the row's.</param>
-    public void Add(WindowRow row, double? waitUs)
+    public void Add(WindowRow row, WindowWaits? waits)
     {
-        var good = OutcomeNames.IsAnswer(row.Outcome) ? row.Count : 0;
-        if (OperationNames.IsRead(row.Operation))
-        {
-            AllReads += row.Count;
-            GoodReads += good;
-        }
-        else
-        {
-            AllWrites += row.Count;
-            GoodWrites += good;
-        }
-
-        if (good > 0)
-        {
-            P99Us = Math.Max(P99Us, waitUs ?? row.LatencyP99Us ?? 0);
-        }
-
+        var isRead = OperationNames.IsRead(row.Operation);
+        var waitUs = waits?.NanosAt(isRead, row.TNs / WindowRow.LengthNanos) / 1e3;
+        (isRead ? Reads : Writes).Add(row, waitUs);
         MaxUs = Math.Max(MaxUs, waitUs ?? row.LatencyMaxUs ?? 0);
         EndedNanos = Math.Max(EndedNanos, row.TNs + WindowRow.LengthNanos + (long)(1000 * row.LatencyMaxUs ?? 0));
         IsMeasured |= PhaseNames.IsMeasured(row.Phase);
+    }
+}
+
+/// <summary>The typical latency of reads or writes: the medians over the windows in which some were answered.</summary>
+internal sealed record TypicalLatency(int Windows, double JudgedUs, double LatencyP99Us)
+{
+    /// <summary>Returns null if no operation of the kind was answered.</summary>
+    public static TypicalLatency? Of(IEnumerable<ServiceWindow> windows, string kind)
+    {
+        List<KindWindow> answered = [.. windows.Select(window => window.Of(kind)).Where(window => window.Good > 0)];
+        return answered.Count == 0 ? null
+            : new(answered.Count, Median(window => window.JudgedUs), Median(window => window.LatencyP99Us));
+
+        double Median(Func<KindWindow, double> value) => answered.Select(value).Order().ElementAt(answered.Count / 2);
     }
 }
 
@@ -64,19 +86,26 @@ internal sealed class ServiceWindow
 /// <param name="Length">The number of all, including the empty ones.</param>
 internal sealed record ServiceSample(List<ServiceWindow> Windows, int Length)
 {
-    /// <summary>The median of the windows' p99 latencies, or infinity if no operation succeeded.</summary>
-    public double P99Us
-    {
-        get
-        {
-            List<double> values = [.. Windows.Where(window => window.Good > 0).Select(window => window.P99Us).Order()];
-            return values.Count == 0 ? double.PositiveInfinity : values[values.Count / 2];
-        }
-    }
-
     public long Good => Windows.Sum(window => window.Good);
 
     public long All => Windows.Sum(window => window.All);
+
+    public long Bad => All - Good;
+
+    public long GoodOf(string kind) => Windows.Sum(window => window.Of(kind).Good);
+
+    public long AllOf(string kind) => Windows.Sum(window => window.Of(kind).All);
+
+    public long BadOf(string kind) => AllOf(kind) - GoodOf(kind);
+
+    /// <summary>Compares the answered operations of a kind, or of both, with those that were due.</summary>
+    public Shortfall Failures(string? kind) => new(kind)
+    {
+        GoodputPerSecond = PerSecond(kind is null ? Good : GoodOf(kind)),
+        ExpectedPerSecond = PerSecond(kind is null ? All : AllOf(kind)),
+    };
+
+    public double PerSecond(double count) => Math.Round(count * 1e9 / (Length * WindowRow.LengthNanos), 3);
 }
 
 /// <summary>The windows of a run, by their number. An operation belongs to the window of its intended start.</summary>
@@ -85,19 +114,19 @@ internal sealed class ServiceWindows
     private readonly Dictionary<long, ServiceWindow> _windows = [];
 
     /// <param name="rows">Rows of windows.csv, in any order.</param>
-    /// <param name="waitNanos">See <see cref="RunConditions.WaitNanos"/>.</param>
-    public ServiceWindows(IReadOnlyList<WindowRow> rows, IReadOnlyList<long>? waitNanos)
+    public ServiceWindows(IReadOnlyList<WindowRow> rows, RunConditions conditions)
     {
+        var steps = StageRow.Finest(conditions.Stages ?? []);
         foreach (var row in rows)
         {
             var index = row.TNs / WindowRow.LengthNanos;
             if (!_windows.TryGetValue(index, out var window))
             {
-                window = new ServiceWindow();
+                window = new ServiceWindow(steps.FindLast(step => step.StartNs <= row.TNs)?.PlannedPerSecond ?? 0);
                 _windows.Add(index, window);
             }
 
-            window.Add(row, waitNanos?.ElementAtOrDefault((int)index) / 1e3);
+            window.Add(row, conditions.Waits);
         }
 
         List<long> measured = [.. _windows.Where(each => each.Value.IsMeasured).Select(each => each.Key)];

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Testbed.Operations;
 
 namespace Testbed.Results;
@@ -17,7 +16,7 @@ internal sealed class NormalLatency
     /// <summary>A distant node may need several round trips, of which its quickest answer shows only one.</summary>
     private const int MaxRoundTrips = 3;
 
-    private readonly List<long> _waitNanos = [];
+    private readonly WindowWaits _waits = new();
     private Lowest _reads = new();
     private Lowest _writes = new();
 
@@ -30,8 +29,8 @@ internal sealed class NormalLatency
     /// <summary>The number of answers that were not held up by a backlog.</summary>
     public long PromptAnswers { get; private set; }
 
-    /// <inheritdoc cref="RunConditions.WaitNanos"/>
-    public IReadOnlyList<long>? WaitNanos => _reads.IsAnyDistant || _writes.IsAnyDistant ? _waitNanos : null;
+    /// <inheritdoc cref="RunConditions.Waits"/>
+    public WindowWaits? Waits => _reads.IsAnyDistant || _writes.IsAnyDistant ? _waits : null;
 
     /// <summary>Returns true if the distance of a node with the given normal latency explains a latency.</summary>
     public static bool Explains(long normalNanos, long tookNanos) => tookNanos < MaxRoundTrips * normalNanos;
@@ -61,23 +60,11 @@ internal sealed class NormalLatency
         normal = Math.Min(normal, _writes.Of(operation.Node) ?? normal);
         if (operation.Outcome.IsAnswer())
         {
-            AddWait(operation.IntendedNanos, latencyNanos - normal);
+            _waits.Add(isRead, operation.IntendedNanos, latencyNanos - normal);
             PromptAnswers += latencyNanos < ServiceLog.StuckNanos || Explains(normal, latencyNanos) ? 1 : 0;
         }
 
         return normal;
-    }
-
-    private void AddWait(long intendedNanos, long waitNanos)
-    {
-        var index = (int)(Math.Max(0, intendedNanos) / WindowRow.LengthNanos);
-        while (_waitNanos.Count <= index)
-        {
-            _waitNanos.Add(0);
-        }
-
-        ref var longest = ref CollectionsMarshal.AsSpan(_waitNanos)[index];
-        longest = Math.Max(longest, waitNanos);
     }
 
     /// <summary>The lowest service time of one kind of operation at each node.</summary>

@@ -37,8 +37,8 @@ public sealed record RunMetrics
     /// <summary>The pauses that are too long to be noise.</summary>
     internal List<Period> LongPauses => Pauses.FindAll(pause => pause.Length >= NotablePauseNanos);
 
-    /// <inheritdoc cref="RunConditions.WaitNanos"/>
-    internal IReadOnlyList<long>? WaitNanos { get; init; }
+    /// <inheritdoc cref="RunConditions.Waits"/>
+    internal WindowWaits? Waits { get; init; }
 
     /// <summary>
     /// The timings of individual operations, valid until the recorder is disposed. Null if they were not kept.
@@ -75,7 +75,8 @@ public sealed record RunMetrics
     {
         Measured = measuredFromNanos is { } from ? new Period(from, from + MeasuredNs) : null,
         Stages = Stages,
-        WaitNanos = WaitNanos,
+        Waits = Waits,
         Disturbed = RunConditions.DisturbedBy(disturbance, Pauses),
+        Paused = RunConditions.DisturbedBy(disturbance: null, Pauses),
     };
 }

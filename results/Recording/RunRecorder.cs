@@ -52,8 +52,13 @@ public sealed class RunRecorder : IDisposable
 
     /// <summary>Creates the recorder's files in the run directory.</summary>
     /// <param name="startedUtc">The wall-clock time at which the run's clock was 0.</param>
-    public RunRecorder(RunDirectory directory, DateTimeOffset startedUtc, Func<long> nowNanos)
+    /// <param name="stages">The stages of the measurement's load, or null if it has none.</param>
+    /// <param name="writeShare">The share of writes in the workload.</param>
+    public RunRecorder(
+        RunDirectory directory, DateTimeOffset startedUtc, Func<long> nowNanos,
+        IReadOnlyList<LoadStage>? stages = null, double writeShare = 0)
     {
+        _stages = stages is null ? null : new StageMeter(stages, writeShare);
         _nowNanos = nowNanos;
         _directory = directory;
         _windowsFile = new CsvAppender<WindowRow>(directory.WindowsPath);
@@ -83,13 +88,6 @@ public sealed class RunRecorder : IDisposable
 
     /// <inheritdoc cref="DowntimeMeter.IsClosedLoop"/>
     public bool IsClosedLoop { get => _downtime.IsClosedLoop; init => _downtime.IsClosedLoop = value; }
-
-    /// <summary>The stages of the measurement's load, or null if it has none.</summary>
-    public IReadOnlyList<LoadStage>? Stages
-    {
-        get;
-        init => (field, _stages) = (value, value is null ? null : new StageMeter(value));
-    }
 
     /// <summary>Creates a recorder for one worker. May be called from any thread at any time.</summary>
     public WorkerRecorder CreateWorker()
@@ -252,7 +250,7 @@ public sealed class RunRecorder : IDisposable
                 Downtime = downtime,
                 Outages = outages,
                 Stages = _stages?.Rows(measured.Length, _downtime.Pauses()),
-                WaitNanos = _normal.WaitNanos,
+                Waits = _normal.Waits,
                 ProxyPauses = _downtime.ProxyPauses(),
                 LastMeasuredEndNs = _lastMeasuredEndNanos,
                 Pauses = _downtime.Pauses(),

@@ -12,23 +12,14 @@ internal sealed class StageMeter
     private const int MaxStepsPerRamp = 20;
     private const long ShortestStepNanos = 500_000_000;
 
-    /// <summary>At a low rate, the operations in flight at the end of a step are no sign of overload.</summary>
-    private const int NegligibleOperations = 5;
-
-    /// <summary>A store whose mean service time has grown by this factor has a queue of its own.</summary>
-    private const double BusyServiceFactor = 2;
-
-    /// <summary>A pause of the harness that lasts this long, with its aftermath, may make requests time out.</summary>
-    private const long HarmfulPauseNanos = 1_000_000_000;
-
-    /// <summary>The most by which an idle store's mean latency is assumed to exceed twice its lowest.</summary>
-    private const double MaxIdleSpreadNanos = 250_000_000;
-
     private readonly List<Sums> _steps = [];
     private readonly long[] _starts;
+    private readonly double _writeShare;
 
-    public StageMeter(IReadOnlyList<LoadStage> stages)
+    /// <param name="writeShare">The share of writes in the workload.</param>
+    public StageMeter(IReadOnlyList<LoadStage> stages, double writeShare = 0)
     {
+        _writeShare = writeShare;
         var perRamp = Math.Min(MaxStepsPerRamp, MaxSteps / Math.Max(1, stages.Count(stage => stage.IsRamp)));
         long start = 0;
         foreach (var (index, stage) in stages.Index())
@@ -66,12 +57,17 @@ internal sealed class StageMeter
             }
 
             var outcome = Window.OutcomeOf(i);
+            var isRead = OperationNames.IsRead(Window.TypeOf(i));
             foreach (var sample in cell.Where(sample => !sample.IsFill))
             {
                 var intended = start + sample.OffsetNanos;
-                At(intended)?.AddDue(outcome, sample);
-                At(intended + sample.NormalNanos)?.AddExpected();
-                At(intended + sample.LatencyNanos)?.AddEnded(outcome);
+                At(intended)?.AddDue(isRead, outcome, sample);
+                At(intended + sample.NormalNanos)?.Of(isRead).AddExpected();
+                At(intended + sample.LatencyNanos)?.Of(isRead).AddEnded(outcome);
+                if (outcome.IsAnswer())
+                {
+                    At(intended + sample.LatencyNanos - sample.NormalNanos)?.Of(isRead).AddServed();
+                }
             }
         }
     }
@@ -82,23 +78,28 @@ internal sealed class StageMeter
     public List<StageRow> Rows(long measuredNanos, List<Period> pauses)
     {
         var begun = _steps.FindAll(step => step.Time.From < measuredNanos);
-        var idle = new Idle(begun.Min(step => step.MeanServiceNanos), begun.Min(step => step.SpreadNanos) ?? 0);
         List<StageRow> rows = [];
         foreach (var steps in begun.GroupBy(step => step.Number).Select(stage => stage.ToList()))
         {
             var whole = steps[0].Until(steps[^1].Time.Until);
-            steps.ForEach(whole.Add);
-            rows.Add(Row(whole, 0));
-            if (steps.Count > 1)
+            var first = rows.Count;
+            foreach (var (index, step) in steps.Index())
             {
-                rows.AddRange(steps.Select((step, index) => Row(step, index + 1)));
+                if (steps.Count > 1)
+                {
+                    rows.Add(Row(step, index + 1, earlier: whole));
+                }
+
+                whole.Add(step);
             }
+
+            rows.Insert(first, Row(whole, 0, earlier: whole.Until(whole.Time.From)));
         }
 
-        MarkLuckySteps(rows);
+        MarkLuckySteps(rows, begun);
         return rows;
 
-        StageRow Row(Sums sums, int step)
+        StageRow Row(Sums sums, int step, Sums earlier)
         {
             var origin = OriginNanos ?? 0;
             var until = Math.Min(sums.Time.Until, measuredNanos);
@@ -106,26 +107,71 @@ internal sealed class StageMeter
             // The burst after a pause takes about as long again to drain.
             var paused = pauses.Select(pause => new Period(pause.From - origin, pause.Until + pause.Length - origin))
                 .Where(pause => pause.From < until && pause.Until > sums.Time.From).ToList();
-            var limit = sums.Limit(idle, At(sums.Time.From - 1)?.Rate ?? 0, paused);
-            return sums.ToRow(step, origin, until, limit);
+            var (limit, behind) = Judge(sums, kind => kind(sums).Limit(sums.Time, ContextOf(kind), paused));
+            return sums.ToRow(step, origin, until, limit, _writeShare) with { Behind = behind };
+
+            KindSums.Context ContextOf(Func<Sums, KindSums> kind) => new(
+                begun.Min(each => kind(each).MeanServiceNanos), begun.Min(each => kind(each).SpreadNanos) ?? 0,
+                At(sums.Time.From - 1) is { } before ? kind(before).Offered / (double)before.Time.Length : 0,
+                kind(earlier));
         }
     }
 
     /// <summary>
-    /// Random arrivals can stay below a step's rate. If the next step shows that the store's goodput cannot reach that
-    /// rate, the store has not kept up with it.
+    /// A period has kept up only if both reads and writes have. Returns its limit, and the kind that fell behind if the
+    /// store served the other one well.
     /// </summary>
-    private static void MarkLuckySteps(List<StageRow> rows)
+    private (string Limit, string Behind) Judge(Sums sums, Func<Func<Sums, KindSums>, string> limitOf)
     {
-        var peakGoodput = rows.Select(row => row.GoodputPerSecond).DefaultIfEmpty().Max();
-        for (var i = rows.Count - 2; i >= 0; i--)
+        var reads = limitOf(each => each.Reads);
+        var writes = limitOf(each => each.Writes);
+        var isMixed = _writeShare is > 0 and < 1;
+        if (isMixed && (reads, writes) is (StageLimits.None, StageLimits.Store) && sums.Reads.IsSparedFrom(sums.Writes))
         {
-            var isBeforeLimit = rows[i] is { Step: > 0, KeptUp: true }
-                && rows[i + 1] is { Step: > 0, LimitedBy: StageLimits.Store } && ServiceRules.IsServing(rows[i + 1])
-                && rows[i + 1].PlannedPerSecond > rows[i].PlannedPerSecond;
-            if (isBeforeLimit && ServiceRules.NormalGoodput * rows[i].PlannedPerSecond > peakGoodput)
+            return (StageLimits.Store, KindNames.Writes);
+        }
+
+        if (isMixed && (reads, writes) is (StageLimits.Store, StageLimits.None) && sums.Writes.IsSparedFrom(sums.Reads))
+        {
+            return (StageLimits.Store, KindNames.Reads);
+        }
+
+        string[] limits = [limitOf(each => each.All), reads, writes];
+        return (limits.FirstOrDefault(limit => limit != StageLimits.None, StageLimits.None), "");
+    }
+
+    /// <summary>
+    /// Random arrivals can stay below a step's rate, and a small backlog is tolerated. If a rising ramp overloads the
+    /// store, it has not kept up with any step whose rate its goodput never reached. Conversely, a step is excused if
+    /// the store served its rate, and only random arrivals exceeded that.
+    /// </summary>
+    private static void MarkLuckySteps(List<StageRow> rows, List<Sums> begun)
+    {
+        var ramps = rows.Where(row => row.Step > 0).GroupBy(row => row.Stage).Select(steps => steps.ToList()).ToList();
+        foreach (var ramp in ramps.Where(steps => steps[^1].PlannedPerSecond > steps[0].PlannedPerSecond))
+        {
+            var limiting = LimitingKind.Of(ramp);
+            var peak = begun.Max(step => limiting.PartOf(step.All.Served, step.Writes.Served) * 1e9 / step.Time.Length)
+                / limiting.Share;
+            var unlucky = ramp.Where(step => step is { LimitedBy: StageLimits.Store, Failed: 0, Unknown: 0, Shed: 0 }
+                && step.PlannedPerSecond <= peak && step.OfferedPerSecond > peak);
+            foreach (var step in unlucky)
             {
-                rows[i] = rows[i] with { LimitedBy = StageLimits.Store };
+                rows[rows.IndexOf(step)] = step with { LimitedBy = StageLimits.None, Behind = "" };
+            }
+
+            var unreached = ramp.FindAll(step => ServiceRules.NormalGoodput * step.PlannedPerSecond > peak);
+            if (unreached.FindLast(step => step.LimitedBy == StageLimits.Store) is not { } overloaded)
+            {
+                continue;
+            }
+
+            // If the harness held up the next step, the low goodput may be its fault.
+            foreach (var step in unreached.Where(step => step.KeptUp))
+            {
+                var limit = (unreached.Find(next => next.Step > step.Step && !next.KeptUp) ?? overloaded).LimitedBy;
+                var behind = limit == StageLimits.Store ? limiting.Kind : "";
+                rows[rows.IndexOf(step)] = step with { LimitedBy = limit, Behind = behind };
             }
         }
     }
@@ -137,150 +183,68 @@ internal sealed class StageMeter
         return index >= 0 && index < _steps.Count ? _steps[index] : null;
     }
 
-    /// <summary>The behavior of the store in its calmest step.</summary>
-    /// <param name="SpreadNanos">The mean time by which operations exceeded their node's lowest latency.</param>
-    private sealed record Idle(double? ServiceNanos, double SpreadNanos);
-
     /// <param name="time">The period that is summed up. Like the stage's start, it counts from the first stage.</param>
     private sealed class Sums(int number, LoadStage stage, long stageStartNanos, Period time)
     {
         private readonly LongHistogram _latency = Histograms.Create();
 
-        // The operations that were due in the period, and those that ended in it. Both are indexed by outcome.
-        private readonly long[] _due = new long[OutcomeNames.Count];
-        private readonly long[] _ended = new long[OutcomeNames.Count];
-
-        // The operations that would have ended in the period if none had waited.
-        private long _expected;
-        private long _retries;
-        private long _unsent;
-        private double _latencyNanos;
-        private double _lagNanos;
-        private double _queuedNanos;
-        private double _answeredServiceNanos;
-        private double _answeredNormalNanos;
-
         public int Number => number;
 
         public Period Time => time;
 
-        public double? MeanServiceNanos =>
-            _latency.TotalCount == 0 ? null : _answeredServiceNanos / _latency.TotalCount;
+        public KindSums Reads { get; } = new();
 
-        /// <summary>The spread of the latencies. It is limited, since every step may have had a backlog.</summary>
-        public double? SpreadNanos
+        public KindSums Writes { get; } = new();
+
+        public KindSums All
         {
             get
             {
-                var normal = _answeredNormalNanos / Math.Max(1, _latency.TotalCount);
-                return MeanServiceNanos is { } mean ? Math.Clamp(mean - normal, 0, normal + MaxIdleSpreadNanos) : null;
+                var all = new KindSums();
+                all.Add(Reads);
+                all.Add(Writes);
+                return all;
             }
         }
 
-        /// <summary>The operations that were due per nanosecond.</summary>
-        public double Rate => _due.Sum() / (double)time.Length;
-
-        private long Good => _ended[(int)Outcome.Ok] + _ended[(int)Outcome.NotFound];
+        public KindSums Of(bool isRead) => isRead ? Reads : Writes;
 
         /// <summary>Returns empty sums for a period with the same start and another end.</summary>
         public Sums Until(long nanos) => new(number, stage, stageStartNanos, time with { Until = nanos });
 
-        public void AddDue(Outcome outcome, in WindowSample sample)
+        public void AddDue(bool isRead, Outcome outcome, in WindowSample sample)
         {
-            _due[(int)outcome]++;
-            _retries += sample.Retries;
-            _unsent += sample.Sent.Unsent;
-            _latencyNanos += sample.LatencyNanos;
-            _lagNanos += sample.LagNanos;
-            _queuedNanos += sample.PoolWaitNanos;
+            Of(isRead).AddDue(outcome, sample);
             if (outcome.IsAnswer())
             {
                 _latency.RecordValue(sample.LatencyNanos);
-                _answeredServiceNanos += sample.ServiceNanos;
-                _answeredNormalNanos += sample.NormalNanos;
             }
         }
-
-        public void AddExpected() => _expected++;
-
-        public void AddEnded(Outcome outcome) => _ended[(int)outcome]++;
 
         public void Add(Sums other)
         {
-            for (var i = 0; i < OutcomeNames.Count; i++)
-            {
-                _due[i] += other._due[i];
-                _ended[i] += other._ended[i];
-            }
-
+            Reads.Add(other.Reads);
+            Writes.Add(other.Writes);
             _latency.Add(other._latency);
-            _expected += other._expected;
-            _retries += other._retries;
-            _unsent += other._unsent;
-            _latencyNanos += other._latencyNanos;
-            _lagNanos += other._lagNanos;
-            _queuedNanos += other._queuedNanos;
-            _answeredServiceNanos += other._answeredServiceNanos;
-            _answeredNormalNanos += other._answeredNormalNanos;
         }
 
-        public StageRow ToRow(int step, long originNanos, long until, string limit)
+        public StageRow ToRow(int step, long originNanos, long until, string limit, double writeShare)
         {
-            var offered = _due.Sum();
-            var shed = _due[(int)Outcome.Shed];
+            var all = All;
             var planned = stage.RateAt(((time.From + until) / 2) - stageStartNanos);
             return new StageRow(
                 number, step, originNanos + time.From, originNanos + until, Math.Round(planned, 3),
-                PerSecond(offered), PerSecond(offered - shed + _retries - _unsent), PerSecond(Good), offered,
-                _due[(int)Outcome.Failed] + _due[(int)Outcome.Corrupt], _due[(int)Outcome.Unknown], shed,
+                PerSecond(all.Offered), PerSecond(all.Attempts), PerSecond(all.Good), all.Offered,
+                all.Due(Outcome.Failed) + all.Due(Outcome.Corrupt), all.Due(Outcome.Unknown), all.Due(Outcome.Shed),
                 Histograms.MicrosAt(_latency, 50), Histograms.MicrosAt(_latency, 99),
-                OfAll(LatencyPoint.P50), OfAll(LatencyPoint.P99), limit);
+                OfAll(LatencyPoint.P50), OfAll(LatencyPoint.P99), limit,
+                WritesPlannedPerSecond: Math.Round(planned * writeShare, 3),
+                WritesGoodputPerSecond: PerSecond(Writes.Good));
 
             double PerSecond(long count) => Math.Round(count / ((until - time.From) / 1e9), 3);
 
             double? OfAll(LatencyPoint point) =>
-                Histograms.MicrosOfRank(_latency, LatencyPoint.Rank(offered, point.PerMille));
-        }
-
-        /// <param name="rateBefore">The <see cref="Rate"/> of the previous step.</param>
-        /// <param name="paused">The harness's pauses that touch the period, including their aftermath.</param>
-        public string Limit(Idle idle, double rateBefore, List<Period> paused)
-        {
-            // Even an idle store has more operations in flight at a higher rate, and their number varies by chance.
-            var offered = _due.Sum();
-            var rise = Math.Max(0, Rate - rateBefore) * idle.SpreadNanos;
-            var chance = 3 * Math.Sqrt((Rate + rateBefore) * idle.SpreadNanos);
-            var late = _expected - Good - _ended[(int)Outcome.Aborted] - rise;
-            var tolerated = Math.Max(NegligibleOperations, (1 - ServiceRules.NormalGoodput) * offered);
-            var toleratedLate = Math.Max(tolerated, chance);
-
-            // Responses to an earlier backlog do not make up for this period's own failures.
-            var failed = offered - _latency.TotalCount;
-            if (offered == 0 || (failed <= tolerated && late <= toleratedLate))
-            {
-                return StageLimits.None;
-            }
-
-            // Any long pause can cause timeouts, but only one at the end leaves operations in flight.
-            var heldUp = Rate * paused.Where(pause => pause.Until > time.Until).Sum(pause => pause.Length / 2);
-            var timedOut = Rate * paused.Where(pause => pause.Length >= HarmfulPauseNanos).Sum(pause => pause.Length);
-            var isPauseToBlame = failed <= tolerated + timedOut
-                && late <= toleratedLate + heldUp + Math.Min(failed, timedOut);
-            if (isPauseToBlame || _lagNanos > _latencyNanos / 2)
-            {
-                return StageLimits.Harness;
-            }
-
-            // A busy store fills the client's pool and the generator's slots too, so those do not show who is slow.
-            var isStoreIdle = MeanServiceNanos <= BusyServiceFactor * idle.ServiceNanos;
-            if (isStoreIdle && _queuedNanos > _latencyNanos / 2)
-            {
-                return StageLimits.Pool;
-            }
-
-            var shed = _due[(int)Outcome.Shed];
-            var isOnlyShed = shed > 0 && shed + _latency.TotalCount == offered && _retries == 0;
-            return isStoreIdle && isOnlyShed ? StageLimits.Harness : StageLimits.Store;
+                Histograms.MicrosOfRank(_latency, LatencyPoint.Rank(all.Offered, point.PerMille));
         }
     }
 }

@@ -57,11 +57,15 @@ public sealed record RecoveryMetrics(
     public bool MayBeLonger { get; init; }
 
     /// <summary>
-    /// The time that the recovery took at least, if the load paused while requests still failed. <see cref="TookNs"/>
-    /// is then only an upper bound. Otherwise null.
+    /// The time that the recovery took at least, if the load paused while requests still failed, or service was normal
+    /// only briefly before the next incident. <see cref="TookNs"/> is then only an upper bound. Otherwise null.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? AtLeastNs { get; init; }
+
+    /// <summary>The figure that was not normal in the last 5 s of a failed recovery. Null before 0.10.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Shortfall? Shortfall { get; init; }
 
     [JsonIgnore]
     public bool HasFailed => State is RecoveryState.LatencyHigh or RecoveryState.GoodputDown;

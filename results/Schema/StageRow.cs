@@ -13,6 +13,7 @@ namespace Testbed.Results;
 /// <param name="LatencyP50Us">The median over the answered operations.</param>
 /// <param name="OfferedP50Us">The median over all operations, or null if it falls among the unanswered.</param>
 /// <param name="LimitedBy">One of <see cref="StageLimits"/>.</param>
+/// <param name="Behind">One of <see cref="KindNames"/> if only that kind fell behind. Otherwise empty.</param>
 [CsvRecord]
 public sealed partial record StageRow(
     [CsvColumn("stage")] int Stage,
@@ -31,7 +32,10 @@ public sealed partial record StageRow(
     [CsvColumn("latency_p99_us")] double? LatencyP99Us,
     [CsvColumn("offered_p50_us")] double? OfferedP50Us,
     [CsvColumn("offered_p99_us")] double? OfferedP99Us,
-    [CsvColumn("limited_by")] string LimitedBy)
+    [CsvColumn("limited_by")] string LimitedBy,
+    [CsvColumn("behind")] string Behind = "",
+    [CsvColumn("writes_planned_per_second")] double WritesPlannedPerSecond = 0,
+    [CsvColumn("writes_goodput_per_second")] double WritesGoodputPerSecond = 0)
 {
     [CsvIgnore]
     [JsonIgnore]

@@ -3,6 +3,7 @@ using Testbed.Harness.Load;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Runs.DataSets;
+using Testbed.Operations;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Measurements;
@@ -24,13 +25,14 @@ internal sealed class RunRecording : IDisposable
             FailFast = new FailFast(dataSet is null ? watch : new DataSetWatch(dataSet, allowsMisses, watch).Take);
         }
 
-        Recorder = new RunRecorder(directory, clock.StartedUtc, () => clock.NowNanos)
+        var spec = workload.Spec;
+        var writeShare = spec.Weights.Where((_, type) => !OperationNames.IsRead((OperationType)type)).Sum()
+            / spec.Weights.Sum();
+        Recorder = new RunRecorder(directory, clock.StartedUtc, () => clock.NowNanos, load.Shape.Stages, writeShare)
         {
             KeepsOperations = hasFaults,
             IsClosedLoop = !load.Shape.IsPaced,
-            Stages = load.Shape.Stages,
         };
-        var spec = workload.Spec;
         var scans = spec.ScanProportion > 0
             ? new ScanSetup(spec.OrderedKeys, spec.ZeroPadding, load.Generators) : null;
         History = new HistoryWriter(directory.HistoryPath, FailFast, spec.HasTransactions, dataSet, scans);

@@ -62,6 +62,31 @@ public sealed class StageMeterTests
         Assert.Equal((100, StageLimits.Store), (second.GoodputPerSecond, second.LimitedBy));
     }
 
+    /// <summary>Each step of the ramp has 100 quick reads and this many writes, which all end like this.</summary>
+    [Theory]
+    [InlineData(2, Outcome.Failed, 1)]
+    [InlineData(3, Outcome.Unknown, 400)]
+    [InlineData(4, Outcome.Ok, 60_000)]
+    public void A_rare_kind_cannot_fall_behind_a_little_in_every_step(int writes, Outcome outcome, long millis)
+    {
+        var meter = new StageMeter([new LoadStage(200, 201, 10_000 * Milli)], writeShare: 0.03) { OriginNanos = 0 };
+        for (var index = 0; index < 100; index += 5)
+        {
+            var window = new Window { Index = index };
+            for (var i = 0; i < 100 + writes; i++)
+            {
+                var nanos = (i < 100 ? 1 : millis) * Milli;
+                var cell = i < 100
+                    ? Window.CellOf(OperationType.Read, Outcome.Ok) : Window.CellOf(OperationType.Update, outcome);
+                window.Add(cell, new WindowSample(i, false, false, false, nanos, nanos));
+            }
+
+            meter.Add(window);
+        }
+
+        Assert.All(meter.Rows(10_000 * Milli, [])[5..], row => Assert.Equal(StageLimits.Store, row.LimitedBy));
+    }
+
     [Fact]
     public void A_distant_store_keeps_up_with_a_rise_although_its_responses_lag()
     {

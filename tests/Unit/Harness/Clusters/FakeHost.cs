@@ -48,6 +48,9 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
     /// <summary>CPU seconds so far; those of the real machine mean nothing in virtual time.</summary>
     public Func<CpuReading> Cpu { get; set; } = () => new CpuReading(0, null, null, null);
 
+    /// <summary>Is called when a node has been paused. The evidence arrives when its task ends.</summary>
+    public Func<int, Task> ConfirmPauseAsync { get; set; } = _ => Task.CompletedTask;
+
     public bool IsDisposed { get; private set; }
 
     public Func<CpuReading> MeterCpu() => Cpu;
@@ -83,7 +86,7 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
         }
 
         Launches.Enqueue(node);
-        var life = _lives[node.Node] = new Life(this, time);
+        var life = _lives[node.Node] = new Life(this, node.Node, time);
         if (Refuses(node.Node) is { } code)
         {
             life.End(new NodeEnd(code));
@@ -126,7 +129,7 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
         return default;
     }
 
-    private sealed class Life(FakeHost host, TimeProvider time) : IRunningNode
+    private sealed class Life(FakeHost host, int node, TimeProvider time) : IRunningNode
     {
         private readonly TaskCompletionSource<NodeEnd> _exit = new();
         private readonly long _begun = time.GetTimestamp();
@@ -151,10 +154,11 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
             return Task.CompletedTask;
         }
 
-        public Task<FaultEvidence> PauseAsync(CancellationToken cancel)
+        public async Task<FaultEvidence> PauseAsync(CancellationToken cancel)
         {
             IsPaused = true;
-            return Task.FromResult<FaultEvidence>("paused");
+            await host.ConfirmPauseAsync(node);
+            return "paused";
         }
 
         public Task<FaultEvidence> ResumeAsync(CancellationToken cancel)

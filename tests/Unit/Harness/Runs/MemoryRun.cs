@@ -36,9 +36,9 @@ internal sealed class MemoryRun : IDisposable
     {
         var spec = RunSpec.Empty.With(Flags.Strategy, Store);
         string[] all = ["--nodes=3", "--warmup=1s", "--records=20", .. options];
-        foreach (var parts in all.Select(each => each.Split('=', 2)))
+        foreach (var values in all.Select(each => each.Split('=', 2)).GroupBy(parts => parts[0], parts => parts[1]))
         {
-            spec = spec.WithOption(parts[0], parts[1]);
+            spec = spec.WithOption(values.Key, values.Key == "--fault" ? [.. values] : [values.Last()]);
         }
 
         var context = new RunContext(_results.FullPath, _results.FullPath, seed) { Time = _time };

@@ -54,7 +54,7 @@ public sealed class OverloadRunTests : IDisposable
                 (seed, run.Summary.Verdict, spike.IsMeasured, spike.RecoveryNs is null, run.Summary.ExitCode));
             if (retries)
             {
-                Assert.Matches(@"in the spike, and had not recovered 10\.0 s later\. Retries kept the load at [34]\d\d/s\.", run.Text);
+                Assert.Matches(@"in the spike, and had not recovered 10\.0 s later: operations succeeded at \d+/s instead of \d+/s\. Retries kept the load at [34]\d\d/s\.", run.Text);
             }
         }
     }

@@ -15,6 +15,22 @@ public sealed class QueueOracleTests
         Check(QueueScenario.Ramps, CapacityErrors, cases: 4);
 
     [Fact]
+    public void A_ramp_finds_and_names_a_limit_of_only_the_reads_or_only_the_writes() =>
+        Check(QueueScenario.RampsOfOneKind, CapacityErrors, cases: 6);
+
+    [Fact]
+    public void A_recovery_is_right_although_only_the_writes_were_overloaded() =>
+        Check(QueueScenario.ShapesOfOneKind, RecoveryErrors, cases: 4);
+
+    [Fact]
+    public void A_store_that_stays_twenty_times_slower_has_not_recovered() =>
+        Check(QueueScenario.Slowdowns, SlowdownErrors, cases: 10);
+
+    [Fact]
+    public void The_phases_follow_the_faults_and_not_their_confirmations() =>
+        Check(QueueScenario.LateFaults, PhaseErrors, cases: 20);
+
+    [Fact]
     public void Each_recovery_is_right_within_ten_percent_or_a_second() =>
         Check(QueueScenario.Shapes, RecoveryErrors, cases: 10);
 
@@ -25,12 +41,80 @@ public sealed class QueueOracleTests
     {
         var steps = new StageSteps(run.Summary);
         var tolerance = (0.05 * scenario.Capacity) + steps.All[1].PlannedPerSecond - steps.All[0].PlannedPerSecond;
+        if (scenario.Bottleneck.Length > 0)
+        {
+            // A step cannot count a fraction of an operation, which matters at ten writes per second.
+            tolerance += Second / scenario.QueuedShare / (steps.All[0].EndNs - steps.All[0].StartNs);
+        }
+
         var isRight = steps.Capacity is { } found ? Math.Abs(found - scenario.Capacity) <= tolerance
             : scenario.Pause is not null && steps.FirstBehind?.LimitedBy == StageLimits.Harness;
         if (!isRight)
         {
             yield return $"capacity: found {steps.Capacity}";
         }
+
+        if (steps.Capacity is not null && steps.LimitingKind.Kind != scenario.Bottleneck)
+        {
+            yield return $"kind: found '{steps.LimitingKind.Kind}'";
+        }
+    }
+
+    internal static IEnumerable<string> SlowdownErrors(QueueScenario scenario, QueueRun run)
+    {
+        var kind = scenario.Slowdown!.Value.Kind;
+        var found = RecoveryMetrics.WorstOf(run.Summary);
+        var addedUs = 19 * (scenario.Turn.TotalMicroseconds + (1000 * scenario.RoundTrip));
+        var isRight = found is { State: RecoveryState.LatencyHigh, UndisturbedNs: null, Shortfall: { } shortfall }
+            && (kind.Length == 0 || shortfall.Kind == kind)
+            && (shortfall.TypicalP99Us - shortfall.BaselineP99Us) / addedUs is > 0.7 and < 1.3;
+
+        // As for any recovery, a pause of the machine may leave the answer open.
+        var isOpen = scenario.Pause is not null && found is { State: RecoveryState.Disturbed };
+        if (!isRight && !isOpen)
+        {
+            yield return $"slowdown: {found}";
+        }
+    }
+
+    internal static IEnumerable<string> PhaseErrors(QueueScenario _, QueueRun run)
+    {
+        var phases = run.Summary.Phases;
+        var steady = phases.Single(phase => phase.Name == PhaseNames.Steady);
+        var arrived = run.Arrivals.Count(at => at >= steady.StartNs && at < run.FaultStarts[0]);
+        var counted = run.Summary.Operations.Where(each => each.Phase == steady.Name).Sum(each => each.Offered);
+        if (steady.EndNs != run.FaultStarts[0] || Math.Abs(counted - arrived) > 2)
+        {
+            yield return $"steady: {steady} has {counted} operations, not {arrived}";
+        }
+
+        // The 1.5 s after a fault belong to "fault", unless some healing has begun.
+        foreach (var start in run.FaultStarts)
+        {
+            var transient = new Period(start, Math.Min(start + (1500 * Milli), run.Measured.Until));
+            var healed = run.Summary.Faults.First(fault => fault.AppliedNs == start).HealedNs!.Value;
+            var wrong = phases.Where(phase => Overlaps(phase, phase.Name switch
+            {
+                PhaseNames.Steady or PhaseNames.Degraded => transient,
+                PhaseNames.Recovered => new Period(start, healed),
+                _ => default,
+            }));
+            foreach (var phase in wrong)
+            {
+                yield return $"{phase} contains the fault at {start}";
+            }
+        }
+
+        foreach (var phase in phases.Where(phase => phase.Name == PhaseNames.Fault))
+        {
+            if (phase.EndNs > run.FaultStarts.FindLast(start => start <= phase.EndNs) + (1500 * Milli))
+            {
+                yield return $"{phase} is too long";
+            }
+        }
+
+        static bool Overlaps(PhaseSpan phase, Period time) =>
+            time.Within(new Period(phase.StartNs, phase.EndNs)).Length > 0;
     }
 
     internal static IEnumerable<string> RecoveryErrors(QueueScenario scenario, QueueRun run)
@@ -108,6 +192,9 @@ public sealed class QueueOracleTests
         var shift = found.MayBeLonger ? found.FromNs - from : 0;
         var tolerance = Math.Max(Second, truth / 10);
         var least = scenario.Pause is null ? took : found.UndisturbedNs ?? took;
+
+        // A run that gives two bounds says so, and no threshold between them is judged.
+        least = Math.Min(least, found.AtLeastNs ?? least);
         return truth >= shift + least - tolerance && truth <= shift + took + tolerance;
     }
 

@@ -68,14 +68,48 @@ public sealed class RecoveryRunTests
         Assert.Equal(isMet is null, run.Text.Contains("was not judged", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void A_fault_in_the_warm_up_has_no_stall_and_no_recovery()
+    [Theory]
+    [InlineData("@0s for 400ms in warm-up", false)]
+    [InlineData("@2s for 400ms", true)]
+    public void A_stall_and_its_recovery_are_reported_only_if_the_fault_was_measured(string when, bool isMeasured)
     {
-        using var run = new QueueRun(Load((40, 2), (50, 2)), "--fault=pause:n0@0s for 400ms in warm-up");
+        using var run = new QueueRun(Load((40, 2), (50, 2)), "--fault=pause:n0" + when);
 
-        Assert.True(Assert.Single(run.Summary.Faults).WriteStallNs > 0 || run.Summary.Faults[0].ReadStallNs > 0);
-        Assert.Empty(run.Summary.Recoveries!);
-        Assert.DoesNotContain("longest time without a response", run.Text, StringComparison.Ordinal);
+        Assert.InRange(Assert.Single(run.Summary.Faults).ReadStallNs ?? 0, Second / 4, Second / 2);
+        Assert.Equal(isMeasured ? 1 : 0, run.Summary.Recoveries!.Count);
+        Assert.Equal(isMeasured, run.Text.Contains("longest time without a response", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_first_line_names_the_kind_that_fell_behind()
+    {
+        var ramp = new QueueScenario(200, [new LoadStage(100, 600, 20 * Second)]) { Bottleneck = KindNames.Writes };
+
+        using var run = new QueueRun(ramp);
+
+        Assert.Matches(@"^VALID  The store kept up with \d+/s, and writes fell behind at 2\d\d/s; their goodput peaked at 10/s", run.Text);
+        Assert.Contains("store (writes)", run.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_lasting_slowdown_misses_the_limit_and_is_given_in_figures()
+    {
+        var load = Load((100, 4), (1200, 1), (100, 8)) with { Capacity = 1000, Slowdown = (4500, KindNames.Reads) };
+
+        using var run = new QueueRun(load, "--limit=recovery < 5s");
+
+        Assert.False(Assert.Single(run.Summary.Limits).IsMet);
+        Assert.Matches(@"latency had not recovered 8.00 s later: the typical p99 of reads stayed at (19|20)\.\d ms, against ", run.Text);
+    }
+
+    [Fact]
+    public void A_rare_and_slow_kind_of_operation_does_not_look_like_a_missed_recovery()
+    {
+        var load = Load((100, 8), (800, 1), (100, 20)) with { Bottleneck = KindNames.Writes };
+
+        using var run = new QueueRun(load);
+
+        Assert.InRange(RecoveryMetrics.WorstOf(run.Summary)!.TookNs ?? 0, 3 * Second, 12 * Second);
     }
 
     [Fact]

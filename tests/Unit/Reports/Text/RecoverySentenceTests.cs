@@ -23,6 +23,48 @@ public sealed class RecoverySentenceTests
         Assert.Contains(phrase, text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_missed_recovery_says_which_figure_missed_and_by_how_much()
+    {
+        Assert.Equal(
+            [
+                "goodput did not recover in the 9.00 s after the last node rejoined: writes succeeded at 50/s instead of 100/s",
+                "latency did not recover in the 9.00 s after the last node rejoined: the typical p99 of reads stayed at 14.0 ms, against 2.00 ms before",
+                "latency did not recover in the 9.00 s after the last node rejoined: operations still stalled for up to 80.0 ms",
+                "whether latency recovered is unknown, because the machine was disturbed",
+            ],
+            [
+                Sentence(RecoveryState.GoodputDown,
+                    new(KindNames.Writes) { GoodputPerSecond = 50, ExpectedPerSecond = 100 }),
+                Sentence(RecoveryState.LatencyHigh,
+                    new(KindNames.Reads) { TypicalP99Us = 14_000, BaselineP99Us = 2000 }),
+                Sentence(RecoveryState.LatencyHigh, new(Kind: null) { LongestStallUs = 80_000 }),
+                Sentence(RecoveryState.Disturbed, null),
+            ]);
+
+        static string Sentence(RecoveryState state, Shortfall? shortfall)
+        {
+            var run = new FakeRun().Build();
+            RecoveryMetrics recovery = new(run.Summary.Faults[0].Id, 0, 0, 9_000_000_000, state, null);
+            var summary = run.Summary with { Recoveries = [recovery with { Shortfall = shortfall }] };
+            return FaultSentences.Costs(new Findings(run with { Summary = summary })).Last();
+        }
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1_000_000_000, true)]
+    public void A_budget_whose_samples_missed_the_kills_is_left_out(long belowNanos, bool isShown)
+    {
+        var run = new FakeRun().Build();
+        BudgetSpan span = new(2, belowNanos == 0 ? 2 : 0, belowNanos);
+        Findings findings = new(run with { Summary = run.Summary with { Budget = new BudgetMetrics(span, span) } });
+
+        var sentences = FaultSentences.Around(findings);
+
+        Assert.Equal(isShown, sentences.Any(each => each.StartsWith("the cluster can lose", StringComparison.Ordinal)));
+    }
+
     [Theory]
     [InlineData(PhaseNames.Recovered, false)]
     [InlineData(PhaseNames.Degraded, true)]

@@ -229,6 +229,65 @@ public sealed class AvailabilityTests
         Assert.Equal([Second, 4 * Second], recoveries.Select(recovery => recovery.TookNs));
     }
 
+    /// <summary>Every client notices the kill. Afterwards, the p99 of both kinds changes by a factor.</summary>
+    [Theory]
+    [InlineData(200, 4, RecoveryState.Recovered)]
+    [InlineData(200, 20, RecoveryState.LatencyHigh)]
+    [InlineData(2_000, 2, RecoveryState.Recovered)]
+    [InlineData(2_000, 4, RecoveryState.LatencyHigh)]
+    [InlineData(40_000, 1.4, RecoveryState.Recovered)]
+    [InlineData(40_000, 2, RecoveryState.LatencyHigh)]
+    public void The_drift_of_a_fast_store_is_no_missed_recovery(double p99Us, double factor, RecoveryState state)
+    {
+        var windows = Windows(0, 300, (i, _) => i == 100 ? "write-failed" : "ok")
+            .ConvertAll(row => row with { LatencyP99Us = row.TNs < 10 * Second ? p99Us : factor * p99Us });
+
+        var recovery = RecoveryIn(windows);
+
+        Assert.Equal(state, recovery.State);
+        Assert.Equal(
+            recovery.HasFailed ? new(KindNames.Reads) { TypicalP99Us = factor * p99Us, BaselineP99Us = p99Us } : null,
+            recovery.Shortfall);
+    }
+
+    [Theory]
+    [InlineData(0, RecoveryState.Recovered)]
+    [InlineData(10, RecoveryState.LatencyHigh)]
+    public void A_stall_in_every_second_is_normal_if_the_baseline_had_it_too(int fromSecond, RecoveryState state)
+    {
+        var windows = Windows(0, 300, (_, _) => "ok").ConvertAll(row =>
+            row.TNs >= fromSecond * Second && row.TNs % Second == 0 ? row with { LatencyMaxUs = 80_000 } : row);
+
+        var recovery = RecoveryIn(windows);
+
+        Assert.Equal((state, recovery.HasFailed ? 80_000 : null), (recovery.State, recovery.Shortfall?.LongestStallUs));
+    }
+
+    [Fact]
+    public void Goodput_has_not_recovered_while_half_of_the_rare_writes_fail()
+    {
+        var windows = Windows(0, 300, (_, _) => "ok").SelectMany(row => row.TNs < 10 * Second || row.Operation == "read"
+            ? [row] : (WindowRow[])[row with { Count = 5 }, row with { Count = 5, Outcome = "failed" }]);
+
+        var recovery = RecoveryIn([.. windows]);
+
+        Assert.Equal(RecoveryState.GoodputDown, recovery.State);
+        Assert.Equal(new(KindNames.Writes) { GoodputPerSecond = 50, ExpectedPerSecond = 100 }, recovery.Shortfall);
+    }
+
+    [Fact]
+    public void A_slow_second_shortly_before_the_end_leaves_the_recovery_unknown()
+    {
+        var windows = Windows(0, 300, (i, _) => i is >= 270 and < 280 ? "slow" : "ok");
+
+        var (_, recoveries) = Availability.Compute(windows, [Kill(10 * Second, healed: 15 * Second)]);
+
+        Assert.Equal(RecoveryState.TooShort, Assert.Single(recoveries).State);
+    }
+
+    private static RecoveryMetrics RecoveryIn(List<WindowRow> windows) => Assert.Single(
+        Availability.Compute(windows, [Kill(10 * Second, healed: 15 * Second)], caughtUp: _ => 15 * Second).Recoveries);
+
     private static FaultMetrics Only(IReadOnlyList<WindowRow> windows, FaultRow fault) =>
         Assert.Single(Availability.Compute(windows, [fault]).Faults);
 
