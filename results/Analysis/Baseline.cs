@@ -9,7 +9,7 @@ internal sealed class Baseline
     /// <summary>A typical p99 of up to this multiple of the baseline's is always normal.</summary>
     private const double NormalFactor = 1.5;
 
-    /// <summary>The p99 of a fast store can drift by up to this factor without any fault.</summary>
+    /// <summary>The latency of a fast store can drift by up to this factor without any fault.</summary>
     private const double DriftFactor = 3;
 
     /// <summary>The operating system's scheduler alone can raise a p99 by this much.</summary>
@@ -172,7 +172,12 @@ internal sealed class Baseline
 
             var usual = Comparable(kind, rate) ?? Typical(kind, 0);
             var normal = found.Windows < Few ? WideUs(kind) : NormalUs(kind, rate);
-            var excess = found.JudgedUs / Math.Max(normal, (usual?.JudgedUs ?? 0) + riseUs);
+            var usualUs = usual?.JudgedUs ?? 0;
+
+            // The tail of a healthy store drifts further than its median, so a rise of the tail alone must be large.
+            var isTailOnly = found.LatencyP50Us <= DriftFactor * usual?.LatencyP50Us;
+            var tailUs = isTailOnly ? Math.Min(NoticeableFactor * usualUs, usualUs + NoticeableRiseUs) : 0;
+            var excess = found.JudgedUs / Math.Max(Math.Max(normal, tailUs), usualUs + riseUs);
             if (excess > worst.Excess)
             {
                 worst = (new(kind) { TypicalP99Us = found.LatencyP99Us, BaselineP99Us = usual?.LatencyP99Us }, excess);

@@ -12,6 +12,8 @@ internal sealed class KindWindow
     /// <summary>The p99 of the slowest operation type.</summary>
     public double LatencyP99Us { get; private set; }
 
+    public double LatencyP50Us { get; private set; }
+
     /// <summary>The latency that is judged. It excludes the distance if a node is distant.</summary>
     public double JudgedUs { get; private set; }
 
@@ -24,6 +26,7 @@ internal sealed class KindWindow
         {
             Good += row.Count;
             LatencyP99Us = Math.Max(LatencyP99Us, row.LatencyP99Us ?? 0);
+            LatencyP50Us = Math.Max(LatencyP50Us, row.LatencyP50Us ?? 0);
             JudgedUs = waitUs ?? LatencyP99Us;
         }
     }
@@ -68,14 +71,15 @@ internal sealed class ServiceWindow(double plannedPerSecond)
 }
 
 /// <summary>The typical latency of reads or writes: the medians over the windows in which some were answered.</summary>
-internal sealed record TypicalLatency(int Windows, double JudgedUs, double LatencyP99Us)
+internal sealed record TypicalLatency(int Windows, double JudgedUs, double LatencyP50Us, double LatencyP99Us)
 {
     /// <summary>Returns null if no operation of the kind was answered.</summary>
     public static TypicalLatency? Of(IEnumerable<ServiceWindow> windows, string kind)
     {
         List<KindWindow> answered = [.. windows.Select(window => window.Of(kind)).Where(window => window.Good > 0)];
-        return answered.Count == 0 ? null
-            : new(answered.Count, Median(window => window.JudgedUs), Median(window => window.LatencyP99Us));
+        return answered.Count == 0 ? null : new(
+            answered.Count, Median(window => window.JudgedUs), Median(window => window.LatencyP50Us),
+            Median(window => window.LatencyP99Us));
 
         double Median(Func<KindWindow, double> value) => answered.Select(value).Order().ElementAt(answered.Count / 2);
     }

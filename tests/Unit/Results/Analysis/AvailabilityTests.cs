@@ -229,18 +229,24 @@ public sealed class AvailabilityTests
         Assert.Equal([Second, 4 * Second], recoveries.Select(recovery => recovery.TookNs));
     }
 
-    /// <summary>Every client notices the kill. Afterwards, the p99 of both kinds changes by a factor.</summary>
+    /// <summary>Clients notice the kill. Afterwards, the p99 and the median of both kinds change by factors.</summary>
     [Theory]
-    [InlineData(200, 4, RecoveryState.Recovered)]
-    [InlineData(200, 20, RecoveryState.LatencyHigh)]
-    [InlineData(2_000, 2, RecoveryState.Recovered)]
-    [InlineData(2_000, 4, RecoveryState.LatencyHigh)]
-    [InlineData(40_000, 1.4, RecoveryState.Recovered)]
-    [InlineData(40_000, 2, RecoveryState.LatencyHigh)]
-    public void The_drift_of_a_fast_store_is_no_missed_recovery(double p99Us, double factor, RecoveryState state)
+    [InlineData(200, 4, 4, RecoveryState.Recovered)]
+    [InlineData(200, 20, 20, RecoveryState.LatencyHigh)]
+    [InlineData(200, 20, 1, RecoveryState.LatencyHigh)]
+    [InlineData(2_000, 2, 2, RecoveryState.Recovered)]
+    [InlineData(2_000, 4, 2, RecoveryState.Recovered)]
+    [InlineData(2_000, 4, 4, RecoveryState.LatencyHigh)]
+    [InlineData(40_000, 1.4, 1.4, RecoveryState.Recovered)]
+    [InlineData(40_000, 2, 1, RecoveryState.LatencyHigh)]
+    public void The_drift_of_a_fast_store_is_no_missed_recovery(
+        double p99Us, double factor, double medianFactor, RecoveryState state)
     {
-        var windows = Windows(0, 300, (i, _) => i == 100 ? "write-failed" : "ok")
-            .ConvertAll(row => row with { LatencyP99Us = row.TNs < 10 * Second ? p99Us : factor * p99Us });
+        var windows = Windows(0, 300, (i, _) => i == 100 ? "write-failed" : "ok").ConvertAll(row => row with
+        {
+            LatencyP50Us = p99Us / 4 * (row.TNs < 10 * Second ? 1 : medianFactor),
+            LatencyP99Us = p99Us * (row.TNs < 10 * Second ? 1 : factor),
+        });
 
         var recovery = RecoveryIn(windows);
 
