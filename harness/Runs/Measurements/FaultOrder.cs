@@ -18,21 +18,24 @@ internal sealed class FaultOrder
     /// </summary>
     public const long PatienceNanos = RunRecorder.HoldNanos - 2_000_000_000;
 
-    // The start of each unconfirmed injection, by the fault's id. It is null once the fault is assumed to be in effect.
-    private readonly Dictionary<int, long?> _injections = [];
+    // The starts of the unconfirmed injections by the fault's id: those that are awaited, and those assumed in effect.
+    private readonly Dictionary<int, long> _awaited = [];
+    private readonly Dictionary<int, long> _assumed = [];
     private readonly PriorityQueue<FaultChange, long> _changes = new();
 
-    public bool IsInjecting => _injections.Count > 0;
+    public bool IsInjecting => _awaited.Count + _assumed.Count > 0;
 
     /// <summary>The time up to which all changes are known.</summary>
-    public long KnownUntilNanos => _injections.Values.Min() ?? long.MaxValue;
+    public long KnownUntilNanos => _awaited.Values.DefaultIfEmpty(long.MaxValue).Min();
 
-    public void Injecting(int faultId, long nanos) => _injections[faultId] = nanos;
+    public void Injecting(int faultId, long nanos) => _awaited[faultId] = nanos;
 
     /// <summary>Adds a record whose state has changed.</summary>
     public void Add(FaultRecord record)
     {
-        var wasAssumed = _injections.Remove(record.Fault.Id, out var start) && start is null;
+        // The evidence may show that a fault took effect later than assumed. It then counts again from that time.
+        _awaited.Remove(record.Fault.Id);
+        var wasAssumed = _assumed.Remove(record.Fault.Id, out var start) && start == record.AppliedNanos;
         if (record is { State: FaultState.Applied, AppliedNanos: { } applied } && !wasAssumed)
         {
             _changes.Enqueue(new FaultChange(applied, IsHealed: false), applied);
@@ -47,10 +50,11 @@ internal sealed class FaultOrder
     /// <summary>Stops waiting for the evidence of the injections that began before a time.</summary>
     public void AssumeApplied(long beforeNanos)
     {
-        foreach (var (id, start) in _injections.Where(each => each.Value < beforeNanos).ToList())
+        foreach (var (id, start) in _awaited.Where(each => each.Value < beforeNanos).ToList())
         {
-            _injections[id] = null;
-            _changes.Enqueue(new FaultChange(start!.Value, IsHealed: false), start.Value);
+            _awaited.Remove(id);
+            _assumed[id] = start;
+            _changes.Enqueue(new FaultChange(start, IsHealed: false), start);
         }
     }
 
