@@ -125,7 +125,10 @@ internal sealed class Baseline
 
     /// <summary>Returns true if the p99 of a single window is above normal.</summary>
     public bool IsHigh(ServiceWindow window) => KindNames.Both.Any(kind =>
-        window.Of(kind).JudgedUs > (HasWideMargin ? WideUs(kind) : NormalUs(kind, window.PlannedPerSecond)));
+    {
+        var tailUs = TailUs(Typical(kind, 0)?.JudgedUs ?? 0);
+        return window.Of(kind).JudgedUs > (HasWideMargin ? WideUs(kind) : Math.Max(NormalUs(kind, 0), tailUs));
+    });
 
     /// <summary>Returns true if normal service can begin with this window.</summary>
     public bool CanBegin(ServiceWindow? window)
@@ -141,6 +144,8 @@ internal sealed class Baseline
 
     private static bool HasLost(ServiceSample sample, string kind, double share) =>
         sample.BadOf(kind) > Few && sample.GoodOf(kind) < share * sample.AllOf(kind);
+
+    private static double TailUs(double usualUs) => Math.Min(NoticeableFactor * usualUs, usualUs + NoticeableRiseUs);
 
     private static double GoodShare(long good, long all) => all == 0 ? 1 : good / (double)all;
 
@@ -176,7 +181,7 @@ internal sealed class Baseline
 
             // The tail of a healthy store drifts further than its median, so a rise of the tail alone must be large.
             var isTailOnly = found.LatencyP50Us <= DriftFactor * usual?.LatencyP50Us;
-            var tailUs = isTailOnly ? Math.Min(NoticeableFactor * usualUs, usualUs + NoticeableRiseUs) : 0;
+            var tailUs = isTailOnly ? TailUs(usualUs) : 0;
             var excess = found.JudgedUs / Math.Max(Math.Max(normal, tailUs), usualUs + riseUs);
             if (excess > worst.Excess)
             {
