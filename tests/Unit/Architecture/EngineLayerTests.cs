@@ -52,7 +52,7 @@ public sealed class EngineLayerTests
     }
 
     /// <summary>
-    /// The test of the layers goes by namespaces. An analyzer checks them too, but a wrong setting turns it off silently.
+    /// The test of the layers goes by namespaces. An analyzer checks them, but a wrong setting silently disables it.
     /// </summary>
     [Fact]
     public void The_namespace_of_every_file_is_its_directory_unless_it_is_the_librarys_API() =>
