@@ -71,8 +71,9 @@ internal sealed class ProjectAdvice(RunSpec said, IReadOnlyList<ProjectDatabase>
 
     private string CommandWithLogin(ProjectDatabase database)
     {
-        // A URL of the servers would bypass their proxy, which can be found only with the login.
-        if (hasFronts && !database.Server.ClientsFollowMembers)
+        // A URL of the servers would bypass their proxy, or list a writable replica. Only the login shows either.
+        var mayHaveWritableReplica = database is { Server.SourceVariables.Length: > 0, Members.Count: > 1 };
+        if ((hasFronts || mayHaveWritableReplica) && !database.Server.ClientsFollowMembers)
         {
             return CommandWithSettings(database);
         }

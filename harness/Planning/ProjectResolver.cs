@@ -117,17 +117,22 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
 
         if (meant is [{ IsSettled: false } open])
         {
-            throw Refusal(["found " + advice.Explain(open)]);
+            throw Refusal(["found " + advice.Explain(open)], found);
         }
 
         if (meant is not [{ Entrances: [var entrance] } database])
         {
             var what = meant.Count > 1 ? "several databases" : "several ways into the database";
-            throw Refusal(advice.Offers().Prepend($"the containers have {what}; choose one:"));
+            throw Refusal(advice.Offers().Prepend($"the containers have {what}; choose one:"), found);
         }
 
         List<string> notes = [$"found {database.Title}; the load goes {entrance.Words}"];
-        if (database is { Proxies.Count: 0, ProxyOfFixedPorts: { } forwarder })
+        if (database is { Named.Count: 0, Unconfirmed: { } other })
+        {
+            notes.Add($"WARNING: {other.Source} names {other.Addresses[0]}, which was not seen to lead to the primary; "
+                + "to test through it, give its URL in --nodes");
+        }
+        else if (database is { Proxies.Count: 0, ProxyOfFixedPorts: { } forwarder })
         {
             notes.Add($"{forwarder} has a port for each node, but none that follows the primary, so the load bypasses it");
         }
@@ -144,11 +149,11 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         }
 
         notes.AddRange(absent.Select(line => $"WARNING: {line}, and is left out"));
-        foreach (var other in found.Except(meant))
+        foreach (var rest in found.Except(meant))
         {
-            var why = caches.Contains(other) ? "seems to be a cache" : "is in no application's environment";
-            var offer = other.IsSettled ? $"; to test it instead: {advice.CommandFor(other, other.Entrances[0])}" : "";
-            notes.Add($"{other.Title} {why}{offer}");
+            var why = caches.Contains(rest) ? "seems to be a cache" : "is in no application's environment";
+            var offer = rest.IsSettled ? $"; to test it instead: {advice.CommandFor(rest, rest.Entrances[0])}" : "";
+            notes.Add($"{rest.Title} {why}{offer}");
         }
 
         var nodes = NodeChoice.Parse(database.UrlOf(entrance));
@@ -156,8 +161,13 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
     }
 
     /// <summary>Adds the files that could not be read, since one of them may have had the answer.</summary>
-    private UsageException Refusal(IEnumerable<string> lines) => new(string.Join(
-        '\n', lines.Concat(all.SelectMany(each => each.UnreadFiles(withMissing: true)).Select(TableLayout.Printable))));
+    private UsageException Refusal(IEnumerable<string> lines, List<ProjectDatabase> found)
+    {
+        var locked = found.Where(each => each.Refusal is not null).SelectMany(each => each.Members).ToList();
+        var files = all.SelectMany(
+            each => each.UnreadFiles(withMissing: locked.Exists(member => member.Node.Id == each.Id)));
+        return new UsageException(string.Join('\n', lines.Concat(files.Select(TableLayout.Printable))));
+    }
 
     private RunSpec WithLogin(RunSpec given, List<ProjectDatabase> found)
     {

@@ -57,6 +57,9 @@ internal sealed record RunFindings
     /// <summary>The report of the final read of all keys, or null if the run ended before it.</summary>
     public LoadReport? FinalRead { get; init; }
 
+    /// <summary>A clause that says why the load's address no longer leads to the primary, or null.</summary>
+    public string? StuckEntrance { get; init; }
+
     public ReplicaComparison? Replicas { get; init; }
 
     /// <summary>The node sample taken before loading. An attached cluster may already hold data.</summary>

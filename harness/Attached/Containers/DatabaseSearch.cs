@@ -80,6 +80,10 @@ internal sealed class DatabaseSearch(
             {
                 found.Add((entrance.NamedBy(application), direct is not null));
             }
+            else if (named.TrueForAll(each => each.IsProxy))
+            {
+                database = database with { Unconfirmed = application };
+            }
         }
 
         // Beside a proxy, the address of a server is meant for migrations or backups.

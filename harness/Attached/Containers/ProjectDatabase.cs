@@ -32,6 +32,9 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
     /// <summary>The ways in that the project's applications name.</summary>
     public IReadOnlyList<Entrance> Named { get; init; } = [];
 
+    /// <summary>An application's connection to a proxy that was not seen to lead to this database, or null.</summary>
+    public AppConnection? Unconfirmed { get; init; }
+
     /// <summary>The ports of proxies that lead to the primary.</summary>
     public IReadOnlyList<Entrance> Proxies { get; init; } = [];
 

@@ -20,6 +20,11 @@ internal static class RunFailovers
         var faults = found.FaultRows ?? [];
         attempts = [.. attempts.Select(attempt => FailoverAnalysis.WithLateSuccessor(attempt, found.Roles, faults))];
         attempts = [.. attempts.Select(attempt => FailoverAnalysis.WithOutages(attempt, summary))];
+        if (planned == 0)
+        {
+            attempts = [.. attempts.Where(attempt => !WasBridged(attempt, summary, faults))];
+        }
+
         var losses = found.Check!.Losses;
         if (planned > 0 && losses.Values.Sum() == Downtime.LostWrites(summary))
         {
@@ -27,7 +32,7 @@ internal static class RunFailovers
         }
 
         disk.Try(() => CsvRows.Write(directory.FailoversPath, attempts.Select(FailoverRow.Of)));
-        return new FailoverMetrics(planned, attempts);
+        return attempts.Count == 0 && planned == 0 ? null : new FailoverMetrics(planned, attempts);
     }
 
     /// <summary>Writes <c>roles.csv</c>, and returns the split brains, or null if there were none.</summary>
@@ -46,6 +51,18 @@ internal static class RunFailovers
         var cuts = (found.FaultRows ?? []).Where(row => row.Kind == FaultKinds.Partition.Name);
         var anomalies = found.Check!.Anomalies;
         return [.. splits.Select(split => SplitBrains.WithHarm(split, found.Roles, rules, cuts, anomalies))];
+    }
+
+    /// <summary>
+    /// Returns true if writes resumed before the restart although no role changed, as when a proxy switches to a
+    /// writable replica. It would then be wrong to say that nobody took over.
+    /// </summary>
+    private static bool WasBridged(Failover attempt, Summary summary, IEnumerable<FaultRow> faults)
+    {
+        var restart = faults.FirstOrDefault(row => row.Id == attempt.FaultId)?.HealRequestedNs;
+        var outages = attempt.Outages.Select(index => summary.Outages![index]).ToList();
+        return attempt.Outcome == FailoverOutcome.NobodyTookOver && outages.TrueForAll(each => !each.IsPartial)
+            && outages.Exists(each => each.HasEnded && each.EndNs + Outage.CalmNanos < restart);
     }
 
     private static IReadOnlyList<Failover> OfKills(RoleRules rules, RunFindings found)

@@ -261,6 +261,12 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             return [];
         }
 
+        if (found.StuckEntrance is { } stuck)
+        {
+            return [new Cause(CauseKind.KeysUnanswered, $"{stuck}, so {Units.Count(unanswered, "key")} could not be read; "
+                + "to test the cluster itself, give the address of each node in --nodes")];
+        }
+
         string[] clauses =
         [
             $"{Units.Count(unanswered, "key")} could not be read after all faults were healed", .. found.Losses,
