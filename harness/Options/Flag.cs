@@ -89,9 +89,7 @@ internal sealed record FlagValue(Flag Flag, object Value, Origin Origin)
 {
     /// <summary>The value formatted as arguments, one for each occurrence of the option, without passwords.</summary>
     public IReadOnlyList<string> Texts =>
-        [.. Flag.Form.WriteBoxed(Value).Select(Hide)];
-
-    private Func<string, string> Hide => Flag.IsCommand ? ShellPasswords.Hide : Passwords.Hide;
+        [.. Flag.Form.WriteBoxed(Value).Select(text => Passwords.Hide(text, Flag.Name))];
 
     /// <summary>Appends a later value of the same repeatable option to this one.</summary>
     public FlagValue Join(FlagValue later) => new(

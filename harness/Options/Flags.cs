@@ -3,6 +3,7 @@ using Testbed.Checker;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.Redaction;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Workloads;
@@ -213,6 +214,11 @@ internal static class Flags
     public static readonly Flag<bool> UntilInterrupted = Add(OfLoad, "--until-interrupted", Forms.Switch,
         "Measures a running store until Ctrl-C, then checks and reports as usual; --duration defaults to 24h.");
 
+    public static readonly Flag<string?> App = Maybe(OfLoad, UrlSecrets.Option, new ValueForm<string>(
+            "REQUEST|FILE", ReadApp, text => [text]),
+        "Measures your application too, with 20 requests a second: a URL, a method and a URL such as "
+        + "\"POST http://app:8080/orders\", or a .http file.");
+
     public static readonly Flag<long> Warmup = Add(OfLoad, "--warmup", Forms.Duration(zeroAllowed: true),
         "Length of the warm-up before the measurement phase.", 5_000_000_000);
 
@@ -293,7 +299,7 @@ internal static class Flags
         "Fault that causes each failover. A partition cuts the primary off from its peers and managers, but not from "
         + "the clients.", "kill");
 
-    public static readonly Flag<string?> Trigger = Maybe(OfFaults, Stores.Redaction.ShellPasswords.Option,
+    public static readonly Flag<string?> Trigger = Maybe(OfFaults, ShellPasswords.Option,
         Forms.Of("COMMAND", text => text.Trim().Length > 0 ? text : throw Forms.Wrong(text, "is not a command")),
         "Shell command that causes each failover in place of a fault, such as \"patronictl switchover --force\". "
         + "Implies --failovers 1.");
@@ -393,11 +399,24 @@ internal static class Flags
 
     /// <summary>The options that no series of runs has.</summary>
     public static Flag[] OfSingleRun =>
-        [UntilInterrupted, Failovers, FailoverBy, Trigger, .. In(OfUpgrade), .. OfSummary];
+        [UntilInterrupted, App, Failovers, FailoverBy, Trigger, .. In(OfUpgrade), .. OfSummary];
 
     public static Flag[] In(params string[] sections) => [.. s_all.Where(f => sections.Contains(f.Section))];
 
     public static Flag? Find(string name) => s_all.Find(flag => flag.Names.Contains(name));
+
+    private static string ReadApp(string text, string directory)
+    {
+        if (UrlSecrets.IsRequest(text))
+        {
+            return text.Trim();
+        }
+
+        // The text is not quoted, since it may be a URL with a token.
+        var path = Forms.AbsolutePath("").Read(text, directory);
+        return Path.Exists(path) ? path
+            : throw new FormatException("there is no such file; a URL must begin with http:// or https://");
+    }
 
     private static Flag<T> Add<T>(
         string section, string name, ValueForm<T> form, string help, T value = default!,

@@ -107,6 +107,15 @@ public sealed partial record RunSpec
     public string? Trigger { get => Get(Flags.Trigger); init => Values = Checked(Flags.Trigger, value); }
 
     /// <summary>
+    /// The application to measure beside a running store: a URL, a method and a URL, or a <c>.http</c> file.
+    /// </summary>
+    public string? App
+    {
+        get => Get(Flags.App);
+        init => Values = Reading(Flags.App, value is null ? [] : [value]).Values;
+    }
+
+    /// <summary>
     /// The guarantees to check, such as <c>read-your-writes</c> or <c>staleness &lt;= 500ms</c>. Defaults to the
     /// guarantees that the store declares.
     /// </summary>

@@ -93,10 +93,10 @@ internal static class FailoverPlan
         return canAsk && store.Nodes > 1;
     }
 
-    /// <summary>Returns the longest measurement: the user's duration, or else two waits for each failover.</summary>
+    /// <summary>Returns the longest measurement: the user's duration, or else all waits of each failover.</summary>
     public static long LimitNanos(FaultSettings faults, LoadSettings load) => load.IsDurationChosen
         ? load.DurationNanos
-        : load.DurationNanos + (2 * faults.Failovers * faults.FailoverWaitNanos);
+        : load.DurationNanos + ((faults.HasApp ? 3 : 2) * faults.Failovers * faults.FailoverWaitNanos);
 
     public static string Describe(FaultSettings faults, LoadSettings load, StoreFacts store)
     {

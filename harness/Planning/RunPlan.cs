@@ -29,6 +29,9 @@ internal sealed record RunPlan : SurveyedRun
     /// <summary>The data set whose records the run uses, or null if it loads its own.</summary>
     public DataSet? DataSet { get; init; }
 
+    /// <summary>The application of <c>--app</c>, or null.</summary>
+    public AppPlan? App { get; init; }
+
     /// <summary>The lines that tell the user, before the run, what was found and how the options were read.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 

@@ -27,6 +27,7 @@ internal static class RunPlanner
             await BuildFormats.RequireAsync(request.Store, request.Place.NodeProgram, next, request.Time, cancel);
         }
 
+        var script = AppPlan.Read(request);
         var run = await SurveyAsync(request, cancel);
 
         // Even a run with keys of its own needs the data set, which gives the store its size.
@@ -38,7 +39,15 @@ internal static class RunPlanner
             await CheckContainersAsync(plan, cancel);
         }
 
-        return plan;
+        if (script is null)
+        {
+            return plan;
+        }
+
+        UsageException.ThrowIf(plan.Schedule.Faults.Any(fault => fault.Phase != FaultPhase.Measured),
+            "--app is measured only beside faults in the measurement phase; move the other faults there", Flags.App);
+        var app = await AppPlan.ReachAsync(script, plan.Request, cancel);
+        return plan with { App = app, Notes = [.. plan.Notes, .. app.Describe(plan.Request)] };
     }
 
     /// <inheritdoc cref="StoreSurvey.FindAsync"/>

@@ -64,6 +64,7 @@ internal static class RunResolver
         DataSetRules.Check(run.Data, run.Store);
         RunRules.CheckLyingNode(run);
         FailoverPlan.Check(run.Faults, run.Load, workload, run.Store, run.Place);
+        AppPlan.Check(run);
         FaultRules.CheckSyntax(run);
         return run.AwaitsSurvey ? run : FaultRules.Resolve(run, found: null);
     }

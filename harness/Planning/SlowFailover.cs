@@ -32,7 +32,7 @@ internal static class SlowFailover
 
         if (!faults.AreAsked)
         {
-            return "--failover-wait has no effect, because the run has no faults; add --failovers N";
+            return faults.HasApp ? null : "--failover-wait has no effect, because the run has no faults; add --failovers N";
         }
 
         var lack = store.System.Facts.HasLeader ? "no node that could take over" : "no known primary";

@@ -41,7 +41,7 @@ internal sealed class ClusterWatch : IDisposable
     private Task _sampling = Task.CompletedTask;
 
     public ClusterWatch(
-        RunPlan run, ICluster cluster, RunRecording recording, OutageWatch outages, IRunView view)
+        RunPlan run, ICluster cluster, RunRecording recording, OutageWatch outages, AppWatch? app, IRunView view)
     {
         var plan = _plan = run.Faults.UpgradeAtNanos is { } upgradeAt
             ? RollingUpgrade.PlanOf(run.Store.Nodes, upgradeAt, run.Seed) : run.Schedule;
@@ -92,7 +92,7 @@ internal sealed class ClusterWatch : IDisposable
                 run.Store, cluster, Sampler.Roles, isTriggered: run.Faults.Trigger is not null);
             var trigger = new TriggerCommand(run.Faults, run.System, run.Context, recording.DirectoryPath);
             _failovers = new FailoverSeries(
-                run.Store, run.Faults, run.Load.DurationNanos, witness, trigger, recording, view);
+                run.Store, run.Faults, run.Load.DurationNanos, witness, trigger, app, recording, view);
         }
         else if (run.Faults.UpgradeTo is { } program)
         {
@@ -104,7 +104,7 @@ internal sealed class ClusterWatch : IDisposable
                 plan, run.Faults.FailoverWaitNanos, run.Store.MayFailOver, () => clock.NowNanos, clock.Time)
             {
                 Successes = recorder.CountSuccesses, HasSuccessor = HasSuccessor,
-                HasRecovered = fault => HasFailed(fault) || HasRecovered(fault),
+                HasRecovered = fault => HasFailed(fault) || (HasRecovered(fault) && app?.IsSteady != false),
             };
         }
 

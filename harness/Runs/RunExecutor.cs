@@ -39,9 +39,12 @@ internal static class RunExecutor
     /// Executes a run with the given node host. If the host is null, the request selects it.
     /// </summary>
     internal static async Task<FinishedRun> MakeAsync(
-        RunRequest request, IRunView view, Func<ClusterOptions, INodeHost>? host, CancellationToken cancel)
+        RunRequest request, IRunView view, Func<ClusterOptions, INodeHost>? host, CancellationToken cancel) =>
+        await MakePlannedAsync(await RunPlanner.PlanAsync(request, cancel), view, host, cancel);
+
+    internal static async Task<FinishedRun> MakePlannedAsync(
+        RunPlan run, IRunView view, Func<ClusterOptions, INodeHost>? host, CancellationToken cancel)
     {
-        var run = await RunPlanner.PlanAsync(request, cancel);
         var workload = run.Workload;
         foreach (var note in run.Notes)
         {

@@ -162,6 +162,9 @@ internal sealed record RunFindings
     /// <summary>The attempts of <c>--failovers</c>, still without their outages and losses.</summary>
     public IReadOnlyList<Failover> Failovers { get; init; } = [];
 
+    /// <inheritdoc cref="Summary.App"/>
+    public AppMetrics? App { get; init; }
+
     public RoleTimeline Roles { get; init; } = new([]);
 
     /// <inheritdoc cref="Summary.FinalState"/>

@@ -153,6 +153,11 @@ internal static class RunManifest
             yield return new("backoff_ns", Text(run.Load.BackoffNanos));
         }
 
+        if (run.Request.Spec.Get(Flags.App) is { } app && !UrlSecrets.IsRequest(app))
+        {
+            yield return new("app_file", app);
+        }
+
         if (run.Network is { } network)
         {
             yield return new(Reports.NetworkText.OptionKey, network.ToString());

@@ -47,6 +47,8 @@ internal sealed class RunPhases(
     /// <summary>Ends the measurement early, after which the run continues as usual.</summary>
     public CancellationToken EndOfLoad { get; init; }
 
+    public AppWatch? App { get; init; }
+
     /// <summary>A last-resort timeout for a fault that hangs despite the timeouts of its individual steps.</summary>
     private TimeSpan FaultDeadline =>
         TimeSpan.FromMinutes(run.Place.Kind == ClusterKind.Process ? 1 : 10) + (4 * run.System.Launcher.StartTimeout);
@@ -77,6 +79,7 @@ internal sealed class RunPhases(
         }
         finally
         {
+            await (App?.StopAsync() ?? Task.CompletedTask);
             await LookAtStoreAsync(cancel);
             if (_hasMeasured && watch.Shortfall is { } shortfall)
             {
@@ -119,12 +122,19 @@ internal sealed class RunPhases(
             && (SharesRecords || await LoadRecordsAsync(cancel))
             && await PreconditionAsync(cancel)
             && await ImposeNetworkAsync()
+            && await TryAppAsync(cancel)
             && await AwaitStartAsync(cancel) is { } agreedNanos
             && await MeasureAsync(agreedNanos, cancel))
         {
+            await (App?.FinishAsync(cancel) ?? Task.CompletedTask);
             await DrainAsync(cancel);
+            await (App?.ReadBackAsync(cancel) ?? Task.CompletedTask);
         }
     }
+
+    /// <summary>Starts the requests to the user's application. Returns false if the run must stop.</summary>
+    private async Task<bool> TryAppAsync(CancellationToken cancel) =>
+        App is null || await App.StartAsync(cancel) is not { } why || Void(CauseKind.AppNotTested, why);
 
     /// <summary>Starts the load source and waits for the first response. Returns false if the run must stop.</summary>
     private async Task<bool> ConnectAsync(CancellationToken cancel)

@@ -34,8 +34,10 @@ internal sealed class RunSession(
         using var interruption = new Interruption(
             () => run.Load.UntilInterrupted && PhaseNames.IsMeasured(recording.Recorder.Phase), ctrlC);
         var outages = new OutageWatch(run.Load, run.Context.Argv is not null, recording, view);
-        var found = await DriveAsync(recording, outages, interruption);
+        await using var app = run.App is null ? null : new AppWatch(run, run.App, clock, view);
+        var found = await DriveAsync(recording, outages, app, interruption);
         var metrics = recording.Finish();
+        found = app?.AddTo(found, metrics.Outages) ?? found;
         view.Phase("check");
         using var history = _disk.Try(() => HistoryReader.Read(directory.HistoryPath));
         found = found with { History = history };
@@ -68,7 +70,8 @@ internal sealed class RunSession(
     }
 
     /// <summary>Starts the cluster, runs all phases and tears the cluster down.</summary>
-    private async Task<RunFindings> DriveAsync(RunRecording recording, OutageWatch outages, Interruption interruption)
+    private async Task<RunFindings> DriveAsync(
+        RunRecording recording, OutageWatch outages, AppWatch? app, Interruption interruption)
     {
         var cancel = interruption.OfRun;
         using var ownCertificates = run.Place.Tls ? new CertificateDirectory() : null;
@@ -82,10 +85,10 @@ internal sealed class RunSession(
             var client = run.ForClient(cluster) with { Certificates = certificates };
             await using var load = LoadSource.Of(
                 run.Store, run.Load, workload, cluster, client, run.ForLoad(cluster), recording);
-            using var watch = new ClusterWatch(run, cluster, recording, outages, view);
+            using var watch = new ClusterWatch(run, cluster, recording, outages, app, view);
             phases = new RunPhases(run, cluster, load, watch, recording, _crashes, view)
             {
-                EndOfLoad = interruption.OfLoad,
+                EndOfLoad = interruption.OfLoad, App = app,
             };
             await phases.RunAsync(cancel);
         }

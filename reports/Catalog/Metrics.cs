@@ -123,6 +123,7 @@ internal static class Metrics
         Limited(new("lost", "share of acknowledged writes that are lost, or after which reads saw only an older "
             + "value; a lower bound", ThresholdUnit.Share, (run, _) => PhaseValues.Lost(run))
             { HasPhases = false, IsOfIncidents = true }),
+        Limited(AppLimits.Outage), Limited(AppLimits.Lost),
         Limited(Whole(
             "keys_unavailable", "share of a sharded store's keys that failed, in the worst second", ThresholdUnit.Share,
             MetricSource.Shards, run => 1 - run.KeyAvailability?.LowestShare) with { IsOfIncidents = true }),

@@ -23,6 +23,8 @@ internal static class RolesChart
     private static readonly Fill Rival = new("split brain", Tone.Vermilion, 0.7);
     private static readonly Fill WritesDown = new("writes down", Tone.Purple, 0.55);
     private static readonly Fill Lost = new("acknowledged, then lost", Tone.Ink, 0.75);
+    private static readonly Fill AppDown = new("application down", Tone.Blue, 0.5);
+    private static readonly Fill AppPartlyDown = new("partly down", Tone.Blue, 0.2);
 
     /// <summary>Returns the first chart of a series of failovers. Other runs have the bands in the timeline.</summary>
     public static IEnumerable<Chart> Build(Findings findings)
@@ -46,13 +48,14 @@ internal static class RolesChart
         }
     }
 
-    /// <summary>Returns null unless there are several nodes, and something happened to a primary.</summary>
+    /// <summary>Returns null unless something happened to one of several nodes' roles, or to an application.</summary>
     public static Panel? Bands(Findings findings, TimeFrame frame)
     {
         RunData run = findings.Run;
         RoleTimeline roles = run.Roles();
         bool hasNews = run.Summary.Failovers is not null || run.Summary.SplitBrains is not null || roles.Changes > 0;
-        if (!hasNews || !roles.HasPrimary || roles.Nodes.Count < 2)
+        bool showsRoles = hasNews && roles.HasPrimary && roles.Nodes.Count > 1;
+        if (!showsRoles && run.Summary.App is not { Recoveries: [_, ..] })
         {
             return null;
         }
@@ -60,7 +63,7 @@ internal static class RolesChart
         bool doNamesFit = roles.Nodes.All(node => NodeNames.Short(run, node).Length <= MaxTickLength);
         List<Tick> ticks = [];
         List<Band> bands = [];
-        foreach (string node in roles.Nodes)
+        foreach (string node in showsRoles ? roles.Nodes : [])
         {
             string name = NodeNames.Short(run, node);
             bands.AddRange(BandsOf(node, roles, findings, -ticks.Count)
@@ -82,6 +85,14 @@ internal static class RolesChart
         {
             bands.AddRange(losses.Select(period => new Band(-ticks.Count, period, Lost, Label: "")));
             ticks.Add(new Tick(-ticks.Count, "lost writes"));
+        }
+
+        if (run.Summary.App is { } app)
+        {
+            bands.AddRange(app.Recoveries.SelectMany(each => each.Outages).Select(outage => new Band(
+                -ticks.Count, new Period(outage.StartNs, outage.EndNs), outage.IsPartial ? AppPartlyDown : AppDown, "")));
+            labels.AddRange(AppLabels(app, findings.Clock, -ticks.Count, frame.X));
+            ticks.Add(new Tick(-ticks.Count, "app"));
         }
 
         bands.RemoveAll(band => findings.Clock.Seconds(band.Time.Until) < frame.X.Min
@@ -125,6 +136,23 @@ internal static class RolesChart
             if (until - start >= MinLabelledShare * (x.Max - x.Min))
             {
                 yield return new TextMark(start, row, text, Tone.Ink, Anchor.Left)
+                {
+                    Until = until, NeedsRoom = true, Bold = true,
+                };
+            }
+        }
+    }
+
+    private static IEnumerable<Mark> AppLabels(AppMetrics app, ReportClock clock, int row, Axis x)
+    {
+        List<AppRecovery> down = [.. app.Recoveries.Where(each => each.Outages.Count > 0)];
+        foreach ((int i, AppRecovery recovery) in down.Index())
+        {
+            double start = Math.Max(x.Min, clock.Seconds(recovery.Outages[0].StartNs));
+            double until = i + 1 < down.Count ? clock.Seconds(down[i + 1].Outages[0].StartNs) : x.Max;
+            if (until - start >= MinLabelledShare * (x.Max - x.Min))
+            {
+                yield return new TextMark(start, row, AppWords.Down(recovery), Tone.Ink, Anchor.Left)
                 {
                     Until = until, NeedsRoom = true, Bold = true,
                 };

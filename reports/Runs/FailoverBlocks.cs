@@ -11,7 +11,7 @@ internal static class FailoverBlocks
         IReadOnlyList<Failover> all = findings.Series?.Attempts ?? [];
         IEnumerable<Failover> shown = all
             .OrderByDescending(each => each.Outcome == FailoverOutcome.NobodyTookOver)
-            .ThenByDescending(each => (each.LostWrites, each.WritesDownNs))
+            .ThenByDescending(each => (AppAt(each)?.Outcome, each.LostWrites, each.WritesDownNs))
             .Take(maxRows).OrderBy(each => each.FaultId);
         Table rows = Table.Of(shown).Text("failover", each => Units.Count(each.FaultId))
             .Number("at", each => Units.Seconds(findings.Clock.Seconds(each.StartNs)), Media.Page)
@@ -20,11 +20,15 @@ internal static class FailoverBlocks
             .Number("seen after", each => After(each, each.TakeoverNs ?? each.LateTakeoverNs), Media.Page)
             .Number("writes down", each => WritesDown(each, findings))
             .Number("longest piece", each => LongestPiece(each, findings))
+            .Number("app down", each => AppWords.Down(AppAt(each)))
+            .Text("app back", each => AppWords.Outcome(AppAt(each)))
             .Number("lost writes", each => Lost(each, findings))
             .Number("rejoined after", each => After(each, each.RejoinedNs));
         string[] remarks = all.Count <= maxRows ? []
             : [$"these are the worst {Units.Count(maxRows)} of {Units.Count(all.Count)}; failovers.csv has all"];
         return new Section("Failovers", rows, new Paragraphs(remarks));
+
+        AppRecovery? AppAt(Failover failover) => findings.Run.Summary.App?.RecoveryFrom(failover.FaultId);
     }
 
     private static string Successor(Failover failover, RunData run) => failover switch

@@ -191,6 +191,7 @@ internal static class RunDocument
                     .. FaultLines(findings, MaxSentences),
                     .. FaultSentences.Around(findings),
                 ]),
+                AppNews.Lines(findings, MaxSentences),
                 new Labelled("neighbours", [.. ContainerNews.Neighbours(findings.Run)]),
                 new Labelled("keys", summary.KeyAvailability is { } keys ? [FaultSentences.Keys(keys)] : []),
                 new Labelled("rebuilds", [.. Few(summary.Rebuilds, FaultSentences.Rebuild, "summary.json")])),

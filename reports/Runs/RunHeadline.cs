@@ -41,6 +41,7 @@ internal sealed record RunHeadline(string Answer, string? Reason)
     /// <summary>The sources of news. Sentences of the same rank keep the order of their sources.</summary>
     private static readonly Func<Findings, IEnumerable<News>>[] Sources =
     [
+        AppNews.Alarms,
         FailoverNews.OfSeries,
         AnswerNews.Of,
         Causes,
@@ -52,6 +53,7 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         OutageNews.Of,
         FreshNews.Of,
         FaultNews.Cost,
+        AppNews.Of,
         FailoverNews.OfKills,
         RoleNews.Of,
         ContainerNews.Effects,
@@ -91,7 +93,8 @@ internal sealed record RunHeadline(string Answer, string? Reason)
             return Leading(reason, further, findings);
         }
 
-        bool isDespiteOutage = summary.ExitCode == 0 && news.Exists(each => each.Rank == NewsRank.Outage);
+        bool isDespiteOutage = summary.ExitCode == 0 && news.Exists(each => each.Rank == NewsRank.Outage)
+            && summary.App is not { IsStuck: true };
         string lead = isDespiteOutage ? "The verdict judges the answers, not the downtime" : "The reason for the verdict";
         string rest = WithoutNews(reason, news, findings);
         return From(news, rest.Length == 0 ? null : $"{lead}: {rest}", findings);
@@ -160,7 +163,8 @@ internal sealed record RunHeadline(string Answer, string? Reason)
     /// <summary>Returns the sentences that answer the run's question.</summary>
     private static IEnumerable<News> Answers(Findings findings) => findings.Question switch
     {
-        RunQuestion.Failovers => FailoverNews.OfSeries(findings).Concat(AnswerNews.Of(findings)),
+        RunQuestion.Failovers => FailoverNews.OfSeries(findings).Concat(AnswerNews.Of(findings))
+            .Concat(AppNews.Of(findings).Where(each => each.Rank != NewsRank.Aftermath)),
         RunQuestion.Capacity or RunQuestion.Recovery => OverloadNews.Of(findings),
         RunQuestion.Sites => SiteNews.Of(findings),
         RunQuestion.Faults => FaultNews.Injected(findings).Concat(FaultNews.Cost(findings))
@@ -169,7 +173,7 @@ internal sealed record RunHeadline(string Answer, string? Reason)
     };
 
     private static string Join(IEnumerable<string> sentences) =>
-        string.Join(' ', sentences.Select(sentence => sentence.EndsWith('.') ? sentence : sentence + "."));
+        string.Join(' ', sentences.Select(sentence => sentence.TrimEnd('"').EndsWith('.') ? sentence : sentence + "."));
 
     /// <summary>Returns the causes that qualify a verdict without changing it.</summary>
     private static IEnumerable<News> Causes(Findings findings)

@@ -12,7 +12,8 @@ internal static class RunTiles
         {
             RunQuestion.Failovers =>
             [
-                .. WritesDown(findings), lost, .. Rejoin(findings.Series!), .. OfWorkload(findings), .. Tails(findings),
+                .. WritesDown(findings), .. AppNews.Tiles(findings.Run.Summary), lost, .. Rejoin(findings.Series!),
+                .. OfWorkload(findings), .. Tails(findings),
             ],
             RunQuestion.Capacity => [.. Capacity(findings), .. Recovery(findings), lost],
             RunQuestion.Recovery => [.. Recovery(findings), .. Spike(findings), lost],

@@ -95,6 +95,7 @@ internal static class ScreenSummary
             hasFailoverTable ? null : new(OutageBlocks.Label(findings), [.. outages]),
             hasFailoverTable ? null : new("faults", [.. faults]),
             has(Part.FurtherEvents) ? new("neighbours", [.. ContainerNews.Neighbours(findings.Run).Take(events)]) : null,
+            AppNews.Lines(findings, events),
             RunDocument.Cache(findings.Run, events),
             StageBlocks.Retries(findings),
             has(Part.OutageRemarks) && RequestText.IsNotable(summary) ? new("requests", RequestText.Lines(summary)) : null,

@@ -11,7 +11,7 @@ public static class AgainCommand
         ("--workload", "workload"), ("--node-program", "node_program"), ("--system", "system_file"),
         ("--strategy", "system_file"), ("--results", "results"),
         ("--limits", "limits_file"), ("--upgrade-from", "node_program"), ("--upgrade-to", "upgrade_to"),
-        ("--certificates", "certificates"),
+        ("--certificates", "certificates"), ("--app", "app_file"),
     ];
 
     /// <summary>Returns the shell-quoted command, prefixed with the run's environment variables.</summary>

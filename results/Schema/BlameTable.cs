@@ -15,6 +15,10 @@ public enum Blame
     /// <summary>The test setup: the harness, the client, the store description or the command-line options.</summary>
     [JsonStringEnumMemberName("test")]
     Test,
+
+    /// <summary>The user's application together with its store, as <c>--app</c> sees them.</summary>
+    [JsonStringEnumMemberName("application")]
+    Application,
 }
 
 /// <summary>
@@ -78,6 +82,10 @@ public static class BlameTable
         [CauseKind.NotRecorded] = new(Blame.Test),
         [CauseKind.PromiseNotJudged] = new(Blame.Test),
         [CauseKind.PartlyJudged] = new(Blame.Test),
+        [CauseKind.AppNotTested] = new(Blame.Test),
+
+        [CauseKind.AppNotRecovered] = new(Blame.Application),
+        [CauseKind.AppLostWrites] = new(Blame.Application),
     };
 
     public static Blame Of(CauseKind kind) => Rows[kind].Blame;

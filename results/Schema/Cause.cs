@@ -118,6 +118,15 @@ public enum CauseKind
 
     /// <summary>Fewer failovers took place than <c>--failovers</c> asked for.</summary>
     NoFailover,
+
+    /// <summary>The application of <c>--app</c> failed before any fault, or refused the login or the rate.</summary>
+    AppNotTested,
+
+    /// <summary>The application stayed down, wholly or in part, although the database was back.</summary>
+    AppNotRecovered,
+
+    /// <summary>Writes that the application had acknowledged are gone.</summary>
+    AppLostWrites,
 }
 
 /// <summary>One cause of a run's verdict. Programs may rely on every field except <paramref name="Detail"/>.</summary>

@@ -93,12 +93,17 @@ public sealed partial record FailoverRow(
     [CsvColumn("outages")] int Outages,
     [CsvColumn("lost_writes")] long? LostWrites,
     [CsvColumn("late_successor")] string LateSuccessor = "",
-    [CsvColumn("late_takeover_ns")] long? LateTakeoverNs = null)
+    [CsvColumn("late_takeover_ns")] long? LateTakeoverNs = null,
+    [CsvColumn("app_outcome")] string AppOutcome = "",
+    [CsvColumn("app_down_ns")] long? AppDownNs = null)
 {
-    public static FailoverRow Of(Failover failover) => new(
-        failover.FaultId, JsonNamingPolicy.SnakeCaseLower.ConvertName(failover.Outcome.ToString()), failover.Primary,
+    public static FailoverRow Of(Failover failover, AppRecovery? app = null) => new(
+        failover.FaultId, Word(failover.Outcome), failover.Primary,
         failover.Successor ?? "", failover.StartNs, failover.TakeoverNs, failover.RejoinedNs, failover.WritesDownNs,
-        failover.Outages.Count, failover.LostWrites, failover.LateSuccessor ?? "", failover.LateTakeoverNs);
+        failover.Outages.Count, failover.LostWrites, failover.LateSuccessor ?? "", failover.LateTakeoverNs,
+        Word(app?.Outcome), app?.DownNs);
+
+    private static string Word(Enum? value) => JsonNamingPolicy.SnakeCaseLower.ConvertName(value?.ToString() ?? "");
 }
 
 internal sealed class FailoverOutcomeConverter()

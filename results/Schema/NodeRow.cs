@@ -91,6 +91,9 @@ public enum MetricSource : byte
 
     /// <summary>The link proxy of a run that has a network between sites.</summary>
     Network = 5,
+
+    /// <summary>The user's application.</summary>
+    App = 6,
 }
 
 public enum MetricUnit : byte

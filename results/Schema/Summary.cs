@@ -206,6 +206,10 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public FailoverMetrics? Failovers { get; init; }
 
+    /// <summary>The results of <c>--app</c>. Null without it, or if the application failed its trial.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public AppMetrics? App { get; init; }
+
     /// <summary>The periods with two primaries. Null if none was found, and in runs before 0.9.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<SplitBrain>? SplitBrains { get; init; }

@@ -24,14 +24,14 @@ public static class VerdictTable
             CauseKind.NodeKilled, CauseKind.ClientFailed, CauseKind.GeneratorFailed, CauseKind.FaultHadNoEffect,
             CauseKind.FaultNotAsPlanned, CauseKind.UpgradeUnfinished, CauseKind.CheckersDisagree,
             CauseKind.FilesIncomplete, CauseKind.LoadLate, CauseKind.LoadShed, CauseKind.ClientLimited,
-            CauseKind.NotRecorded,
-            CauseKind.NoFailover),
+            CauseKind.NotRecorded, CauseKind.NoFailover, CauseKind.AppNotTested),
 
         // This row comes first because an unresponsive store explains why operations never succeeded.
         new(VerdictKind.Unknown, UndecidedExitCode, CauseKind.KeysUnanswered),
         new(VerdictKind.Void, VoidExitCode, CauseKind.NeverSucceeded),
         new(VerdictKind.Unknown, UndecidedExitCode, CauseKind.CheckUndecided, CauseKind.PromiseNotJudged),
-        new(VerdictKind.Found, OkExitCode, CauseKind.AllowedAnomaly),
+        new(VerdictKind.Found, OkExitCode,
+            CauseKind.AllowedAnomaly, CauseKind.AppNotRecovered, CauseKind.AppLostWrites),
         new(VerdictKind.Valid, MissedExitCode, CauseKind.ThresholdMissed),
         new(VerdictKind.Valid, OkExitCode,
             CauseKind.AllowedStop, CauseKind.AllowedDataLoss, CauseKind.AllowedOutage, CauseKind.PartlyJudged,

@@ -45,6 +45,9 @@ internal sealed class FaultSettings(RunSpec spec)
     /// <summary>True if the user set <c>--failover-wait</c> other than by an environment variable.</summary>
     public bool IsWaitMeant => spec.IsMeant(Flags.FailoverWait);
 
+    /// <summary>True if each failover also waits for the application of <c>--app</c>.</summary>
+    public bool HasApp => spec.Has(Flags.App);
+
     public bool AllowOutage => spec.Get(Flags.AllowOutage);
 
     public string? UpgradeTo => spec.Get(Flags.UpgradeTo);

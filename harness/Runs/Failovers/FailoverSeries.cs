@@ -16,7 +16,7 @@ namespace Testbed.Harness.Runs.Failovers;
 /// <param name="plannedNanos">The planned length of the measurement.</param>
 internal sealed class FailoverSeries(
     StoreFacts store, FaultSettings faults, long plannedNanos, FailoverWitness witness, TriggerCommand trigger,
-    RunRecording recording, IRunView view)
+    AppWatch? app, RunRecording recording, IRunView view)
 {
     private const long SecondNanos = 1_000_000_000;
     private const long PauseNanos = FailoverPlan.PauseNanos;
@@ -35,6 +35,9 @@ internal sealed class FailoverSeries(
     /// <summary>The last round, if its fault had no effect or its trigger failed.</summary>
     private Failover? _uncounted;
 
+    /// <summary>True if this round's wait for the application has already expired.</summary>
+    private bool _isAppOverdue;
+
     /// <summary>An estimate of the length of the measurement, for the progress display.</summary>
     public long ExpectedNanos => _roundBeganNanos is not { } began ? plannedNanos
         : Math.Max(began + FailoverPlan.TypicalNanos, Now + SecondNanos) - _executor.OriginNanos
@@ -43,6 +46,9 @@ internal sealed class FailoverSeries(
     /// <summary>Omits an attempt that was interrupted while it still waited for a successor.</summary>
     public IReadOnlyList<Failover> Attempts =>
         [.. _attempts.Values.Where(each => each.Outcome != FailoverOutcome.NobodyTookOver || _failure is not null)];
+
+    /// <summary>True if the series stopped for the application, which has causes of its own.</summary>
+    private bool IsAppGivenUp => app is { IsGivenUp: true };
 
     private long Now => recording.Clock.NowNanos;
 
@@ -64,7 +70,7 @@ internal sealed class FailoverSeries(
     public async Task RunAsync(FaultExecutor executor, CancellationToken cancel)
     {
         _executor = executor;
-        foreach (var fault in executor.Planned.TakeWhile(_ => _failure is null))
+        foreach (var fault in executor.Planned.TakeWhile(_ => _failure is null && !IsAppGivenUp))
         {
             _failure = await RunRoundAsync(fault, cancel);
         }
@@ -77,9 +83,9 @@ internal sealed class FailoverSeries(
     public Cause? Shortfall()
     {
         var completed = new FailoverMetrics(0, Attempts).Completed;
-        if (completed.Count == faults.Failovers)
+        if (completed.Count == faults.Failovers || IsAppGivenUp)
         {
-            string?[] reasons = [WhyNoFailover(completed[0]), witness.Doubt, _failure];
+            string?[] reasons = [.. completed.Take(1).Select(WhyNoFailover), witness.Doubt, _failure];
             var gaps = string.Join("; ", reasons.OfType<string>());
             return gaps.Length == 0 ? null : new Cause(CauseKind.PartlyJudged, gaps);
         }
@@ -103,6 +109,11 @@ internal sealed class FailoverSeries(
             return $"writes did not succeed steadily {Within}";
         }
 
+        if (_round == 0 && app is not null && !await app.RequireAsync(Now, cancel))
+        {
+            return null;
+        }
+
         if (await PollAsync(() => witness.RememberAsync(cancel), NewDeadline(), cancel) is { } gap)
         {
             return gap;
@@ -117,7 +128,7 @@ internal sealed class FailoverSeries(
         _roundBeganNanos = Now;
         var failure = faults.Trigger is null ? await InjectAsync(fault, cancel) : await TriggerAsync(fault, cancel);
         failure ??= await AwaitRejoiningAsync(cancel);
-        if (failure is null)
+        if (failure is null && (app is null || await app.RequireAsync(_isAppOverdue ? Now : NewDeadline(), cancel)))
         {
             Tell(FormattableString.Invariant($"round {_round} of {faults.Failovers} is complete"));
         }
@@ -147,6 +158,12 @@ internal sealed class FailoverSeries(
 
         // The failure is noted at once, because the run may end during the healing.
         _failure = isAlone ? null : await AwaitTakeoverAsync(cancel);
+        if (app is not null && !isAlone && _failure is null)
+        {
+            // The old primary's return would release the requests that hang on it, which a real failure might not.
+            _isAppOverdue = !await app.AwaitAsync(NewDeadline(), cancel);
+        }
+
         record = await HealAsync(record, cancel);
         if (record.IsRefuted)
         {

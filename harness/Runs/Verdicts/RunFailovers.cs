@@ -31,7 +31,8 @@ internal static class RunFailovers
             attempts = FailoverAnalysis.WithLosses(attempts, losses);
         }
 
-        disk.Try(() => CsvRows.Write(directory.FailoversPath, attempts.Select(FailoverRow.Of)));
+        var rows = attempts.Select(attempt => FailoverRow.Of(attempt, found.App?.RecoveryFrom(attempt.FaultId)));
+        disk.Try(() => CsvRows.Write(directory.FailoversPath, rows));
         return attempts.Count == 0 && planned == 0 ? null : new FailoverMetrics(planned, attempts);
     }
 

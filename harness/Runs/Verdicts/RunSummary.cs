@@ -129,6 +129,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             Neighbours = found.Neighbours,
             SplitBrains = splits,
             FinalState = found.FinalState,
+            App = found.App,
             ClientCounters = found.ClientCounters,
             Notes = [.. notes.Select(store.System.Redact)],
         };

@@ -21,6 +21,14 @@ internal static partial class Passwords
     public static string Hide(string argument) => PositionsIn(argument).Replace(
         argument, found => Reference().IsMatch(found.Value) ? found.Value : $"{{{Placeholder}}}");
 
+    /// <summary>Replaces the secrets in the value of an option, by the rules for that option.</summary>
+    public static string Hide(string value, string? option) => option switch
+    {
+        ShellPasswords.Option => ShellPasswords.Hide(value),
+        UrlSecrets.Option => UrlSecrets.Hide(value),
+        _ => Hide(value),
+    };
+
     /// <summary>Returns the passwords in one argument, as they were typed.</summary>
     public static IEnumerable<string> In(string argument) =>
         PositionsIn(argument).Matches(argument).Select(found => found.Value).Where(text => !Reference().IsMatch(text));
@@ -43,7 +51,7 @@ internal static partial class Passwords
     /// </summary>
     public static string Expand(string text)
     {
-        if (Reference().Match(text) is not { Success: true } reference)
+        if (Reference().Match(text) is not { Groups: [_, { Success: true }] } reference)
         {
             return text;
         }
@@ -93,7 +101,8 @@ internal static partial class Passwords
         @"(?<=(?:^|[\s='])" + Keyword + @"\s*=\s*)(?!\s)(?:'(?:[^'\\]|\\.)*'|(?:\\.|(?!\s+\w+\s*=).)+)", Options)]
     private static partial Regex InLibpqForm();
 
-    [GeneratedRegex(@"^\{env:(\w+)\}$")]
+    // The second form is a variable of --app.
+    [GeneratedRegex(@"^\{env:(\w+)\}$|^\{\{[$\w][\w. ]*\}\}$")]
     private static partial Regex Reference();
 
     // In order: a URL's user:password@, the same with "?x=" in a password that cannot be a port, a lone password@,

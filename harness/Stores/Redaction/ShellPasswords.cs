@@ -28,10 +28,9 @@ internal static class ShellPasswords
 
     /// <summary>Hides the passwords in a command line, of which one argument may be a shell command.</summary>
     public static IEnumerable<string> HideAll(IReadOnlyList<string> arguments) =>
-        arguments.Select((argument, i) => IsCommand(arguments, i) ? Hide(argument) : Passwords.Hide(argument));
+        arguments.Select((argument, i) => Passwords.Hide(argument, OptionAt(arguments, i)));
 
-    public static bool IsCommand(IReadOnlyList<string> arguments, int index) =>
-        Reports.AgainCommand.IsOption(arguments[index], Option) || (index > 0 && arguments[index - 1] == Option);
+    public static bool IsCommand(IReadOnlyList<string> arguments, int index) => OptionAt(arguments, index) == Option;
 
     public static IEnumerable<string> In(string command) => Find(command).Select(password => password.Value).Distinct();
 
@@ -43,6 +42,12 @@ internal static class ShellPasswords
     public static string Expand(string command) => command.Contains(Placeholder, StringComparison.Ordinal)
         ? command.Replace(Placeholder, Passwords.Expand(Placeholder), StringComparison.Ordinal)
         : command;
+
+    /// <summary>Returns the option whose value an argument is, if that option has rules of its own.</summary>
+    private static string? OptionAt(IReadOnlyList<string> arguments, int index) => Array.Find(
+        [Option, UrlSecrets.Option],
+        option => Reports.AgainCommand.IsOption(arguments[index], option)
+            || (index > 0 && arguments[index - 1] == option));
 
     private static IEnumerable<Group> Find(string command) => Position.Value.Matches(command)
         .Select(match => match.Groups["value"]).Where(password => password.Value != Placeholder);

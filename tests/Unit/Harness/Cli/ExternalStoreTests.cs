@@ -36,6 +36,7 @@ public sealed class ExternalStoreTests : IDisposable
         ["--timeout"] = ("5s", ""), ["--max-lag"] = ("5s", ""), ["--seed"] = ("5", ""), ["--chaos"] = ("mild", ""),
         ["--kill"] = ("2", ""), ["--kill-role"] = ("leader", "--kill 1"), ["--kill-at"] = ("1s", "--kill 1"),
         ["--failover-wait"] = ("9s", "--kill 1"), ["--failovers"] = ("2", ""), ["--trigger"] = ("true", ""),
+        ["--app"] = ("http://app/", "--cluster attach --nodes a:1"),
         ["--failover-by"] = ("pause", "--failovers 1"),
         ["--restart-at"] = ("9s", "--kill 1 --kill-at 1s"), ["--no-restart"] = ("", "--kill 1 --no-restart=false"),
         ["--pause"] = ("1", ""), ["--pause-at"] = ("1s", "--pause 1"),
@@ -92,7 +93,7 @@ public sealed class ExternalStoreTests : IDisposable
                 && o.Name != "--image-tags" // It needs a single store; see ImageChoiceTests.
                 && o.Name != "--yes" // It only answers a question; see ConfirmationTests.
                 && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--data-set" or "--compose" or "--containers")
-                && (subcommand.Name, o.Name) is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted")))
+                && (subcommand.Name, o.Name) is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted" or "--app")))
             {
                 var (value, beside) = SampleOf(option);
                 var line = $"{subcommand.Name} {Commands[subcommand.Name]}";

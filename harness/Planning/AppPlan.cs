@@ -1,0 +1,127 @@
+using System.Globalization;
+using System.Net;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Load.App;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.Redaction;
+using Testbed.Reports;
+using Testbed.Results;
+using static Testbed.Harness.UsageException;
+
+namespace Testbed.Harness.Planning;
+
+/// <summary>The requests of <c>--app</c>, and the way to the application.</summary>
+internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connect)
+{
+    private const int MaxFileKibibytes = 256;
+
+    /// <summary>Checks what needs neither the file nor the store.</summary>
+    public static void Check(RunRequest run)
+    {
+        if (run.Spec.Has(Flags.App))
+        {
+            ThrowIf(!run.Store.MayHoldOthersKeys,
+                "--app needs the database that the application uses; give it with --compose or --nodes URL", Flags.App);
+        }
+        else if (run.Thresholds.Limits.FirstOrDefault(each => each.Metric.Source == MetricSource.App) is { } limit)
+        {
+            throw new UsageException($"--limit \"{limit.Text}\": this run has no --app", Flags.Threshold);
+        }
+    }
+
+    /// <summary>Reads the requests. Returns null if the run has no <c>--app</c>.</summary>
+    public static AppScript? Read(RunRequest run)
+    {
+        if (run.Spec.Get(Flags.App) is not { } given)
+        {
+            return null;
+        }
+
+        var script = Parse(given);
+        ThrowIf(script.ReadBack is null && run.Thresholds.Limits.Any(each => each.Metric.Name == AppLimits.LostName),
+            $"--limit {AppLimits.LostName} needs a .http file in --app, with a second request that reads an id back",
+            Flags.Threshold);
+        return script;
+    }
+
+    /// <summary>Finds the containers that the requests name, in the same way as those of <c>--nodes</c>.</summary>
+    public static async Task<AppPlan> ReachAsync(AppScript script, RunRequest run, CancellationToken cancel)
+    {
+        Dictionary<string, string[]> routes = [];
+        var isRelayed = false;
+        if (run.Place.Containers is { } choice && run.Context.UserContainers is { } platform)
+        {
+            var all = await platform.ListAsync(choice, run.Place.NodeAccess, cancel);
+            foreach (var url in new[] { script.Probe.Sample, script.ReadBack?.Sample }.OfType<Uri>())
+            {
+                var address = AddressOf(url.IdnHost, url.Port);
+                var named = new ContainerNames(all).At(address);
+                var shortest = await new ContainerNames(all).ResolveAsync(address);
+                isRelayed |= named.Exists(each => shortest.Any(each.Door.IsTunnel));
+
+                // An application that exits is restarted, perhaps at another address.
+                var mayMove = named.Exists(each => each.HasRestartPolicy);
+                routes[address] = await new ContainerNames(all) { MayMove = mayMove }.ResolveAsync(address);
+            }
+        }
+
+        // The containers of a scaled service take turns.
+        uint turn = 0;
+        return new AppPlan(script, () => AppClient.Connect(Route, isRelayed));
+
+        DnsEndPoint Route(DnsEndPoint target)
+        {
+            if (routes.GetValueOrDefault(AddressOf(target.Host, target.Port)) is not { } ways)
+            {
+                return target;
+            }
+
+            var way = ways[Interlocked.Increment(ref turn) % ways.Length];
+            var port = int.Parse(NodePlace.PortOf(way), CultureInfo.InvariantCulture);
+            return new DnsEndPoint(NodePlace.HostOf(way).Trim('[', ']'), port);
+        }
+    }
+
+    /// <summary>Says how many requests go where, and what they cannot show.</summary>
+    public IEnumerable<string> Describe(RunRequest run)
+    {
+        var load = run.Load;
+        var count = Units.Count((load.WarmupNanos + load.DurationNanos) / AppLog.IntervalNanos);
+        var total = load.UntilInterrupted ? "until Ctrl-C" : $"about {count} in all, and more while the run waits";
+        var harm = Script.OnlyReads ? "" : "; --clean-up cannot delete what they create";
+        yield return $"{AppLog.RequestsPerSecond} requests a second go to {Script.Describe(Script.Probe)}, {total}{harm}";
+        if (Script.ReadBack is { } read)
+        {
+            yield return $"at the end, {Script.Describe(read)} reads each acknowledged id, {AppReader.Concurrency} at a time";
+        }
+
+        if (ReadOnlyNote is { } note)
+        {
+            yield return note;
+        }
+    }
+
+    public string? ReadOnlyNote => !Script.OnlyReads ? null
+        : $"a {Script.Probe.Method} only reads, so it cannot show that the application fails to write; "
+            + "give --app a request that writes, as in \"POST URL\"";
+
+    private static string AddressOf(string host, int port) =>
+        FormattableString.Invariant($"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host.Trim('[', ']')}]" : host)}:{port}");
+
+    private static AppScript Parse(string given)
+    {
+        var option = Flags.App.Name;
+        if (UrlSecrets.IsRequest(given))
+        {
+            return new AppScript(option, [new HttpLine(option, given)], Environment.GetEnvironmentVariable, _ => "");
+        }
+
+        var name = TableLayout.Printable($"{option}: {given}");
+        var lines = HttpFile.Lines(name, UserTextFile.Read(given, name, MaxFileKibibytes));
+        return new AppScript(name, lines, Environment.GetEnvironmentVariable, body => UserTextFile.Read(
+            Path.Combine(Path.GetDirectoryName(given)!, body.Text),
+            TableLayout.Printable($"{body.Place}: {body.Text}"), MaxFileKibibytes));
+    }
+}

@@ -1,0 +1,181 @@
+using Testbed.Harness.Load.App;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Planning;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs.Measurements;
+
+/// <summary>Tries the user's application, waits for it after faults, and reads its writes back.</summary>
+internal sealed class AppWatch : IAsyncDisposable
+{
+    private const long PollNanos = 250_000_000;
+    private const long TrialNanos = 12_000_000_000;
+
+    private readonly RunPlan _run;
+    private readonly AppPlan _plan;
+    private readonly RunClock _clock;
+    private readonly IRunView _view;
+    private readonly AppClient _client;
+    private readonly AppProber _prober;
+    private readonly AppReader _reader;
+
+    /// <summary>The index of the request from which the application served, or null if it failed its trial.</summary>
+    private int? _first;
+
+    /// <summary>The earliest time of the first fault. Until then the application shows its usual behaviour.</summary>
+    private long _calmUntilNanos;
+    private AppLosses? _losses;
+
+    public AppWatch(RunPlan run, AppPlan plan, RunClock clock, IRunView view)
+    {
+        _run = run;
+        _plan = plan;
+        _clock = clock;
+        _view = view;
+        _client = new AppClient(plan.Script, plan.Connect(), clock.Time, run.System.Redact);
+        _prober = new AppProber(plan.Script, _client, clock);
+        _reader = new AppReader(plan.Script, _client, clock);
+    }
+
+    /// <summary>True if the run stopped its faults because of the application.</summary>
+    public bool IsGivenUp { get; private set; }
+
+    public bool IsSteady => Log().Health == AppHealth.Steady;
+
+    /// <summary>Starts the requests, and waits until they succeed for a second. Returns why not, or null.</summary>
+    public async Task<string?> StartAsync(CancellationToken cancel)
+    {
+        _view.Detail("waiting for the application to answer");
+        _prober.Start();
+        var deadline = _clock.NowNanos + TrialNanos;
+        while (true)
+        {
+            await _clock.DelayUntilAsync(_clock.NowNanos + PollNanos, cancel);
+            var answered = _prober.Calls().Index().Where(each => each.Item.Reply != AppReply.Pending).ToList();
+            var latest = answered.Where(each => each.Item.Reply != AppReply.RateLimited)
+                .TakeLast(AppLog.RequestsPerSecond).ToList();
+            var isFull = latest.Count == AppLog.RequestsPerSecond;
+            if (isFull && latest.TrueForAll(each => each.Item.IsOk))
+            {
+                var why = _plan.Script.ReadBack is null ? null : await _reader.TryAsync(_prober.Writes(), cancel);
+                _calmUntilNanos = _clock.NowNanos + _run.Load.WarmupNanos + _run.SteadyNanos;
+                _first = why is null ? latest[0].Index : null;
+                return why is null ? null : "no fault was made, because " + why;
+            }
+
+            // An application may still be starting, but more attempts with a wrong password could lock its account.
+            var isDenied = isFull && latest.TrueForAll(each => each.Item.Reply == AppReply.Denied);
+            if (isDenied || _clock.NowNanos >= deadline)
+            {
+                var failure = answered.FindLast(each => !each.Item.IsOk).Item.Words ?? "gives no answer";
+                var some = answered.Exists(each => each.Item.IsOk) ? "some requests" : "the request";
+                return $"no fault was made, because {some} {_plan.Script.Describe(_plan.Script.Probe)} failed: "
+                    + "the application " + failure;
+            }
+        }
+    }
+
+    /// <summary>Returns false if the application is not back by the deadline. It always gets a few seconds.</summary>
+    public async Task<bool> AwaitAsync(long deadline, CancellationToken cancel)
+    {
+        deadline = Math.Max(deadline, _clock.NowNanos + ServiceRules.RecoveryNanos);
+        var hasTold = false;
+        for (var log = Log(); log.Health != AppHealth.Steady; log = Log())
+        {
+            var left = deadline - _clock.NowNanos;
+            var isFailing = log.Health is AppHealth.Partial or AppHealth.Down or AppHealth.Refusing;
+            if (left <= (isFailing ? 0 : -ServiceRules.RecoveryNanos))
+            {
+                return log.Health == AppHealth.Serving;
+            }
+
+            if (isFailing && !hasTold)
+            {
+                hasTold = true;
+                _view.Note($"waiting up to {Units.Seconds(left / 1e9)} (--failover-wait) for the application, which {log.LastFailure}");
+            }
+
+            await _clock.DelayUntilAsync(_clock.NowNanos + PollNanos, cancel);
+        }
+
+        return true;
+    }
+
+    /// <summary>Like <see cref="AwaitAsync"/>, but stops the requests if the application is not back.</summary>
+    public async Task<bool> RequireAsync(long deadline, CancellationToken cancel)
+    {
+        IsGivenUp = !await AwaitAsync(deadline, cancel);
+        await (IsGivenUp ? _prober.StopAsync() : Task.CompletedTask);
+        return !IsGivenUp;
+    }
+
+    /// <summary>Gives the application its time after the last fault, and stops the requests.</summary>
+    public async Task FinishAsync(CancellationToken cancel)
+    {
+        // After Ctrl-C, the user does not expect to wait for minutes.
+        var usual = _run.Load.UntilInterrupted ? 0 : FailoverPlan.DefaultWaitNanos(_run.Store);
+        if (!IsGivenUp)
+        {
+            await AwaitAsync(_clock.NowNanos + (_run.Faults.GivenWaitNanos ?? usual), cancel);
+        }
+
+        await _prober.StopAsync();
+    }
+
+    public async Task ReadBackAsync(CancellationToken cancel)
+    {
+        if (_plan.Script.ReadBack is not null)
+        {
+            _view.Detail("reading every id that the application acknowledged");
+            var isServing = Log().Health is AppHealth.Steady or AppHealth.Serving;
+            _losses = await _reader.ReadAllAsync(_prober.Writes(), isServing, cancel);
+        }
+    }
+
+    public Task StopAsync() => _prober.StopAsync();
+
+    /// <summary>Judges the application, after its requests have stopped.</summary>
+    public RunFindings AddTo(RunFindings found, IReadOnlyList<Outage> database)
+    {
+        if (_first is not { } first || _prober.EndNanos is not { } end)
+        {
+            return found;
+        }
+
+        var faults =
+            from row in found.FaultRows ?? []
+            where row.AppliedNs < end
+            let rejoined = found.Failovers.FirstOrDefault(each => each.FaultId == row.Id)?.RejoinedNs
+            select new AppIncident(row.Id, new Period(row.RequestedNs, Math.Max(row.HealedNs ?? end, rejoined ?? 0)));
+        var request = _plan.Script.Describe(_plan.Script.Probe);
+        var app = AppJudge.Of(request, _prober.Calls(first), end, [.. faults], database, _run.HasFaults) with
+        {
+            OnlyReads = _plan.Script.OnlyReads, Losses = _losses,
+        };
+
+        string?[] notes =
+        [
+            _plan.ReadOnlyNote,
+            app.RateLimited == 0 ? null : $"the application's rate limit rejected {Units.Count(app.RateLimited, "request")}, "
+                + "which count as no failure, but blur its outages",
+            _plan.Script is { OnlyReads: false, ReadBack: null }
+                ? "to count the application's lost writes, give --app a .http file whose second request reads an id back" : null,
+        ];
+        var isCutShort = IsGivenUp && found.Failovers.Count < _run.Faults.Failovers;
+        return found with
+        {
+            App = app,
+            Causes = [.. found.Causes, .. AppWords.Causes(app, isCutShort)],
+            Notes = [.. notes.OfType<string>(), .. found.Notes],
+        };
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _prober.DisposeAsync();
+        _client.Dispose();
+    }
+
+    private AppLog Log() => new(_prober.Calls(_first!.Value), _calmUntilNanos, _prober.EndNanos ?? _clock.NowNanos);
+}

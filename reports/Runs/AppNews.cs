@@ -1,0 +1,146 @@
+using System.Text.RegularExpressions;
+using Testbed.Results;
+using static Testbed.Reports.AppWords;
+
+namespace Testbed.Reports;
+
+/// <summary>The sentences about the application of <c>--app</c>.</summary>
+internal static partial class AppNews
+{
+    /// <summary>Says that the application stayed down, wholly or in part.</summary>
+    public static IEnumerable<News> Alarms(Findings findings)
+    {
+        if (findings.Run.Summary.App is not { IsStuck: true, Recoveries: [.., var last] } app)
+        {
+            yield break;
+        }
+
+        bool isDown = app.Health == AppHealth.Down;
+        string what = isDown ? "did not recover" : "recovered only in part";
+        string although = last.DatabaseDownNs == 0 ? "the database had no outage"
+            : $"the database was back after {DatabaseDown(last, findings)}";
+        yield return new News(NewsRank.Alarm, $"The application {what} from {Incident(last, findings)}, although {although}");
+        yield return new News(NewsRank.Alarm, isDown ? $"It still {app.LastFailure}"
+            : $"For {Units.WholePercent(app.FailingShare)} of the requests it still {app.LastFailure}");
+        if (findings.Series is { } series && series.Attempts.Count < series.Planned)
+        {
+            yield return new News(NewsRank.NotTested, "No further failover was started");
+        }
+    }
+
+    public static IEnumerable<News> Of(Findings findings) =>
+        findings.Run.Summary.App is { } app ? OfOutages(app, findings).Concat(OfLosses(app)) : [];
+
+    public static IEnumerable<KeyTile> Tiles(Summary summary)
+    {
+        if (summary.App?.Recoveries.MaxBy(each => (!each.IsBack, each.DownNs)) is { } worst)
+        {
+            string bound = worst.IsBack ? "" : "at least; ";
+            yield return new KeyTile("application down", Units.Nanos(worst.DownNs), $"{bound}back: {Outcome(worst)}");
+        }
+    }
+
+    /// <summary>Returns a line with the counts of the requests, and one for each incident.</summary>
+    public static Labelled Lines(Findings findings, int max)
+    {
+        if (findings.Run.Summary.App is not { } app)
+        {
+            return new Labelled("app", []);
+        }
+
+        // The table of failovers has its own columns.
+        IEnumerable<string> incidents = RunDocument.Few(findings.Series is null ? app.Recoveries : [], Line, "summary.json", max);
+        return new Labelled(
+            "app", [$"{app.Request}: {Units.Count(app.Succeeded)} of {Units.Count(app.Sent, "request")} succeeded", .. incidents]);
+
+        string Line(AppRecovery each) => $"{Incident(each, findings)}: down for {Down(each)}, the database for "
+            + $"{DatabaseDown(each, findings)}; came back: {Outcome(each)}";
+    }
+
+    private static IEnumerable<News> OfOutages(AppMetrics app, Findings findings)
+    {
+        if (app.IsStuck)
+        {
+            yield break;
+        }
+
+        List<AppRecovery> back = [.. app.Recoveries.Where(each => each.IsBack)];
+        if (back.Where(each => each.Outcome == AppOutcome.Later).MaxBy(each => each.DownNs) is { } late)
+        {
+            string some = late.Outages.All(outage => outage.IsPartial) ? "partly " : "";
+            string helped = WasHelped(late, findings) ? ", and only when the old primary had returned" : "";
+            yield return new News(NewsRank.Outage, late is { DatabaseDownNs: 0, FaultIds: [] }
+                ? $"The application was {some}down for {Down(late)}, although the database had no outage"
+                : $"The application came back later than the database{helped}: at {Incident(late, findings)} it was "
+                    + $"{some}down for {Down(late)}, and the database for {DatabaseDown(late, findings)}");
+        }
+        else if (back.MaxBy(each => each.DownNs) is { DownNs: > 0 } worst)
+        {
+            string atWorst = back.Count > 1 ? " at worst" : "";
+            yield return new News(NewsRank.Outage, $"The application came back with the database, after {Down(worst)}{atWorst}");
+        }
+        else if (back.Count == app.Recoveries.Count && app.Health is AppHealth.Steady or AppHealth.Serving)
+        {
+            yield return new News(NewsRank.Outage, "The application had no outage" + (app.OnlyReads ? ", but its request only reads" : ""));
+        }
+
+        if (app.Recoveries.FirstOrDefault(each => !each.IsBack) is { } unknown && findings.Run.Summary.Verdict.Counts())
+        {
+            yield return new News(NewsRank.Outage, $"The application's outage at {Incident(unknown, findings)} could not be measured");
+        }
+    }
+
+    private static IEnumerable<News> OfLosses(AppMetrics app)
+    {
+        if (app.Losses is not { } losses)
+        {
+            return app.OnlyReads ? [] : [new News(NewsRank.Aftermath, "The application's own writes were not checked for losses")];
+        }
+
+        string things = PluralInPath().Match(app.Request) is { Success: true } noun ? noun.Groups[1].Value : "writes";
+        string answered = $"{things} that were answered with {losses.Status}";
+        List<News> news = [];
+        if (losses.Lost > 0)
+        {
+            news.Add(new News(NewsRank.WrongAnswer,
+                losses.Lost == 1 ? $"1 of the {answered} is gone" : $"{Units.Count(losses.Lost)} {answered} are gone"));
+        }
+
+        if (losses.Unread > 0)
+        {
+            news.Add(new News(NewsRank.Outage,
+                $"{Units.Count(losses.Unread)} of the {Units.Count(losses.Acknowledged)} {answered} could not be read back"));
+        }
+
+        // A stuck pool reads from the old primary, which may be the only node that has a write.
+        string doubt = app.IsStuck ? ", but perhaps only on the old primary" : "";
+        return news.DefaultIfEmpty(new News(NewsRank.Aftermath, $"All {Units.Count(losses.Acknowledged)} {answered} are there{doubt}"));
+    }
+
+    /// <summary>Returns true if a series gave up waiting for the application, and healed the fault.</summary>
+    private static bool WasHelped(AppRecovery recovery, Findings findings) =>
+        FailoverOf(recovery, findings) is { Outcome: FailoverOutcome.TookOver } failover
+        && findings.Run.Faults.Any(fault => fault.Id == failover.FaultId && fault.Kind != "trigger"
+            && fault.HealRequestedNs is long healed
+            && recovery.Outages.Any(each => each.StartNs < healed && healed < each.EndNs));
+
+    private static Failover? FailoverOf(AppRecovery recovery, Findings findings) =>
+        findings.Series?.Attempts.FirstOrDefault(each => recovery.FaultIds.Contains(each.FaultId));
+
+    private static string DatabaseDown(AppRecovery recovery, Findings findings) =>
+        Units.Nanos(FailoverOf(recovery, findings)?.WritesDownNs ?? recovery.DatabaseDownNs);
+
+    private static string Incident(AppRecovery recovery, Findings findings)
+    {
+        if (FailoverOf(recovery, findings) is { } failover)
+        {
+            return (failover.Outcome == FailoverOutcome.Restarted ? "restart " : "failover ") + Units.Count(failover.FaultId);
+        }
+
+        string kind = findings.Run.Faults.FirstOrDefault(fault => recovery.FaultIds.Contains(fault.Id))?.Kind ?? "outage";
+        return $"the {kind} at {Units.Seconds(findings.Clock.Seconds(recovery.StartNs))}";
+    }
+
+    [GeneratedRegex(@"[^/]/([a-z]{2,20}[^\Wsui\d_]s)(?:/|/ID)?$")]
+    private static partial Regex PluralInPath();
+}

@@ -1,0 +1,96 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Testbed.Results;
+
+/// <summary>How the user's application came back. These names are stored in files, so never rename one.</summary>
+[JsonConverter(typeof(AppEnumConverter<AppOutcome>))]
+public enum AppOutcome
+{
+    WithDatabase,
+    Later,
+
+    /// <summary>Some requests kept failing, as when some pooled connections stay bad.</summary>
+    InPart,
+    NotBack,
+    Unknown,
+}
+
+/// <summary>The state of the application at one moment. These names are stored in files too.</summary>
+[JsonConverter(typeof(AppEnumConverter<AppHealth>))]
+public enum AppHealth
+{
+    /// <summary>It has served as before for several seconds.</summary>
+    Steady,
+
+    /// <summary>Its latest request succeeded, but recent ones failed or were slow.</summary>
+    Serving,
+
+    /// <summary>It has not been failing for long enough to be judged, or the database is down too.</summary>
+    Unclear,
+    Partial,
+    Down,
+
+    /// <summary>It rejects the requests because of their login or their rate, which hides its real state.</summary>
+    Refusing,
+
+    /// <summary>It began to fail before the first fault.</summary>
+    FailedBeforeFault,
+}
+
+/// <summary>The results of <c>--app</c>.</summary>
+/// <param name="Request">The method and the URL, without its login and query.</param>
+/// <param name="Health">The state at <paramref name="EndNs"/>, when the requests ended.</param>
+public sealed record AppMetrics(string Request, AppHealth Health, long EndNs, IReadOnlyList<AppRecovery> Recoveries)
+{
+    /// <summary>True if the method of the request is one that does not write.</summary>
+    public bool OnlyReads { get; init; }
+
+    public long Sent { get; init; }
+
+    public long Succeeded { get; init; }
+
+    public long RateLimited { get; init; }
+
+    /// <summary>The latest failure as a predicate, such as <c>answers 500: "read only"</c>. Null if none.</summary>
+    public string? LastFailure { get; init; }
+
+    /// <summary>The share of the latest requests that failed.</summary>
+    public double FailingShare { get; init; }
+
+    /// <summary>Null if the writes were not read back.</summary>
+    public AppLosses? Losses { get; init; }
+
+    public long WorstDownNs => Recoveries.Select(each => each.DownNs).DefaultIfEmpty().Max();
+
+    /// <summary>True if the application stayed down, wholly or in part.</summary>
+    [JsonIgnore]
+    public bool IsStuck => Health is AppHealth.Partial or AppHealth.Down;
+
+    public AppRecovery? RecoveryFrom(int faultId) =>
+        Recoveries.FirstOrDefault(each => each.FaultIds.Contains(faultId));
+}
+
+/// <summary>The effect on the application of a fault, of overlapping faults, or of an outage from outside.</summary>
+/// <param name="DownNs">The sum of its outages. It is a lower bound unless the application came back.</param>
+/// <param name="Failed">The number of requests that failed in these outages.</param>
+public sealed record AppRecovery(
+    long StartNs, IReadOnlyList<int> FaultIds, AppOutcome Outcome, long DownNs, long DatabaseDownNs, long Failed,
+    IReadOnlyList<AppOutage> Outages)
+{
+    [JsonIgnore]
+    public bool IsBack => Outcome is AppOutcome.WithDatabase or AppOutcome.Later;
+}
+
+/// <param name="IsPartial">True if other requests succeeded meanwhile.</param>
+public sealed record AppOutage(long StartNs, long EndNs, bool IsPartial);
+
+/// <summary>The result of reading back every write that the application acknowledged.</summary>
+/// <param name="Status">The HTTP status with which it usually acknowledged them.</param>
+/// <param name="Unread">The writes whose reads failed, and which may be lost too.</param>
+/// <param name="LostIds">The first few of the lost ids, if the harness chose them.</param>
+public sealed record AppLosses(long Acknowledged, int Status, long Lost, long Unread, IReadOnlyList<string> LostIds);
+
+internal sealed class AppEnumConverter<T>()
+    : JsonStringEnumConverter<T>(JsonNamingPolicy.SnakeCaseLower, allowIntegerValues: false)
+    where T : struct, Enum;
