@@ -75,7 +75,7 @@ public sealed partial class RaftClientCore : IClientCore
     /// retried.</remarks>
     public long DueMicros => long.Min(
         long.Max(_earliest, _scanDue),
-        Searching ? _searchDue : _session == 0 && _queued > 0 ? 0 : SuspicionDue);
+        Searching ? _searchDue : _session == 0 && _writes.Head >= 0 ? 0 : SuspicionDue);
 
     public void Tick(CoreTime now, IClientOutput output)
     {

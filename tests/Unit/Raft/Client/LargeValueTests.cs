@@ -51,6 +51,20 @@ public sealed class LargeValueTests
         Assert.Equal(24 - 16, leader.RefusedReads);
     }
 
+    [Fact]
+    public void A_client_without_a_session_does_not_ask_for_ticks_while_its_reads_are_held_back()
+    {
+        var leader = new Leader(uncommittedOfOthers: 0);
+        leader.Serve([(false, Limits.ValueBytes)]);
+
+        for (var slot = 0; slot < 4; slot++)
+        {
+            leader.Submit(slot, isWrite: false, Limits.ValueBytes, deadlineMicros: 10_000_000);
+        }
+
+        Assert.NotEqual(0, leader.ClientDueMicros);
+    }
+
     /// <summary>Answers all requests of one round together, as a leader does that commits them in one batch.</summary>
     private sealed class Leader(long uncommittedOfOthers) : IClientOutput
     {
@@ -72,20 +86,23 @@ public sealed class LargeValueTests
 
         public int RefusedReads { get; private set; }
 
+        public long ClientDueMicros => _client.DueMicros;
+
+        public void Submit(int slot, bool isWrite, int bytes, long deadlineMicros)
+        {
+            // A read's key is the size of its value.
+            var operation = new ClientOperation(
+                isWrite ? KvKind.Put : KvKind.Get, BitConverter.GetBytes(bytes),
+                Zeros.AsMemory(0, isWrite ? bytes : 0), 0, deadlineMicros);
+            _client.Submit(slot, operation with { SparesBusyNodes = true }, this);
+        }
+
         public void Serve((bool IsWrite, int Bytes)[] burst)
         {
-            const long DeadlineMicros = 10_000_000;
-            var claim = new RaftMessage { Kind = RaftMessageKind.LeaderInfo, Term = 1, Leads = true };
-            _client.LinkUp(default, this);
-            _client.Receive(default, TestNode.Encode(claim), this);
+            Connect();
             for (var slot = 0; slot < burst.Length; slot++)
             {
-                // A read's key is the size of its value.
-                var (isWrite, bytes) = burst[slot];
-                var operation = new ClientOperation(
-                    isWrite ? KvKind.Put : KvKind.Get, BitConverter.GetBytes(bytes),
-                    Zeros.AsMemory(0, isWrite ? bytes : 0), 0, DeadlineMicros);
-                _client.Submit(slot, operation with { SparesBusyNodes = true }, this);
+                Submit(slot, burst[slot].IsWrite, burst[slot].Bytes, deadlineMicros: 10_000_000);
             }
 
             for (long now = 0; Outcomes.Count < burst.Length; now += 10_000)
@@ -116,6 +133,13 @@ public sealed class LargeValueTests
         void IClientOutput.Complete(int slot, in ClientResult result) => Outcomes.Add(result.Outcome);
 
         void IClientOutput.Node(NodeId node, ReadOnlySpan<byte> address) => Assert.Fail("there is only one node");
+
+        private void Connect()
+        {
+            var claim = new RaftMessage { Kind = RaftMessageKind.LeaderInfo, Term = 1, Leads = true };
+            _client.LinkUp(default, this);
+            _client.Receive(default, TestNode.Encode(claim), this);
+        }
 
         private KvReply Answer(in KvRequest request)
         {
