@@ -41,12 +41,14 @@ public sealed partial class RaftClientCore
     /// <summary>Returns the queued operation to send next, or -1 if none may be sent now.</summary>
     private int NextToSend(IClientOutput output)
     {
-        if (HeadFits(_reads))
+        var read = NextThatFits(_reads);
+        if (read >= 0)
         {
-            return _reads.Head;
+            return read;
         }
 
-        return HeadFits(_writes) && MayWrite(output) ? _writes.Head : -1;
+        var write = NextThatFits(_writes);
+        return write >= 0 && MayWrite(output) ? write : -1;
     }
 
     private void Send(int slot, IClientOutput output)
@@ -67,6 +69,7 @@ public sealed partial class RaftClientCore
         _counters.Resends += it.CorrelationId != 0 ? 1 : 0;
         it.State = SlotState.Sent;
         it.SentTo = it.IsRead ? ReadFrom() : _target;
+        it.SentMicros = _now;
         it.SentBytes = SizeOf(it);
         LineOf(slot).SentBytes += it.SentBytes;
         it.CorrelationId = (++_sends << SlotBits) | (uint)slot;

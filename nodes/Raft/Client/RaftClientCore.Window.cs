@@ -33,9 +33,25 @@ public sealed partial class RaftClientCore
         return it.Operation.Key.Length + it.Operation.Value.Length + it.Operation.Expected.Length;
     }
 
-    /// <summary>Returns true if the queue has a first operation, and the window has capacity for it.</summary>
-    private bool HeadFits(in Line line) =>
-        line.Head >= 0 && (line.SentBytes == 0 || line.SentBytes + SizeOf(_slots[line.Head]) <= WindowBytes);
+    /// <summary>Returns the next operation of a queue, or -1 if there is none that fits into the window.</summary>
+    private int NextThatFits(in Line line)
+    {
+        if (line.Head < 0 || line.SentBytes == 0)
+        {
+            return line.Head;
+        }
+
+        var next = IsTooLate(_slots[line.Head], line) ? line.Tail : line.Head;
+        return line.SentBytes + SizeOf(_slots[next]) <= WindowBytes ? next : -1;
+    }
+
+    /// <summary>
+    /// Returns true if a large operation has waited so long that it would probably time out. The newest one goes first
+    /// then. Otherwise a lasting overload would send each operation just before its deadline, and none would succeed.
+    /// A retried write keeps its turn, because it holds up the session's window.
+    /// </summary>
+    private bool IsTooLate(in Slot it, in Line line) => SizeOf(it) > SmallBytes && !IsOfSession(it)
+        && it.Operation.DeadlineMonotonicMicros - _now < line.TookMicros * 3 / 2;
 
     /// <summary>
     /// Returns true if an overloaded leader's refusal ends the operation. A large operation is retried instead. That

@@ -214,6 +214,11 @@ public sealed partial class RaftClientCore : IClientCore
         }
 
         Heard(from);
+        if (reply.Status is KvStatus.Ok or KvStatus.More)
+        {
+            LineOf(slot).TookMicros = _now - it.SentMicros;
+        }
+
         if (it.IsRead && reply.Status is KvStatus.Ok or KvStatus.More)
         {
             NoteResponse(reply.Value.Length + reply.Entries.Length);
@@ -286,6 +291,7 @@ public sealed partial class RaftClientCore : IClientCore
 
         /// <summary>The size with which the latest attempt counts in <see cref="Line.SentBytes"/>.</summary>
         public int SentBytes;
+        public long SentMicros;
         public long NotBefore;
         public byte Rounds;
         public byte Refusals;
@@ -315,6 +321,9 @@ public sealed partial class RaftClientCore : IClientCore
 
         /// <summary>The total size of the operations that were sent from this queue and await a reply.</summary>
         public long SentBytes;
+
+        /// <summary>The time from sending to the reply, for the latest success of this queue.</summary>
+        public long TookMicros;
     }
 
     private struct Node

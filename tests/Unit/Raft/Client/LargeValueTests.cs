@@ -65,6 +65,16 @@ public sealed class LargeValueTests
         Assert.NotEqual(0, leader.ClientDueMicros);
     }
 
+    [Fact]
+    public void Large_writes_keep_their_goodput_in_a_lasting_overload()
+    {
+        var leader = new Leader(uncommittedOfOthers: 0);
+
+        leader.ServeHalfOfTheLoad(answers: 500);
+
+        Assert.InRange(leader.Outcomes.Count(outcome => outcome == Outcome.Ok), 450, 500);
+    }
+
     /// <summary>Answers all requests of one round together, as a leader does that commits them in one batch.</summary>
     private sealed class Leader(long uncommittedOfOthers) : IClientOutput
     {
@@ -73,7 +83,9 @@ public sealed class LargeValueTests
         private static readonly long UncommittedLimit =
             new RaftOptions { Self = default, Nodes = 1, Seed = 1 }.UncommittedBytes;
 
-        private readonly RaftClientCore _client = new(new RaftClientOptions { Nodes = 1, Seed = 1, MaxInFlight = 100 });
+        private readonly RaftClientCore _client =
+            new(new RaftClientOptions { Nodes = 1, Seed = 1, MaxInFlight = 1000 });
+
         private readonly byte[] _request = new byte[Limits.MessageBytes];
         private readonly byte[] _reply = new byte[Limits.MessageBytes];
         private readonly List<KvReply> _replies = [];
@@ -117,6 +129,24 @@ public sealed class LargeValueTests
                 }
 
                 _client.Tick(new CoreTime(now, 0), this);
+            }
+        }
+
+        /// <summary>Every 10 ms, two writes with a timeout of a second arrive, and one request is answered.</summary>
+        public void ServeHalfOfTheLoad(int answers)
+        {
+            Connect();
+            for (var step = 0; step < answers; step++)
+            {
+                var now = step * 10_000L;
+                _uncommitted = 0;
+                _client.Tick(new CoreTime(now, 0), this);
+                Submit(2 * step, isWrite: true, MiB, now + 1_000_000);
+                Submit((2 * step) + 1, isWrite: true, MiB, now + 1_000_000);
+
+                var oldest = _replies[0];
+                _replies.RemoveAt(0);
+                _client.Receive(default, _reply.AsMemory(0, oldest.Write(_reply)), this);
             }
         }
 
