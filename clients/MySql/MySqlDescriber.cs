@@ -78,7 +78,9 @@ internal static class MySqlDescriber
         var status = threads == 0 && detail == Detail.Role ? default : await ask(Source);
         if (threads > 0 || status.Column(IsApplyingColumn).Is("Yes"))
         {
-            var link = new SourceLink(serverId, status.Column(SourceIdColumn).Value, takesWrites);
+            // The id is 0 until the replica has reached its source.
+            var sourceId = status.Column(SourceIdColumn).Value;
+            var link = new SourceLink(serverId, sourceId == "0" ? null : sourceId, takesWrites);
             server = server with { Role = NodeRole.Replica, Link = link };
         }
 

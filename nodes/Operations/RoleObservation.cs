@@ -56,6 +56,7 @@ public sealed record RoleObservation(NodeRole Role)
         }
 
         var link = Link;
+        var head = Link;
         for (var step = 0; step < group.Count && link is not null; step++)
         {
             if (link.SourceId == Link.Id)
@@ -65,10 +66,17 @@ public sealed record RoleObservation(NodeRole Role)
 
             var sourceId = link.SourceId;
             link = group.FirstOrDefault(each => sourceId is not null && each?.Link?.Id == sourceId)?.Link;
+            head = link ?? head;
         }
 
         // The sources lead into the circle of other servers, or a server without a source heads the group.
         if (link is not null || group.Any(each => each is { Link: null }))
+        {
+            return this;
+        }
+
+        // The primary itself may replicate a server outside the group, as it does during a migration.
+        if (head != Link && head is { IsWritable: true, SourceId: not null })
         {
             return this;
         }

@@ -47,6 +47,18 @@ public sealed class WritableReplicaTests
         Assert.Equal(NodeRole.Unknown, replica.Among([null, replica]).Role);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_primary_with_a_source_outside_the_group_is_still_its_only_primary(bool isMariaDb)
+    {
+        Server[] group = [new(true, 99, true), new(true, 0, false), new(true, 1, false), new(false, 0, false)];
+
+        var primaries = await PrimariesAsync(group, isMariaDb, Detail.Role, maySeeSource: true);
+
+        Assert.Equal(group.Select(each => each.IsAtTop), primaries);
+    }
+
     private static int? SourceOf(int server, int circle, int draw)
     {
         if (server >= circle)
