@@ -59,7 +59,7 @@ internal static class RunTiles
         yield return new KeyTile("capacity", StageFigures.CapacityText(findings), steps.FirstBehind switch
         {
             null => "the store never fell behind",
-            { LimitedBy: StageLimits.Store } behind => $"fell behind at {Units.Rate(behind.PlannedPerSecond)}",
+            { LimitedBy: StageLimits.Store } => StageText.FellBehind(steps),
             var behind => $"the {behind.LimitedBy} was the limit",
         });
         yield return new KeyTile("peak goodput", Units.Rate(steps.All.Max(step => step.GoodputPerSecond)),

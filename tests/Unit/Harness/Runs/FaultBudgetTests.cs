@@ -1,5 +1,4 @@
 using Testbed.Faults;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Budgets;
 using Testbed.Harness.Stores;
 using Testbed.Operations;
