@@ -63,7 +63,7 @@ internal static class PhaseValues
         }
 
         long longest = outages.Select(outage => outage.LengthNs).Append(run.Failovers?.WorstWritesDownNs ?? 0).Max();
-        List<FreshOutage> refusals = [.. run.FreshWrites?.OutagesBeyond(outages) ?? []];
+        List<FreshOutage> refusals = OutageCauses.OfNewConnections(run);
         long refused = refusals.Select(outage => outage.LengthNs).DefaultIfEmpty().Max();
         bool haveEnded = outages.All(outage => outage.HasEnded) && refusals.TrueForAll(outage => outage.HasEnded);
         string words = refused > longest ? "the longest outage of new connections" : "the longest outage";

@@ -7,7 +7,7 @@ internal static class FreshNews
 {
     public static IEnumerable<News> Of(Findings findings)
     {
-        List<FreshOutage> outages = [.. findings.Run.Summary.FreshWrites?.OutagesBeyond(findings.Outages) ?? []];
+        List<FreshOutage> outages = OutageCauses.OfNewConnections(findings.Run.Summary);
         if (outages.MaxBy(outage => outage.LengthNs) is not { } longest)
         {
             yield break;

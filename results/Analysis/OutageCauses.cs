@@ -24,6 +24,15 @@ public static class OutageCauses
         return [.. causes.Select(fault => fault.Id)];
     }
 
+    /// <summary>Returns the outages of new connections that the load's own outages do not account for.</summary>
+    public static List<FreshOutage> OfNewConnections(Summary run)
+    {
+        var known = Period.Union(
+            (run.Outages ?? []).Where(each => each.WriteNs > 0).Select(each => new Period(each.StartNs, each.EndNs)));
+        return [.. (run.FreshWrites?.Outages ?? []).Where(
+            each => each.LengthNs - new Period(each.StartNs, each.EndNs).CoveredBy(known) >= Outage.CalmNanos)];
+    }
+
     /// <summary>
     /// Attributes lost writes to outages. A write vanished between its last sign and the first read that missed it. An
     /// outage in that time is only a suspect, since evictions, restores and quick failovers lose writes without one.

@@ -17,15 +17,6 @@ public sealed record FreshWriteMetrics(long Attempted, long Acknowledged, long R
     /// <summary>The periods in which all of them failed, in order. Null if there were none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<FreshOutage>? Outages { get; init; }
-
-    /// <summary>Returns the outages that the load's own outages of writes do not account for.</summary>
-    public IEnumerable<FreshOutage> OutagesBeyond(IEnumerable<Outage> ofLoad)
-    {
-        var known = Period.Union(
-            ofLoad.Where(each => each.WriteNs > 0).Select(each => new Period(each.StartNs, each.EndNs)));
-        return (Outages ?? []).Where(
-            each => each.LengthNs - new Period(each.StartNs, each.EndNs).CoveredBy(known) >= Outage.CalmNanos);
-    }
 }
 
 /// <summary>Consecutive writes over new connections that failed.</summary>
