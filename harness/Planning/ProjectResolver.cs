@@ -127,10 +127,15 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         }
 
         List<string> notes = [$"found {database.Title}; the load goes {entrance.Words}"];
-        if (database is { Named.Count: 0, Unconfirmed: { } other })
+        if (database.Unconfirmed is { } other && (entrance.IsDirect || entrance.Application is null))
         {
             notes.Add($"WARNING: {other.Source} names {other.Addresses[0]}, which was not seen to lead to the primary; "
                 + "to test through it, give its URL in --nodes");
+        }
+        else if (entrance is { IsDirect: true, Application: not null }
+            && all.FirstOrDefault(each => each.IsProxy) is { } idle)
+        {
+            notes.Add($"the load bypasses {idle.ShortName}; to test through it, give its URL in --nodes");
         }
         else if (database is { Proxies.Count: 0, ProxyOfFixedPorts: { } forwarder })
         {
@@ -229,6 +234,12 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         if (entrance?.SentinelLogin is { Password: { } password } && database.Server.Sentinels is { } names)
         {
             settings[names.Password] = password;
+        }
+
+        var used = given.Get(Flags.ClientSetting).GetValueOrDefault(RoutingClient.DatabaseSetting) ?? login?.Database;
+        if (entrance?.Application?.Login?.Database is { } named && used is not null && used != named)
+        {
+            notes.Add($"the load uses the database {used}, not the application's {named}; --client-setting database=NAME changes that");
         }
 
         var who = login?.User is { } user ? $"the user is {user}, and " : "";

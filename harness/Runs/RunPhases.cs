@@ -557,6 +557,7 @@ internal sealed class RunPhases(
             await CompareReplicasAsync(cancel);
         }
 
+        Found = Found with { StuckEntrance = await EntranceCheck.WhyStuckAsync(run.Store, cluster, cancel) };
         view.Detail("reading every key to detect lost writes");
         if (load.Client.IsDistant)
         {
@@ -565,7 +566,7 @@ internal sealed class RunPhases(
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation);
         await _traffic.BeginAsync(cancel);
-        var final = await load.Own.ReadAllAsync(IsBroken ? 1 : null, end.Token);
+        var final = await load.Own.ReadAllAsync(IsBroken || Found.StuckEntrance is not null ? 1 : null, end.Token);
         cancel.ThrowIfCancellationRequested();
         if (!watch.Faults.AreIn(FaultPhase.Drain))
         {

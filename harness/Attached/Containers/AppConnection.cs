@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Testbed.Clients;
 using Testbed.Clients.Urls;
 using Testbed.Harness.Options;
@@ -8,7 +9,7 @@ namespace Testbed.Harness.Attached.Containers;
 /// <param name="Source">The place, such as "DATABASE_URL of web".</param>
 /// <param name="Addresses">Each address names a container of the project.</param>
 /// <param name="Login">Null if the environment has no password.</param>
-internal sealed record AppConnection(string Source, IReadOnlyList<string> Addresses, FoundLogin? Login)
+internal sealed partial record AppConnection(string Source, IReadOnlyList<string> Addresses, FoundLogin? Login)
 {
     private const int MaxLength = 4096;
 
@@ -45,8 +46,8 @@ internal sealed record AppConnection(string Source, IReadOnlyList<string> Addres
 
         if (StoreUrl.IsConnectionString(text))
         {
-            // An option that the client cannot honour does not change where the string leads.
-            var url = Parse(text, server) ?? Parse(text.Split('?')[0], server);
+            // Options that the client cannot honour are dropped, unless one of them says where the string leads.
+            var url = Parse(text, server) ?? (RoutingOption().IsMatch(text) ? null : Parse(text.Split('?')[0], server));
             return url?.Scheme == server.Scheme ? url : null;
         }
 
@@ -95,4 +96,7 @@ internal sealed record AppConnection(string Source, IReadOnlyList<string> Addres
         var length = name.EndsWith("HOST", StringComparison.Ordinal) ? name.Length - "HOST".Length : name.LastIndexOf('_') + 1;
         return words.Select(word => container.Variable(name[..length] + word)).FirstOrDefault(text => text is not null);
     }
+
+    [GeneratedRegex("[?&](?:host|port|directConnection|sentinel)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex RoutingOption();
 }

@@ -21,7 +21,7 @@ internal sealed class DatabaseSearch(
 
     private ServerInquiry Inquiry => field ??= new(system.WithRoles(), _names, null, time)
     {
-        FurtherLogins = [.. Applications.Select(each => each.Login).OfType<FoundLogin>()],
+        FurtherLogins = [.. Applications.Where(StaysInProject).Select(each => each.Login).OfType<FoundLogin>()],
     };
 
     /// <summary>Returns the programs whose servers only keep the state of another store's manager.</summary>
@@ -64,11 +64,14 @@ internal sealed class DatabaseSearch(
         }));
     }
 
+    private bool StaysInProject(AppConnection application) =>
+        application.Addresses.SelectMany(_names.At).All(each => each.MayLeadTo(_server));
+
     private bool Admits(FoundLogin login) => !hasPassword && (user is null || login.User == user);
 
     private async Task<ProjectDatabase> WithNamedAsync(ProjectDatabase database, CancellationToken cancel)
     {
-        List<(Entrance Entrance, bool IsDirect)> found = [];
+        List<Entrance> found = [];
         foreach (var application in Applications)
         {
             var named = application.Addresses.SelectMany(_names.At).ToList();
@@ -78,9 +81,9 @@ internal sealed class DatabaseSearch(
                 : direct ?? await ProxyEntranceAsync(database, application, cancel);
             if (entrance is not null)
             {
-                found.Add((entrance.NamedBy(application), direct is not null));
+                found.Add(entrance.NamedBy(application));
             }
-            else if (named.TrueForAll(each => each.IsProxy))
+            else if (!named.Exists(each => each.Runs([.. _server.Programs, .. _server.Routers])))
             {
                 database = database with { Unconfirmed = application };
             }
@@ -90,27 +93,32 @@ internal sealed class DatabaseSearch(
         var meant = found.Where(each => !each.IsDirect || found.TrueForAll(other => other.IsDirect));
         return database with
         {
-            Named =
-                [.. meant.Select(each => each.Entrance).DistinctBy(each => string.Join(',', each.Addresses.Order()))],
+            Named = [.. meant.DistinctBy(each => string.Join(',', each.Addresses.Order()))],
         };
     }
 
-    /// <summary>Returns the application's way in if it leads to the primary, whichever program forwards it.</summary>
+    /// <summary>
+    /// Returns the application's way through known proxies if it leads to the primary. Any other container gets no
+    /// login, since it may be a tunnel out of the project.
+    /// </summary>
     private async Task<Entrance?> ProxyEntranceAsync(
         ProjectDatabase database, AppConnection application, CancellationToken cancel)
     {
+        if (!application.Addresses.SelectMany(_names.At).All(each => each.IsProxy))
+        {
+            return null;
+        }
+
         FoundLogin?[] logins = application.Login is { } own && Admits(own) ? [database.Login, own] : [database.Login];
         foreach (var login in logins)
         {
-            foreach (var address in application.Addresses)
+            var behind = await Task.WhenAll(application.Addresses.Select(address => SampleAsync(
+                database, _names.At(address)[0], int.Parse(NodePlace.PortOf(address), CultureInfo.InvariantCulture),
+                login, cancel)));
+            if (behind.Any(database.TakesWritesAt))
             {
-                var proxy = _names.At(address)[0];
-                var port = int.Parse(NodePlace.PortOf(address), CultureInfo.InvariantCulture);
-                if (!proxy.Runs(_server.Programs)
-                    && database.TakesWritesAt(await SampleAsync(database, proxy, port, login, cancel)))
-                {
-                    return Entrance.Through(application.Addresses) with { Login = login };
-                }
+                var members = application.Addresses.Where((_, index) => database.Has(behind[index]));
+                return Entrance.Through([.. members]) with { Login = login };
             }
         }
 

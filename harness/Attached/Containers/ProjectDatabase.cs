@@ -16,6 +16,9 @@ internal sealed record Entrance(IReadOnlyList<string> Addresses, string Words)
     /// <summary>The application's connection that names this entrance, or null if the entrance is a guess.</summary>
     public AppConnection? Application { get; init; }
 
+    /// <summary>True if the addresses are those of the servers themselves.</summary>
+    public bool IsDirect { get; init; }
+
     public static Entrance Through(IReadOnlyList<string> addresses) =>
         new(addresses, "through " + string.Join(" and ", addresses));
 
@@ -108,7 +111,8 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
     private IEnumerable<Candidate> Entries => Routers.Count > 0 ? Routers : Members.Where(each => !each.Node.IsArbiter);
 
     // A replica that accepts writes would look like a second primary to the client.
-    private Entrance Direct => new(AddressesOf(Entries.Where(each => !each.IsWritableReplica)), "directly");
+    private Entrance Direct =>
+        new(AddressesOf(Entries.Where(each => !each.IsWritableReplica)), "directly") { IsDirect = true };
 
     /// <summary>
     /// Groups the servers of one kind into databases. A missing answer never separates servers: those that it may
@@ -164,6 +168,9 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
         var others = all.FindAll(each => each is not { LacksLog: true, Members.Count: 1, Fronts.Count: 0 });
         return others.Exists(each => each.Server.IsCache is null) ? others : all;
     }
+
+    public bool Has(ServerDescription server) =>
+        server.Process.IsKnown && Members.Any(each => each.Server.Process.Is(server.Process.Value));
 
     /// <summary>Returns true if a proxy's port that leads to this server is a way to write.</summary>
     public bool TakesWritesAt(ServerDescription behind) =>

@@ -124,6 +124,16 @@ public sealed class MissingEvidenceTests
     }
 
     [Fact]
+    public void A_container_that_is_no_known_proxy_gets_no_login_because_it_may_lead_out_of_the_project()
+    {
+        var all = RecordedContainer.Of("standby");
+        var tunnel = new RecordedContainer("tunnel", "ssh", ["ssh"], []) { Backends = new() { [5432] = [all[0].Name] } };
+        var web = new RecordedContainer("web", "web", ["node"], []) { Variables = ["PROD_URL=postgres://u:pw-of-prod@tunnel/prod"] };
+
+        Assert.Equal(Right["standby"], Search(() => [.. all, tunnel, web]));
+    }
+
+    [Fact]
     public void An_unrelated_server_with_an_unknown_login_does_not_hide_a_complete_cluster()
     {
         var all = RecordedContainer.Of("standby");

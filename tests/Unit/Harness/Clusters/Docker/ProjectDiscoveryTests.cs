@@ -195,6 +195,8 @@ public sealed class ProjectDiscoveryTests
     [InlineData("DATABASE_URL=postgres://u:p@db/d", "db:5432 u:p/d")]
     [InlineData("DSN=host=db port=6432 user=u password=p dbname=d", "db:6432 u:p/d")]
     [InlineData("PGHOST=db|PGPORT=5433|PGUSER=u|PGPASSWORD=p|PGDATABASE=d", "db:5433 u:p/d")]
+    [InlineData("URL=postgres://u:p@db/d?odd=1", "db:5432 u:p/d")]
+    [InlineData("URL=postgres://u:p@db/d?odd=1&port=1", "")]
     [InlineData("DB_HOST=db:5433|DB_PORT=1", "db:5433 :/")]
     [InlineData("DATABASE_URL=postgres://u:p@db,elsewhere.example/d", "")]
     [InlineData("DATABASE_URL=postgres://u:p@localhost/d|DB_HOST=web|DB_NAME=db", "")]
