@@ -97,7 +97,7 @@ class MySql(Store):
                     "SET GLOBAL group_replication_bootstrap_group = 0; SET PERSIST group_replication_start_on_boot = 1")
         if source is None:
             return "SELECT 1"
-        word, change = ("source", "REPLICATION SOURCE TO get_source_public_key = 1,") if self.database["product"] == "MySql" else ("master", "MASTER TO")
+        word, change = ("source", "REPLICATION SOURCE TO get_source_public_key = 1, source_retry_count = 1000,") if self.database["product"] == "MySql" else ("master", "MASTER TO")
         return f"CHANGE {change} {word}_host = '{source}', {word}_user = 'root', {word}_password = '{password}', {word}_connect_retry = 1; START REPLICA"
 
     def prepare(self):

@@ -19,11 +19,14 @@ internal sealed class TopologyJudge(Attempt attempt)
     /// True if the load went the application's way or, without one, a way that follows an elected successor.
     /// </summary>
     public bool HasBestEntrance =>
-        Cluster.Database == _topology.Main && (_topology.Application is not null || !MissesSuccessor);
+        Cluster.Database == _topology.Main && !WarnsOfBypass
+        && (_topology.Application is not null || !MissesSuccessor);
 
     private ModelCluster Cluster => _nodes[0].Cluster;
 
     private Hit? Hit => attempt.Project.Hits.FirstOrDefault();
+
+    private bool WarnsOfBypass => attempt.Text.Contains(" of web names ", StringComparison.Ordinal);
 
     private string FirstLine => attempt.Run!.Text.Split('\n')[0];
 
@@ -77,11 +80,12 @@ internal sealed class TopologyJudge(Attempt attempt)
         // Some drivers find the other members by themselves.
         var isGuessed = Cluster.Database == _topology.Main && !attempt.Command.Contains("--nodes", StringComparison.Ordinal);
         var findsMembers = Cluster.Database is { Kind.Server.ClientsFollowMembers: true } or { Layout: Layout.Sharded };
-        var lacksPoolersLogin = _topology.Fronts is [{ OwnUser: not null }, ..]
-            && attempt.Command.Contains("password=", StringComparison.Ordinal);
-        if (lacksPoolersLogin && isGuessed && _topology.Application?.Addresses is ["pgbouncer:6432"])
+        if (WarnsOfBypass)
         {
-            Expect(attempt.Text.Contains(" of web names pgbouncer", StringComparison.Ordinal), "the application's way is silently bypassed");
+            // A pooler may refuse the user's login, and Redis does not say to every user which server it is.
+            var isExcused = _topology.Fronts[0].OwnUser is not null
+                || _topology.Main is { Product: Product.Redis, HasAdmin: false };
+            Expect(isExcused || !isGuessed, "it says that the application's proxy does not lead to the primary");
         }
         else if (_topology.Application is { Addresses: var addresses } && isGuessed && !findsMembers)
         {
@@ -150,7 +154,8 @@ internal sealed class TopologyJudge(Attempt attempt)
 
         // The load's requests wait up to their timeout, so the server's gap and the client's outage may differ by that.
         var times = Cluster.Acknowledged.Select(write => write.At.TotalSeconds).ToList();
-        var gap = times.Zip(times.Skip(1), (earlier, later) => later - earlier).DefaultIfEmpty().Max();
+        var gap = times.Zip(times.Skip(1), (earlier, later) => later > hit.At.TotalSeconds ? later - earlier : 0)
+            .DefaultIfEmpty().Max();
         if (failover.WritesDownNs is { } down && Cluster.Database.Layout != Layout.Sharded && !MissesSuccessor
             && !Cluster.HadRivals)
         {
