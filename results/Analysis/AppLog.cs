@@ -38,6 +38,7 @@ public sealed class AppLog
     /// <summary>Failures count as more frequent than before the first fault if chance explains them less.</summary>
     private const double MaxChance = 0.01;
 
+    private readonly long _usualNanos;
     private readonly List<AppCall> _baseline;
     private readonly List<AppCall> _judged;
     private readonly List<AppCall> _recent;
@@ -51,6 +52,7 @@ public sealed class AppLog
         var baselineEnd = Math.Min(Within.From + BaselineNanos, calmUntilNanos);
         var usual = calls.TakeWhile(call => call.SentNanos < baselineEnd).Where(call => call.IsOk)
             .Select(call => call.TookNanos).Order().ToList();
+        _usualNanos = usual.ElementAtOrDefault(usual.Count / 2);
         SlowNanos = Math.Max(Outage.CalmNanos, 3 * usual.ElementAtOrDefault(usual.Count * 9 / 10));
         _judged = [.. Judged(calls)];
         _baseline = [.. _judged.TakeWhile(call => call.SentNanos + call.TookNanos < baselineEnd)];
@@ -107,8 +109,10 @@ public sealed class AppLog
         var log = new ServiceLog();
         foreach (var call in _judged)
         {
-            // A prompt error is dated by its arrival, or a slow application's outage would begin too early.
-            var delay = !call.IsOk && call.TookNanos < SlowNanos ? call.TookNanos : 0;
+            // A request is affected only from when its answer was due, or a slow application's outage would begin
+            // too early.
+            var delay = call.IsOk ? 0 : call.TookNanos;
+            delay = call.TookNanos >= SlowNanos ? _usualNanos : delay;
             var outcome = call.IsOk ? Outcome.Ok : Outcome.Unknown;
             log.Add(outcome, call.SentNanos + delay, call.TookNanos - delay, isUsual: call.TookNanos < SlowNanos / 3);
         }
