@@ -51,6 +51,9 @@ public sealed partial class FaultExecutor(
     [AllowNull]
     public Func<CancellationToken, Task<int?>> LeaderAsync { get => field ?? control.LeaderAsync; init; }
 
+    /// <summary>Returns true if a node last claimed to lead. A sharded store has a leader for each shard.</summary>
+    public Func<int, bool>? ClaimsToLead { get; init; }
+
     /// <summary>The current record of each fault, ordered by id. Faults that are not due yet are omitted.</summary>
     public IReadOnlyList<FaultRecord> Records
     {
@@ -368,11 +371,21 @@ public sealed partial class FaultExecutor(
         }
     }
 
-    private async Task<int[]> CandidatesAsync(FaultTarget target, CancellationToken cancel) =>
-        target.Kind == TargetKind.Node ? [target.Index]
-            : await LeaderAsync(cancel) is not { } leader ? []
-            : target.Kind == TargetKind.Leader ? [leader]
-            : [.. Enumerable.Range(0, control.Count).Where(n => n != leader)];
+    private async Task<int[]> CandidatesAsync(FaultTarget target, CancellationToken cancel)
+    {
+        if (target.Kind == TargetKind.Node)
+        {
+            return [target.Index];
+        }
+
+        if (await LeaderAsync(cancel) is not { } leader)
+        {
+            return [];
+        }
+
+        return target.Kind == TargetKind.Leader ? [leader]
+            : [.. Enumerable.Range(0, control.Count).Where(n => n != leader && ClaimsToLead?.Invoke(n) != true)];
+    }
 
     /// <summary>Waits until enough restarted nodes have caught up for the cluster to survive this fault.</summary>
     private async Task AdmitAsync(PlannedFault fault, IReadOnlyList<int> nodes, CancellationToken cancel)

@@ -129,5 +129,10 @@ internal static class FaultRules
         UsageException.ThrowIf(needsRoles && !found.HasLeader,
             $"no single node says that it is the primary; name a node, as in --fault kill:n0@10s ({found.Describe()})",
             Flags.Schedule);
+
+        var needsReplica = plan.Faults.Any(fault => fault is { Target.Kind: TargetKind.Follower, IfPossible: false });
+        UsageException.ThrowIf(needsReplica && store.Nodes == 1,
+            $"the database has no replica; name its only node, as in --fault kill:n0@10s ({found.Describe()})",
+            Flags.Schedule);
     }
 }

@@ -112,6 +112,7 @@ internal sealed class ClusterWatch : IDisposable
         Faults = new PhaseFaults(plan, control, () => clock.NowNanos, Tracker, guard, Healed, clock.Time)
         {
             LeaderAsync = Sampler.Roles.PrimaryAsync,
+            ClaimsToLead = Sampler.Roles.Claims,
         };
         Slices = clock is SliceClock sliced
             ? new SlicedRun(run.Load, run.Schedule, run.Context.Round, sliced, this) : null;

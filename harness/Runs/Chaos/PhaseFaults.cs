@@ -21,6 +21,9 @@ internal sealed class PhaseFaults(
     /// <inheritdoc cref="FaultExecutor.LeaderAsync"/>
     public Func<CancellationToken, Task<int?>>? LeaderAsync { get; init; }
 
+    /// <inheritdoc cref="FaultExecutor.ClaimsToLead"/>
+    public Func<int, bool>? ClaimsToLead { get; init; }
+
     /// <summary>
     /// Returns true if the phase has faults, in which case nodes may restart and reset their traffic counters.
     /// </summary>
@@ -120,7 +123,7 @@ internal sealed class PhaseFaults(
         ScheduleWaiter? waiter = null) =>
         new(part, nodes, nowNanos, told, originNanos, time, guard)
         {
-            EndNanos = endNanos, Waiter = waiter, LeaderAsync = LeaderAsync,
+            EndNanos = endNanos, Waiter = waiter, LeaderAsync = LeaderAsync, ClaimsToLead = ClaimsToLead,
         };
 
     private FaultPlan PlanOf(FaultPhase phase, long laterNanos) => new()

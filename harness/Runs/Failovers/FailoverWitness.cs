@@ -156,8 +156,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         return node < 0 ? null : $"{Shown(LinkPlan.NodeName(node))} is not ready";
     }
 
-    private List<int> Claimants() =>
-        [.. Enumerable.Range(0, cluster.Count).Where(node => roles.Timeline.Claims(LinkPlan.NodeName(node)))];
+    private List<int> Claimants() => [.. Enumerable.Range(0, cluster.Count).Where(roles.Claims)];
 
     private Task<int?> CountReplicasAsync(CancellationToken cancel) =>
         _servers?.CountReplicasAsync(cancel) ?? Task.FromResult<int?>(null);

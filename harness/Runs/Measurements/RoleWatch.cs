@@ -52,6 +52,9 @@ internal sealed class RoleWatch(ICluster cluster, RunClock clock)
         }
     }
 
+    /// <inheritdoc cref="RoleTimeline.Claims"/>
+    public bool Claims(int node) => Timeline.Claims(LinkPlan.NodeName(node));
+
     /// <summary>Asks all nodes, and returns the timeline's primary if it has answered. Otherwise null.</summary>
     public async Task<int?> PrimaryAsync(CancellationToken cancel)
     {

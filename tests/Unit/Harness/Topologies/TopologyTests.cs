@@ -37,6 +37,16 @@ public sealed class TopologyTests
     }
 
     [Theory]
+    [InlineData(101155)] // A sharded store has several primaries.
+    [InlineData(100034)] // A single node has no replica.
+    public void A_fault_for_a_replica_hits_a_replica_or_is_refused(int seed)
+    {
+        var trial = Try(new TopologyGenerator(seed).Draw());
+
+        Assert.True(trial.Findings.Count == 0, trial.Story);
+    }
+
+    [Theory]
     [MemberData(nameof(Recordings))]
     public async Task The_describers_conclude_the_same_from_the_model_as_from_real_servers(string file)
     {
