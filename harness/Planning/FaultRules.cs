@@ -131,8 +131,11 @@ internal static class FaultRules
             Flags.Schedule);
 
         var needsReplica = plan.Faults.Any(fault => fault is { Target.Kind: TargetKind.Follower, IfPossible: false });
-        UsageException.ThrowIf(needsReplica && store.Nodes == 1,
-            $"the database has no replica; name its only node, as in --fault kill:n0@10s ({found.Describe()})",
-            Flags.Schedule);
+        if (needsReplica && store.Nodes == 1)
+        {
+            var kill = run.Spec.Said.Without(Flags.KillRole, Flags.Fault, Flags.DryRun)
+                .With(Flags.Kill, 1).With(Flags.AllowOutage, true);
+            throw new UsageException($"{store.Name} has no replica; to kill its only node instead, run: harness run {kill}");
+        }
     }
 }

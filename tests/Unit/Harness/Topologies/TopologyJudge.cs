@@ -101,9 +101,12 @@ internal sealed class TopologyJudge(Attempt attempt)
         Expect(_nodes.TrueForAll(each => each.Health == Health.Up), "a fault was not undone", Flaw.WrongNode);
         if (Hit is { } hit)
         {
-            Expect(hit.WasPrimary == (_topology.Fault != Fault.KillReplica), "the fault hit a node of the other role", Flaw.WrongNode);
+            // A database of one node has no replica, so the command that its refusal offers names no role.
+            var wantsReplica = _topology.Fault == Fault.KillReplica
+                && (_nodes.Count > 1 || attempt.Command.Contains("--kill-role", StringComparison.Ordinal));
+            Expect(hit.WasPrimary != wantsReplica, "the fault hit a node of the other role", Flaw.WrongNode);
             var writers = Cluster.Acknowledged.Where(write => write.At <= hit.At).Select(write => write.Server);
-            var hasOneWay = Cluster.Database.Layout == Layout.Circle && _topology.Fault != Fault.KillReplica;
+            var hasOneWay = Cluster.Database.Layout == Layout.Circle && !wantsReplica;
             Expect(!hasOneWay || writers.Contains(hit.Server), "the fault hit the idle server of a circle", Flaw.WrongNode);
         }
     }
