@@ -111,8 +111,8 @@ public sealed class AppLog
         {
             // A request is affected only from when its answer was due, or a slow application's outage would begin
             // too early.
-            var delay = call.IsOk ? 0 : call.TookNanos;
-            delay = call.TookNanos >= SlowNanos ? _usualNanos : delay;
+            var isAffected = !call.IsOk || call.TookNanos >= SlowNanos;
+            var delay = isAffected ? Math.Min(call.TookNanos, _usualNanos) : 0;
             var outcome = call.IsOk ? Outcome.Ok : Outcome.Unknown;
             log.Add(outcome, call.SentNanos + delay, call.TookNanos - delay, isUsual: call.TookNanos < SlowNanos / 3);
         }
