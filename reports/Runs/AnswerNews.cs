@@ -43,7 +43,7 @@ internal static class AnswerNews
         if (wasDown && findings.LostWrites == 0 && isClean)
         {
             string text = check.IsLossExact ? "No acknowledged write was lost" : "No lost write was seen";
-            text += summary.App?.Losses?.Lost > 0 ? " in the harness's own load" : "";
+            text += summary.App is null ? "" : " in the harness's own load";
             if (summary.FinalState is { Leadership: Leadership.TooManyPrimaries })
             {
                 text += " so far, but a primary that steps down will discard those that only it has";
