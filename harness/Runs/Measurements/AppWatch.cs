@@ -128,6 +128,11 @@ internal sealed class AppWatch : IAsyncDisposable
         if (_plan.Script.ReadBack is not null)
         {
             _view.Detail("reading every id that the application acknowledged");
+            if (_prober.Calls().Exists(call => call.Reply == AppReply.RateLimited))
+            {
+                _view.Note("reading the application's ids back, which may take minutes because of its rate limit");
+            }
+
             var isServing = Log().Health is AppHealth.Steady or AppHealth.Serving;
             _losses = await _reader.ReadAllAsync(_prober.Writes(), isServing, cancel);
         }
