@@ -133,7 +133,8 @@ internal sealed partial class TopologyTrial
 
                 var run =
                     await RunExecutor.MakeAsync(request, PlainView.Quiet(TextWriter.Null), CancellationToken.None);
-                return new Attempt(command, run, string.Join('\n', [.. spec.Notes, run.Text]), network, project);
+                var text = string.Join('\n', [.. spec.Notes, run.Text]);
+                return new Attempt(command, run, text.Replace(authority, "ca.pem", StringComparison.Ordinal), network, project);
             });
         }
         catch (Exception e) when (e is UsageException or AttachException)
