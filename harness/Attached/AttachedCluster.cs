@@ -43,7 +43,7 @@ internal sealed class AttachedCluster : ICluster
         }
 
         _said = new NodeStatus?[addresses.Count];
-        HasStorageMetrics = system is not { Admin.ReportsBytes: false };
+        HasStorageMetrics = system is not { BuiltIn: null };
         _probe = probe ?? system?.CreateProbe(NodePlace.Of(addresses), certificates)
             ?? new GrpcNodeProbe(certificates);
         _ownProbe = probe is null ? _probe as IDisposable : null;

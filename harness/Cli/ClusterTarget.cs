@@ -76,7 +76,12 @@ internal static class ClusterTarget
         SystemDescription system, KvClientOptions options, SystemSettings settings,
         IReadOnlyDictionary<string, IReadOnlyList<string>>? further, CancellationToken cancel)
     {
-        await WireCheck.RequireAsync(system, options.Nodes, options.Certificates, any: false, cancel);
+        if (system.BuiltIn is { } builtIn
+            && await builtIn.WireMismatchAsync(options.Nodes, options.Certificates, any: false, cancel) is { } mismatch)
+        {
+            throw new AttachException(mismatch);
+        }
+
         return system.Client.Connect(options, settings, further);
     }
 

@@ -120,7 +120,7 @@ internal sealed class Cluster : IStartedCluster
 
     public IReadOnlyList<ProcessStat> ProcessesOf(int node) => _nodes[node].Running?.Tree?.Known ?? [];
 
-    public bool HasStorageMetrics => Options.System.Admin.ReportsBytes;
+    public bool HasStorageMetrics => Options.System.BuiltIn is not null;
 
     public IReadOnlyList<NodeStatus?> LastStatuses => _said;
 
@@ -222,7 +222,7 @@ internal sealed class Cluster : IStartedCluster
     public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
     {
         var status = await QuickStatusAsync(node, cancel);
-        return status is null || Options.System.Admin.ReportsProgress ? status
+        return status is null || Options.System.BuiltIn is not null ? status
             : await status.WithReadinessAsync(
                 Probe, Site.Nodes[node].Address, Options.ProbeTimeout, Options.Time, cancel);
     }
@@ -340,15 +340,17 @@ internal sealed class Cluster : IStartedCluster
         }
 
         await Host.StartSidecarsAsync(cancel);
-        if (!system.Launcher.StaysReady)
+
+        // An external node can cease to be ready while the rest of its cluster starts.
+        if (system.BuiltIn is null)
         {
             await ReadyAsync(members, cancel);
         }
 
         StartTime = Options.Time.GetElapsedTime(begun);
-        if (system.Admin.ReportsBuild)
+        if (system.BuiltIn is { } builtIn)
         {
-            ThrowIf(await WireCheck.MismatchAsync(Probe, [Site.Nodes[0].Address], any: false, cancel));
+            ThrowIf(await builtIn.WireMismatchAsync(Probe, [Site.Nodes[0].Address], any: false, cancel));
 
             // Remote nodes may run a different build from the one installed with the harness.
             var status = Site.IsRemote ? await InsistAsync(0, cancel) : null;

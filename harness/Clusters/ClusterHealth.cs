@@ -73,7 +73,7 @@ internal sealed record ClusterHealth(
     private static NodeShare ShareOf(
         SystemDescription system, NodeStatus status) =>
         status.IsRemoved ? NodeShare.Removed
-            : !system.Admin.Votes(status) ? NodeShare.Recovering
+            : system.BuiltIn?.Votes(status) == false ? NodeShare.Recovering
             : status.IsCaughtUp ? NodeShare.Whole : NodeShare.Votes;
 
     /// <summary>
@@ -86,6 +86,6 @@ internal sealed record ClusterHealth(
         var status = NodeStatus.Leader(statuses) is { } leader
             ? statuses[leader]
             : statuses.MaxBy(s => s?.AppliedIndex ?? -1);
-        return status is null ? 0 : system.Admin.MembersIn(status);
+        return status is null ? 0 : system.BuiltIn?.MembersIn(status) ?? 0;
     }
 }

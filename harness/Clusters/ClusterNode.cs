@@ -399,7 +399,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     private async Task WatchAsync(IRunningNode life)
     {
         var exit = await life.Exit;
-        exit = exit with { IsPortTaken = cluster.Options.System.Launcher.IsPortTaken(exit.Code) };
+        exit = exit with { IsPortTaken = cluster.Options.System.BuiltIn?.IsPortTaken(exit.Code) == true };
         var activity = MarkDown(exit);
         var isError = exit is { IsOwn: true, Code: not 0 } or { CrashSignal: not null };
         var isAsAsked = activity is NodeActivity.Stopping or NodeActivity.Deprived && !isError;

@@ -220,7 +220,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
             return "volume freed; the node had kept running";
         }
 
-        if (cluster.Options.System.Launcher.DiskFailedCode is { } expected && exit.Code != expected)
+        if (cluster.Options.System.BuiltIn?.DiskFailedCode is { } expected && exit.Code != expected)
         {
             cluster.ReportCrash(
                 $"{node.Name} exited while its disk was full, but for another reason: {exit}", node.Index);

@@ -66,7 +66,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     ];
 
     public string? NodeBuild =>
-        options.System.Admin.ReportsBuild && _image is { Build.Length: > 0 } ? _image.Build : null;
+        BuiltIn is not null && _image is { Build.Length: > 0 } ? _image.Build : null;
 
     public bool PortWasTaken { get; private set; }
 
@@ -74,12 +74,14 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     /// Whether the harness intercepts the nodes' fsync calls. False for built-in nodes, which inject sync faults
     /// in-process and therefore also work with a remote Docker engine.
     /// </summary>
-    public bool WatchesSyncs => !options.System.Admin.InjectsFaults;
+    public bool WatchesSyncs => BuiltIn is null;
 
     public Engine Engine => _containers!.Engine;
 
     /// <summary>The volumes that hold the nodes' data. Null if the disk size is not limited.</summary>
     public DataVolumes? Volumes { get; private set; }
+
+    private BuiltInNode? BuiltIn => options.System.BuiltIn;
 
     private ProgramFiles Files =>
         ProgramFiles.Of(Launcher.Program ?? options.NodeProgram).With(Launcher.Tools);
@@ -88,7 +90,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     /// True if each node gets a sandbox container. When the link proxy is used, every node of an external store needs a
     /// sandbox, because the harness lists the node's open sockets from inside it.
     /// </summary>
-    private bool HasSandboxes => !FitsOneContainer || (!Launcher.TakesOwnLinks && _cluster!.Launch.LinkProxy);
+    private bool HasSandboxes => !FitsOneContainer || (BuiltIn is null && _cluster!.Launch.LinkProxy);
 
     /// <summary>An official image may lack the <c>cat</c> that a sandbox runs, so files alone get it none.</summary>
     private bool FitsOneContainer =>
@@ -165,7 +167,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             _image = await FindImageAsync(cancel);
             options.Tell($"{Engine.Name} runs image {_image.Name}, "
                 + (_image.LoadedIn is null ? "already present" : "just built"));
-            if (HasSandboxes || (!Launcher.CanIdle && options.NodeDiskBytes is not null))
+            if (HasSandboxes || (BuiltIn is null && options.NodeDiskBytes is not null))
             {
                 // Idle containers run cat. Build an image with the local cat binary, because the store's image may not
                 // include it. Fall back to the store's image if that is not possible.
@@ -183,7 +185,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             string[] direct = [.. _ids.Select((_, node) => At(_network.AddressOf(node), ClientPort))];
             var inside = Places(options.System, direct);
             var plan = !launch.LinkProxy ? null
-                : Launcher.TakesOwnLinks ? new LinkPlan(direct, LinkAt)
+                : BuiltIn is not null ? new LinkPlan(direct, LinkAt)
                 : LinkPlan.Shared(inside, Launcher.ReachedPorts, LinkAt);
             inside = plan?.Places is [_, ..] reached ? reached : inside;
             _access.Expose(
@@ -217,7 +219,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             var life = await (_local?.StartAsync(node.Node, id) ?? RunningContainer.StartAsync(Engine, id));
             if (!life.CountsBufferedWrites)
             {
-                life.ReportsOwnDiskBytes = options.System.Admin.ReportsBytes;
+                life.ReportsOwnDiskBytes = BuiltIn is not null;
                 _missesBufferedWrites = !life.ReportsOwnDiskBytes && !options.IsVolatile;
             }
 
@@ -275,7 +277,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         (_pulledImage ?? GivenImage) is { } given
             ? NodeImage.GivenAsync(Engine, given)
             : NodeImage.EnsureAsync(
-                Engine, Files, Launcher.Repository ?? "testbed-" + options.System.Name,
+                Engine, Files, BuiltIn?.Repository ?? "testbed-" + options.System.Name,
                 cancel);
 
     private CreateContainerParameters IdlePlan(string part)
@@ -306,7 +308,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         }
 
         _local?.Share(plan, node.Node);
-        if (Launcher.NeedsManyFiles)
+        if (BuiltIn is null)
         {
             // Docker 29 allows only 1,024 open files by default. A rootless engine cannot exceed its user's limit.
             var files = long.TryParse(FileHandles.Allowed, CultureInfo.InvariantCulture, out var own)

@@ -29,7 +29,7 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
     public static async Task RequireAsync(
         StoreSetup store, string? program, string next, TimeProvider time, CancellationToken cancel)
     {
-        if (!store.System.Admin.ReportsBuild)
+        if (store.System.BuiltIn is null)
         {
             // External stores do not report their formats, so check only that the new program exists.
             var missing = store.System.WithProgram(next).Launcher.Missing;

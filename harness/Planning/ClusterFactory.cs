@@ -23,8 +23,8 @@ internal static class ClusterFactory
             return await attach(options, cancel);
         }
 
-        return await WireCheck.MismatchAsync(
-            options.System, options.AttachTo, options.Certificates, any: false, cancel)
+        return options.System.BuiltIn is { } builtIn
+            && await builtIn.WireMismatchAsync(options.AttachTo, options.Certificates, any: false, cancel)
             is { } mismatch
             ? throw new ClusterStartException(mismatch)
             : new AttachedCluster(

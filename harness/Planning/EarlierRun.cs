@@ -224,7 +224,7 @@ internal sealed class EarlierRun
     /// </summary>
     private RunSpec WithProgram(RunSpec then)
     {
-        var wasBundled = KnownSystems.Find(_manifest.Strategy) is { UsesBundledNode: true }
+        var wasBundled = KnownSystems.Find(_manifest.Strategy) is { BuiltIn: not null }
             && Recorded("system_file") is null;
         if (!wasBundled && !_given.Has(Flags.Strategy))
         {
@@ -233,7 +233,7 @@ internal sealed class EarlierRun
 
         // All built-in stores share one node program, which cannot run an external store.
         then = then.Without(Flags.NodeProgram, Flags.UpgradeFrom);
-        if (!wasBundled || !_given.Get(Flags.Strategy).UsesBundledNode || Recorded("node_image") is not null
+        if (!wasBundled || _given.Get(Flags.Strategy).BuiltIn is null || Recorded("node_image") is not null
             || _given.Over(then).Get(Flags.Cluster) is ClusterKind.Attach or ClusterKind.Kubernetes
             || _given.Has(Flags.NodeProgram) || _given.Has(Flags.UpgradeFrom))
         {

@@ -59,7 +59,7 @@ internal static class FaultSupport
     /// <summary>Returns why the fault's arguments or trigger are unsupported, or null if they are supported.</summary>
     public static string? WhyNot(PlannedFault fault, StoreSetup store, Placement place)
     {
-        if (FaultKinds.FailsWrites(fault) && !store.System.Admin.InjectsFaults)
+        if (FaultKinds.FailsWrites(fault) && store.System.BuiltIn is null)
         {
             return $"cannot inject write errors into {store.System.Name}, only fsync errors; use `syncs N`";
         }
@@ -104,17 +104,16 @@ internal static class FaultSupport
             _ when system.MaxNodes == 0 => $"the store description of {system.Name} has no \"start\", so there are no nodes to inject faults into",
             _ when system.Client.IsEmbedded && (kind.NeedsLinkProxy || kind.ActsOnPackets) =>
                 "an embedded store has no network; use kill, pause or power-off",
-            _ when (kind.IsMembership && !system.Admin.ReportsLayout)
-                || (kind == FaultKinds.Clock && !system.Admin.InjectsFaults) =>
+            _ when system.BuiltIn is null && (kind.IsMembership || kind == FaultKinds.Clock) =>
                 $"{kind} is supported only for the built-in stores; run 'harness doctor --system' to list a store's faults",
             _ when NeedsFilter(kind, system) && cluster == ClusterKind.Kubernetes =>
                 $"cannot intercept the fsync calls of {system.Name} in a Pod; use --cluster process or docker",
-            { IsMembership: true } when !system.Admin.ChangesMembers =>
+            { IsMembership: true } when system.BuiltIn is not { ChangesMembers: true } =>
                 $"{system.Name} has fixed membership and no primary; use the 'replace' fault",
             _ when NeedsRedirect(kind, system) && cluster != ClusterKind.Process =>
                 $"network faults in containers require {{reach}} or {{peers}} in the store description of {system.Name}; "
                 + "add one of these placeholders, or omit --cluster",
-            { NeedsLinkProxy: true } when !system.Launcher.TakesOwnLinks && cluster == ClusterKind.Kubernetes =>
+            { NeedsLinkProxy: true } when system.BuiltIn is null && cluster == ClusterKind.Kubernetes =>
                 $"network faults are not supported for {system.Name} on Kubernetes; use --cluster docker",
             _ when cluster != ClusterKind.Simulated && Platforms.TryGetValue(kind, out var platforms)
                 && !platforms.Contains(cluster) => cluster switch
@@ -174,7 +173,7 @@ internal static class FaultSupport
 
     private static string? WhyNoCommand(FaultKind kind, SystemDescription system) =>
         system.FaultCommands.ContainsKey(kind.Name) ? null
-        : !system.TakesFaultsWhenAttached ? "faults cannot be injected into an attached cluster; leave faults out"
+        : system.BuiltIn is not null ? "faults cannot be injected into an attached cluster; leave faults out"
         : system.FaultCommands.Count > 0
             ? $"the store description of {system.Name} has no commands for {kind}, only for {string.Join(", ", system.FaultCommands.Keys)}"
         : $"faults in an attached cluster require --compose, --containers, or commands under \"faults\" in the store description of {system.Name}";
@@ -183,7 +182,7 @@ internal static class FaultSupport
         kind is { NeedsLinkProxy: true, Links.Clients: false } && !system.Launcher.PeersUseProxy;
 
     public static bool NeedsFilter(FaultKind kind, SystemDescription system) =>
-        OnSyncs.Contains(kind) && !system.Admin.InjectsFaults;
+        OnSyncs.Contains(kind) && system.BuiltIn is null;
 
     /// <summary>
     /// Returns the lowest durability level that supports the fault. External stores may call fsync occasionally even

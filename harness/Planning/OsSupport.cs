@@ -32,17 +32,16 @@ internal static class OsSupport
             return null;
         }
 
-        var launcher = store.System.Launcher;
+        var isExternal = store.System.BuiltIn is null;
         return place.Kind switch
         {
             _ when kind.ActsOnPackets => OsFeature.PacketLoss,
-            _ when kind.NeedsLinkProxy && !launcher.TakesOwnLinks => OsFeature.ExternalLinks,
+            _ when kind.NeedsLinkProxy && isExternal => OsFeature.ExternalLinks,
             _ when FaultSupport.NeedsFilter(kind, store.System) => OsFeature.SyncWatch,
             ClusterKind.Docker when kind.NeedsLinkProxy || FaultSupport.MountsData(kind, store, place) =>
                 OsFeature.ContainerFaults,
             ClusterKind.Process when kind == FaultKinds.Pause || kind == FaultKinds.Starve => OsFeature.Pause,
-            ClusterKind.Process when launcher.NeedsStopSignal
-                && (kind == FaultKinds.Stop || kind == FaultKinds.Restart) =>
+            ClusterKind.Process when isExternal && (kind == FaultKinds.Stop || kind == FaultKinds.Restart) =>
                 OsFeature.OrderlyStop,
             _ => null,
         };

@@ -46,7 +46,7 @@ internal static class RandomFaults
         var (kinds, why) = (new List<FaultKind>(), "");
         foreach (var kind in limits.Described.UnionBy(FaultKinds.All, kind => kind.Name).Where(kind =>
             !kind.IsAction && !(store.Level < kind.SurvivedAt)
-                && (!kind.Empties || store.System.Admin.RejoinsEmpty)))
+                && (!kind.Empties || store.System.BuiltIn is not null)))
         {
             try
             {

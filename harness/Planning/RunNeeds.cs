@@ -86,7 +86,7 @@ internal static class RunNeeds
     private static double StoredBytes(RunSize size, StoreSetup store, ClusterKind kind)
     {
         var workload = size.Workload;
-        if (kind != ClusterKind.Process || !store.System.Admin.ReportsBytes)
+        if (kind != ClusterKind.Process || store.System.BuiltIn is null)
         {
             return 0;
         }

@@ -106,7 +106,7 @@ internal static class RunPlanner
         List<string> notes = [.. counted.Data.Warnings, .. NotesOf(run, workload)];
         if (run.Store.IsAttached)
         {
-            UsageException.ThrowIf(workload.FillsMisses && run.System.MayEvict && !run.Data.AllowsEvictions,
+            UsageException.ThrowIf(workload.FillsMisses && run.System.BuiltIn is null && !run.Data.AllowsEvictions,
                 $"workload {workload.Name} is meant to make the store evict keys, which may be those of other applications; "
                 + "add --allow-evictions if the store holds nothing that you need", Flags.Workload);
             var writes = RunSize.Planned(run.Load, workload, sharesRecords: dataSet is not null).Writes;

@@ -90,7 +90,7 @@ internal static class RunResolver
                 .Where(own => spec.Get(own.Flag) == own.Option.Default).Select(own => own.Flag),
         ];
         spec = spec.Without([.. others.Where(flag => !spec.IsMeant(flag))]);
-        if (system.UsesBundledNode && kind is ClusterKind.Process or ClusterKind.Docker
+        if (system.BuiltIn is not null && kind is ClusterKind.Process or ClusterKind.Docker
             && context.NodeProgram is { } program
             && spec.OriginOf(Flags.NodeProgram) is null or { Kind: OriginKind.File })
         {
@@ -135,7 +135,7 @@ internal static class RunResolver
         Default(Flags.Clients, TransactionClients, workload.HasTransactions);
 
         // Enable TLS by default on Kubernetes, where other workloads in the cluster can reach the nodes.
-        Default(Flags.Tls, true, isOnKubernetes && run.System.Launcher.TakesCertificates);
+        Default(Flags.Tls, true, isOnKubernetes && run.System.BuiltIn is not null);
         Default(Flags.Duration, LongestWatchNanos, run.Load.UntilInterrupted);
         Default(Flags.Duration, UpgradeNanos, run.Faults.UpgradeTo is not null);
         Default(Flags.NodeProgram, spec.Get(Flags.UpgradeFrom), spec.Has(Flags.UpgradeFrom));

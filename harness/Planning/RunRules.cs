@@ -30,7 +30,7 @@ internal static class RunRules
         ThrowIf(isAttached && run.Store.AttachTo.Count == 0,
             "--cluster attach needs the addresses of all nodes: --nodes host:port,host:port,...",
             Flags.Nodes, Flags.Cluster);
-        if (!isAttached || !system.TakesFaultsWhenAttached)
+        if (!isAttached || system.BuiltIn is not null)
         {
             Refuse(spec, "needs a running external store; give its URL in --nodes", Flags.Compose, Flags.Containers);
         }
@@ -46,7 +46,7 @@ internal static class RunRules
             ThrowIf(n != run.Store.Nodes,
                 $"--nodes {run.Store.Nodes} and --code {n},{k} contradict each other", Flags.Nodes, Flags.Code);
             ThrowIf(system.Facts.Redundancy != Redundancy.ErasureCoding && spec.IsExplicit(Flags.Strategy),
-                "--code is for --system ecc; " + (system.Admin.ReportsLayout
+                "--code is for --system ecc; " + (system.BuiltIn is not null
                     ? $"{name} keeps a full copy on every node" : $"{name} has no such option"), Flags.Code);
         }
 
@@ -102,9 +102,9 @@ internal static class RunRules
             run.Context.Os.Require(OsFeature.EmbeddedStores);
         }
 
-        ThrowIf(run.Place.Tls && !system.Launcher.TakesCertificates,
+        ThrowIf(run.Place.Tls && system.BuiltIn is null,
             $"--tls applies only to the built-in stores; configure TLS for {name} in its store description", Flags.Tls);
-        ThrowIf(run.Place.Certificates is not null && !system.Launcher.TakesCertificates,
+        ThrowIf(run.Place.Certificates is not null && system.BuiltIn is null,
             $"--certificates applies only to the built-in stores; configure TLS for {name} in its store description",
             Flags.Certificates);
         ThrowIf(run.Place.Certificates is not null && kind != ClusterKind.Attach,
@@ -141,7 +141,7 @@ internal static class RunRules
             Flags.Cluster);
         ThrowIf(kind == ClusterKind.Kubernetes && !system.Launcher.IsOneProgram,
             $"{name} needs several programs per node, which is not supported on Kubernetes; use --cluster docker", Flags.Cluster);
-        if (!system.UsesBundledNode)
+        if (system.BuiltIn is null)
         {
             ThrowIf(spec.IsMeant(Flags.BasePort),
                 "--base-port applies only to local processes; omit it when using containers", Flags.BasePort);
@@ -152,7 +152,7 @@ internal static class RunRules
 
         if (kind == ClusterKind.Kubernetes)
         {
-            ThrowIf(!system.UsesBundledNode && image is null,
+            ThrowIf(system.BuiltIn is null && image is null,
                 $"--cluster kubernetes needs an image of {name} that the cluster can pull: add --node-image",
                 Flags.Cluster);
             ThrowIf(spec.Has(Flags.NodeProgram),
@@ -237,7 +237,7 @@ internal static class RunRules
 
     public static void CheckPlant(RunRequest run)
     {
-        if (run.System.Simulated is not { } simulated)
+        if (run.System.BuiltIn is not { Simulated: var simulated })
         {
             Refuse(run.Spec, $"applies only to the built-in stores, not to {run.System.Name}", Flags.Plant, Flags.LyingNode);
         }

@@ -106,7 +106,7 @@ internal record SurveyedRun(RunRequest Request, StoreFacts Store)
         Time = Time,
         Faults = [.. (plan?.Faults ?? []).Select(fault => fault.Kind).Except([FailoverPlan.Trigger])],
         Network = Network,
-        ProbeTimeout = Network is null || System.Admin.AnswersAtOnce ? default
+        ProbeTimeout = Network is null || System.BuiltIn is not null ? default
             : System.StatusTimeout + (ProbeTrips * Network.FarthestBetweenNodes),
         Events = [.. (plan?.Faults ?? []).Select(fault => fault.Trigger?.Kind).OfType<EventKind>().Distinct()],
         NodeCpus = Place.NodeCpus,

@@ -34,7 +34,7 @@ internal sealed class ClusterWatch : IDisposable
     private readonly bool _watchesPeaks;
     private readonly RunRecording _recording;
     private readonly IRunView _view;
-    private readonly BudgetWatch _budget;
+    private readonly BudgetWatch? _budget;
     private readonly OutageWatch _outages;
     private readonly TimeLimit _catchUpEnd;
     private readonly CancellationTokenSource _samplingEnd = new();
@@ -72,13 +72,14 @@ internal sealed class ClusterWatch : IDisposable
             Goodput = run.Context.Round == RoundKind.Main
                 ? new SteadyGoodput(run.Load.Shape, run.Load.WarmupNanos) : null,
         };
-        _budget = new BudgetWatch(run.Store, () => cluster.LastStatuses, () => Tracker.Records);
+        _budget = run.System.BuiltIn is not { } builtIn ? null
+            : new BudgetWatch(run.Store, builtIn, () => cluster.LastStatuses, () => Tracker.Records);
         Network = cluster.Network is not { } links ? null : new NetworkMeter(
             links, clock, recorder.CountSuccesses, run.SteadyNanos, run.System.Facts.IsSharded);
         Sampler = new NodeSampler(cluster, clock, rows =>
         {
             Network?.AddSample(Sampler!.Roles.Timeline);
-            _budget.Add(rows);
+            _budget?.Add(rows);
             outages.Add(rows);
             recording.Add(rows);
         });
@@ -185,7 +186,7 @@ internal sealed class ClusterWatch : IDisposable
             FaultRows = MeasuredFromNanos is { } origin ? Tracker.Rows(origin) : null,
             Usage = [.. Enumerable.Range(0, _run.Store.Nodes).Select(Sampler.Of)],
             Roles = Sampler.Roles.Timeline,
-            Budget = _budget.Finish(),
+            Budget = _budget?.Finish() ?? [],
             Upgrade = _upgrade?.Metrics,
             Failovers = _failovers?.Attempts ?? [],
         };
@@ -275,7 +276,7 @@ internal sealed class ClusterWatch : IDisposable
             InFlight = load.InFlight,
             Records = load.Own.Progress,
             NodeStates = [.. Sampler.Last.Select(r => r.State)],
-            Budget = origin is null ? null : _budget.Last,
+            Budget = origin is null ? null : _budget?.Last,
             Faults = [.. Tracker.Records.Where(fault => fault.TookEffect).Select(Live)],
         });
         return _outages.TickAsync(live, load.InFlight, origin, _cluster);

@@ -47,11 +47,11 @@ internal static class RunManifest
             Round = run.Context.Round,
             OfferedRate = run.Load.Shape.Mean,
             Stages = run.Load.Shape.Stages,
-            StoreCommit = run.System.UsesBundledNode ? null
+            StoreCommit = run.System.BuiltIn is not null ? null
                 : SourceCommit.OfStore(
                     run.System.Source.Path, Environment.CurrentDirectory, run.Request.Spec.Get(Flags.NodeProgram)),
             NodeBuild = run.Store.NodeBuild
-                ?? (run.System.Admin.ReportsBuild ? NodeBuild.Kind(run.Place.NodeProgram) : ""),
+                ?? (run.System.BuiltIn is null ? "" : NodeBuild.Kind(run.Place.NodeProgram)),
             Commit = commit,
             Dirty = dirty,
             Versions = new Dictionary<string, string>

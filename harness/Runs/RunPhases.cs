@@ -173,7 +173,7 @@ internal sealed class RunPhases(
     /// </summary>
     private async Task<bool> TryFirstRecordsAsync(CancellationToken cancel)
     {
-        if (!run.System.NeedsTrial || load.Own.Spec.InsertCount == 0)
+        if (run.System.BuiltIn is not null || load.Own.Spec.InsertCount == 0)
         {
             return true;
         }

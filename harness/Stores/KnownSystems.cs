@@ -35,5 +35,5 @@ internal static class KnownSystems
         All.First(system => system.Options.Contains(option));
 
     public static SystemDescription Of(SimulatedStrategy simulated) =>
-        All.First(system => system.Simulated == simulated);
+        All.First(system => system.BuiltIn?.Simulated == simulated);
 }

@@ -75,48 +75,6 @@ internal abstract class NodeLauncher
     /// <summary>True if a node may start further processes.</summary>
     public virtual bool MayFork => false;
 
-    /// <summary>
-    /// True if each node is told its own list of peers, so the link proxy can give every link a port. Otherwise all
-    /// peers share a node's address, and their sockets show who is calling.
-    /// </summary>
-    public virtual bool TakesOwnLinks => false;
-
-    /// <summary>True if the nodes may store each other's addresses from their first start on.</summary>
-    public virtual bool KeepsAddresses => true;
-
-    /// <summary>True if a node serves metrics on a port of its own.</summary>
-    public virtual bool ServesMetrics => false;
-
-    /// <summary>True if the nodes accept the certificates of <c>--tls</c>.</summary>
-    public virtual bool TakesCertificates => false;
-
-    /// <summary>True if a node cannot cease to be ready while the rest of its cluster starts.</summary>
-    public virtual bool StaysReady => false;
-
-    /// <summary>True if only a signal makes a node stop in order.</summary>
-    public virtual bool NeedsStopSignal => true;
-
-    /// <summary>True if a node may leave files, such as one with its pid, in its working directory.</summary>
-    public virtual bool MayLeaveFiles => true;
-
-    /// <summary>True if a node may need more open files than Docker allows by default.</summary>
-    public virtual bool NeedsManyFiles => true;
-
-    /// <summary>True if the program can keep a container alive without starting a node.</summary>
-    public virtual bool CanIdle => false;
-
-    /// <summary>Returns true if a node's exit code says that its port was taken.</summary>
-    public virtual bool IsPortTaken(int? exitCode) => false;
-
-    /// <summary>The code with which a node must exit when its disk fails, or null if it may do anything.</summary>
-    public virtual int? DiskFailedCode => null;
-
-    /// <summary>The further arguments of a node in a container.</summary>
-    public virtual IReadOnlyList<string> ContainerArguments => [];
-
-    /// <summary>The name of an image that is built from the program, if not that of the store.</summary>
-    public virtual string? Repository => null;
-
     /// <summary>Returns the version line that the node program prints, or null if it is not queried.</summary>
     public virtual Task<string?> VersionAsync(CancellationToken cancel) => Task.FromResult<string?>(null);
 

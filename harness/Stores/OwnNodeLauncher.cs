@@ -7,8 +7,6 @@ namespace Testbed.Harness.Stores;
 /// <summary>Starts the nodes of a built-in store.</summary>
 internal sealed class OwnNodeLauncher(SystemDescription system) : NodeLauncher
 {
-    public const int PortInUse = 69;
-
     public override string? Program => null;
 
     public override IReadOnlyDictionary<string, SettingSection> NamedSettings { get; } =
@@ -16,32 +14,6 @@ internal sealed class OwnNodeLauncher(SystemDescription system) : NodeLauncher
         {
             ["log-bytes"] = new() { Arguments = ["--log-bytes", "{value}"], Values = ["4096", "65536", "1048576"] },
         };
-
-    public override bool TakesOwnLinks => true;
-
-    public override bool KeepsAddresses => false;
-
-    public override bool ServesMetrics => true;
-
-    public override bool TakesCertificates => true;
-
-    public override bool StaysReady => true;
-
-    public override bool NeedsStopSignal => false;
-
-    public override bool MayLeaveFiles => false;
-
-    public override bool NeedsManyFiles => false;
-
-    public override bool CanIdle => true;
-
-    public override bool IsPortTaken(int? exitCode) => exitCode == PortInUse;
-
-    public override int? DiskFailedCode => 74;
-
-    public override IReadOnlyList<string> ContainerArguments => ["--listen", "*"];
-
-    public override string? Repository => "testbed-node";
 
     public override IEnumerable<string> Arguments(NodeStart node)
     {

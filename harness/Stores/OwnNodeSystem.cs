@@ -24,14 +24,6 @@ internal abstract class OwnNodeSystem : SystemDescription
     public override SystemClient Client =>
         new((options, settings, _) => KvClients.Connect(options with { UsesGrpc = settings[Transport] == "grpc" }));
 
-    public override bool IsQuick => true;
-
-    public override bool NeedsTrial => false;
-
-    public override bool MayEvict => false;
-
-    public override bool TakesFaultsWhenAttached => false;
-
     public override INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null) =>
         new GrpcNodeProbe(certificates);
 }

@@ -4,7 +4,6 @@ using Testbed.Harness.Stores.External;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
-using Testbed.Simulator;
 
 namespace Testbed.Harness.Stores;
 
@@ -21,18 +20,13 @@ internal abstract class SystemDescription
 
     public abstract SystemClient Client { get; }
 
-    public virtual NodeAdmin Admin { get; } = new();
+    /// <summary>The abilities of <c>testbed-node</c>, or null if the store's nodes run another program.</summary>
+    public virtual BuiltInNode? BuiltIn => null;
 
     /// <summary>The store description with its secrets, or null for a built-in store.</summary>
     public virtual SystemFile? File => null;
 
     public SystemSource Source => new(File);
-
-    /// <summary>
-    /// True if nodes run <c>testbed-node</c>. This only decides which program or build an option names. For what the
-    /// nodes can do, ask <see cref="Launcher"/> and <see cref="Admin"/>.
-    /// </summary>
-    public bool UsesBundledNode => Launcher.Program is null;
 
     /// <summary>The commands that inject faults into attached nodes, by fault name.</summary>
     public IReadOnlyDictionary<string, FaultSection> FaultCommands => File?.FaultCommands ?? [];
@@ -81,26 +75,11 @@ internal abstract class SystemDescription
     /// <summary>The longest time that the store may take to replace its leader, or null if it declares none.</summary>
     public virtual long? MaxFailoverNanos => null;
 
-    /// <summary>True if a cluster is known to start, fail over and be checked within moments.</summary>
-    public virtual bool IsQuick => false;
-
-    /// <summary>True if only a trial shows which operations and faults work as described.</summary>
-    public virtual bool NeedsTrial => true;
-
-    /// <summary>True if a full store may drop keys to make room.</summary>
-    public virtual bool MayEvict => true;
-
-    /// <summary>True if faults can reach nodes that the harness did not start.</summary>
-    public virtual bool TakesFaultsWhenAttached => true;
-
     /// <summary>True if there is a way to take a node back after it has lost its data.</summary>
     public virtual bool CanReadmit => true;
 
     /// <summary>The names of the store's own actions, such as a compaction.</summary>
     public virtual IEnumerable<string> Actions => [];
-
-    /// <summary>The corresponding simulator strategy, or null if the store cannot be simulated.</summary>
-    public virtual SimulatedStrategy? Simulated => null;
 
     /// <summary>
     /// Queries the running nodes for their product name and version. Returns the version and a copy of this store

@@ -26,12 +26,12 @@ internal static class Attachment
     /// if the nodes contradict each other or the user's options. Both messages are one line.
     /// </summary>
     public static async Task<StoreFacts> FindAsync(
-        StoreSetup setup, string? certificates, TimeProvider time, CancellationToken cancel)
+        StoreSetup setup, BuiltInNode builtIn, string? certificates, TimeProvider time, CancellationToken cancel)
     {
         using var probe = new GrpcNodeProbe(certificates);
         var store = await FindAsync(setup, certificates, probe, AnswerTimeout, time, cancel);
-        await WireCheck.RequireAsync(store.System, store.AttachTo, certificates, any: true, cancel);
-        return store;
+        var mismatch = await builtIn.WireMismatchAsync(probe, store.AttachTo, any: true, cancel);
+        return mismatch is null ? store : throw new AttachException(mismatch);
     }
 
     /// <summary>Asks the nodes with the given probe, which tests can replace.</summary>
@@ -159,7 +159,7 @@ internal static class Attachment
     /// </summary>
     internal static void MatchCount(IReadOnlyList<string> addresses, string strategy, long? founders)
     {
-        var grows = KnownSystems.Of(strategy).Admin.ChangesMembers;
+        var grows = KnownSystems.Of(strategy).BuiltIn is { ChangesMembers: true };
         if (founders is not { } min || addresses.Count < min
             || addresses.Count > (grows ? MemberChanges.MaxNodes : min))
         {

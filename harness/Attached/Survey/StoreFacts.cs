@@ -61,7 +61,7 @@ internal sealed record StoreFacts : StoreSetup
             ? [.. NodeNotes, .. Remarks, weakened] : [.. NodeNotes, .. Remarks];
 
     public override int? Tolerance =>
-        System.Admin.ReportsLayout ? System.Tolerates(Layout) : base.Tolerance ?? Attached?.Tolerance;
+        System.BuiltIn is not null ? System.Tolerates(Layout) : base.Tolerance ?? Attached?.Tolerance;
 
     /// <summary>
     /// The number of nodes that faults may take down at once without <c>--allow-outage</c>. This is a policy, not a

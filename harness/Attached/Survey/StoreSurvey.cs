@@ -29,8 +29,8 @@ internal static class StoreSurvey
             return await ContainerSurvey.FindAsync(setup, all, hasFaults, time, cancel);
         }
 
-        var store = setup.System.Admin.ReportsLayout
-            ? await Attachment.FindAsync(setup, place.Certificates, time, cancel)
+        var store = setup.System.BuiltIn is { } builtIn
+            ? await Attachment.FindAsync(setup, builtIn, place.Certificates, time, cancel)
             : await ExternalAttachment.FindAsync(new StoreFacts(setup), hasContainers: false, time, cancel);
 
         // This gives MySQL and its replicas the roles that its description lacks. Galera has voters instead.
@@ -39,7 +39,7 @@ internal static class StoreSurvey
             store = store with { System = store.System.WithRoles() };
         }
 
-        if (hasFaults && store.Nodes > 1 && !store.System.Admin.ReportsLayout)
+        if (hasFaults && store.Nodes > 1 && store.System.BuiltIn is null)
         {
             var names = store.AttachTo.Select((address, node) => $"{LinkPlan.NodeName(node)} is {address}");
             store = store with { NodeNotes = [string.Join(", ", names), .. store.NodeNotes] };

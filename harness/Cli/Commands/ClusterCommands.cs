@@ -1,6 +1,5 @@
 using Testbed.Faults;
 using Testbed.Harness.Cli.Views;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Runs.Persistent;
@@ -180,8 +179,8 @@ internal static class ClusterCommands
 
         table.Write(context.Out, context.Width);
         var answering = state.Members.Where((_, i) => statuses[i] is not null).Select(m => m.Address);
-        if (await WireCheck.MismatchAsync(state.System, answering, state.Certificates, any: true, cancel)
-             is { } mismatch)
+        if (state.System.BuiltIn is { } builtIn
+            && await builtIn.WireMismatchAsync(answering, state.Certificates, any: true, cancel) is { } mismatch)
         {
             context.Out.WriteLine(mismatch);
         }
@@ -191,7 +190,7 @@ internal static class ClusterCommands
             context.Out.WriteLine(
                 "LOST: more nodes are empty than the cluster tolerates, so it rejects requests. "
                 + "It recovers if nodes that still have their data come back;");
-            context.Out.WriteLine("to discard the data and start over: " + (state.System.Admin.CanReset
+            context.Out.WriteLine("to discard the data and start over: " + (state.System.BuiltIn is { CanReset: true }
                 ? "harness cluster reset --yes" : "harness cluster down, then harness cluster up"));
         }
     }

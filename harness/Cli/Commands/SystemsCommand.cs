@@ -69,7 +69,7 @@ internal static class SystemsCommand
 
     private static async Task<string> StandingAsync(SystemDescription system, CancellationToken cancel)
     {
-        if (system.UsesBundledNode)
+        if (system.BuiltIn is not null)
         {
             return "built in";
         }

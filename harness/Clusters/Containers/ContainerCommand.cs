@@ -15,7 +15,7 @@ internal sealed record ContainerCommand(
         var system = options.System;
         var environment = node.Recipe.Environment.Where(variable => variable.Value is not null)
             .ToDictionary(variable => variable.Key, variable => variable.Value!);
-        if (system.UsesBundledNode && CodecKernel.Forced is { } kernel)
+        if (system.BuiltIn is not null && CodecKernel.Forced is { } kernel)
         {
             environment[CodecKernel.Variable] = kernel;
         }
@@ -23,6 +23,6 @@ internal sealed record ContainerCommand(
         // Override the entry point of a user-supplied image, because the arguments are meant for this program.
         var isGiven = (options.NodeImage ?? system.Launcher.Image) is not null;
         var program = isGiven ? Path.GetFileName(system.Launcher.Program) : null;
-        return new(program, [.. node.Arguments, .. system.Launcher.ContainerArguments], environment);
+        return new(program, [.. node.Arguments, .. system.BuiltIn?.ContainerArguments ?? []], environment);
     }
 }

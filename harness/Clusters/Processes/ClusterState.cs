@@ -285,10 +285,10 @@ internal sealed record MemberState(
 
     /// <summary>Creates the entry for a new node, calling <paramref name="port"/> to allocate each port.</summary>
     public static MemberState New(SystemDescription system, Func<int> port) => new(
-        Processes.Ports.Loopback(port()), system.Launcher.ServesMetrics ? Processes.Ports.Loopback(port()) : null,
+        Processes.Ports.Loopback(port()), system.BuiltIn is null ? null : Processes.Ports.Loopback(port()),
         0, null)
     {
-        Ports = system.Launcher.TakesOwnLinks ? null : [.. system.Launcher.MorePorts.Select(_ => port())],
+        Ports = system.BuiltIn is not null ? null : [.. system.Launcher.MorePorts.Select(_ => port())],
     };
 
     [JsonIgnore]

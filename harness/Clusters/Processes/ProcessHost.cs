@@ -101,12 +101,14 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     /// True if another program took one of the ports. Valid only after all cluster processes have exited.
     /// </summary>
     public bool PortWasTaken => options.BasePort == 0 && (!_ports.All(Ports.IsFree)
-        || _processes.Values.Any(process => Launcher.IsPortTaken(process.Ended?.Code)));
+        || _processes.Values.Any(process => BuiltIn?.IsPortTaken(process.Ended?.Code) == true));
 
     /// <summary>The link proxy's process, or null if there is no proxy.</summary>
     public NodeProcess? Proxy => _processes.GetValueOrDefault("links");
 
     private NodeLauncher Launcher => options.System.Launcher;
+
+    private BuiltInNode? BuiltIn => options.System.BuiltIn;
 
     private string DataDirectory => _movedData ?? Path.GetFullPath(options.DataDirectory);
 
@@ -142,13 +144,16 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         string[] Take(int count) => [.. Enumerable.Range(0, count).Select(_ => free.Dequeue())];
         var direct = Take(options.Nodes);
         var metrics = Take(options.Metrics ? options.Nodes : 0);
-        NodePlace[] places = Launcher.TakesOwnLinks ? []
+        NodePlace[] places = BuiltIn is not null ? []
             : [.. direct.Select((at, node) => PlaceOf(node, at, Take(Launcher.MorePorts.Count)))];
         LinkPlan? plan = null;
         if (launch.LinkProxy)
         {
             var listeners = Take(free.Count);
-            plan = Launcher.TakesOwnLinks ? new LinkPlan(direct, i => listeners[i])
+
+            // A built-in node is told its own list of peers, so each link gets a port. Otherwise all peers share a
+            // node's address, and their sockets show who is calling.
+            plan = BuiltIn is not null ? new LinkPlan(direct, i => listeners[i])
                 : LinkPlan.Shared(places, Launcher.ReachedPorts, i => listeners[i], redirects: WatchesSyncs);
             places = [.. plan.Places];
             await StartProxyAsync(plan, listeners[^1], cancel);
@@ -259,7 +264,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         var nodes = options.Nodes;
         var count = (nodes * ((options.Metrics ? 2 : 1) + Launcher.MorePorts.Count))
             + (!launch.LinkProxy
-                ? 0 : 1 + (Launcher.TakesOwnLinks ? LinkPlan.CountFor(nodes)
+                ? 0 : 1 + (BuiltIn is not null ? LinkPlan.CountFor(nodes)
                     : LinkPlan.SharedCountFor(nodes, Launcher.ReachedPorts.Count)));
         return options.BasePort == 0 ? reservation.Take(count) : Ports.From(options.BasePort, count);
     }
@@ -353,7 +358,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
                 _links = new LinkController(connection, plan.Nodes, options.Time)
                 {
                     MirrorsPorts = mirrorsPorts,
-                    Bypasses = Launcher.TakesOwnLinks ? null
+                    Bypasses = BuiltIn is not null ? null
                         : new BypassWatch(plan.Places, () => Task.FromResult(Sockets()), options.Time)
                     {
                         WasRedirectDenied = node =>
@@ -390,7 +395,9 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         if (node is not null)
         {
             options.Tell($"{node.Name}: {string.Join(' ', words.Select(options.System.Redact).Select(ShellWord.Quote))}");
-            if (Launcher.MayLeaveFiles)
+
+            // An external node may leave files, such as one with its pid, in its working directory.
+            if (BuiltIn is null)
             {
                 info.WorkingDirectory = node.Start.DataDirectory;
                 info.Environment[NodeVariable] = node.Name;

@@ -101,7 +101,7 @@ internal sealed class DiskFaults(Cluster cluster)
 
     private FaultProvider DiskError(FaultProvider within)
     {
-        var injectsItself = cluster.Options.System.Admin.InjectsFaults;
+        var injectsItself = cluster.Options.System.BuiltIn is not null;
         return new(within.Kind, InjectAsync, HealAsync)
         {
             Prepare = launch => Watch(injectsItself ? within.Prepare(launch) : launch),
@@ -137,7 +137,7 @@ internal sealed class DiskFaults(Cluster cluster)
         var asked = Time.GetTimestamp();
         var timeout = fault.EvidenceTimeout(SyncTimeout);
         await FirstAsync(node.Index, "failing", () => watch.Counts.Failed > before.Failed, timeout, cancel);
-        var expectedCode = cluster.Options.System.Launcher.DiskFailedCode;
+        var expectedCode = cluster.Options.System.BuiltIn?.DiskFailedCode;
         var mustEnd = expectedCode is not null;
         var elapsed = Time.GetElapsedTime(asked);
         var reaction = fault.EvidenceTimeout(elapsed + Reaction) - elapsed;

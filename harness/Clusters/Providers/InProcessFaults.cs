@@ -86,7 +86,7 @@ internal sealed class InProcessFaults(Cluster cluster)
         {
             var where = cluster[node].Running?.Where ?? "";
             var ended = await cluster[node].EndByAsync(BeginAsync, cancel);
-            if (ended.Code != cluster.Options.System.Launcher.DiskFailedCode)
+            if (ended.Code != cluster.Options.System.BuiltIn?.DiskFailedCode)
             {
                 cluster.ReportCrash(
                     Text($"n{node} exited unexpectedly during the disk fault, for an unrelated reason: {ended}"), node);

@@ -66,7 +66,7 @@ internal sealed class MemberFaults(Cluster cluster) : IAsyncDisposable
     /// <summary>Begins a replacement by killing the node and deleting its data.</summary>
     public async Task<FaultEvidence> WipeAsync(int node, CancellationToken cancel)
     {
-        _replaced[node] = cluster.Options.System.Admin.ChangesMembers
+        _replaced[node] = cluster.Options.System.BuiltIn is { ChangesMembers: true }
             ? long.Max(1, await Changes.VoterAsync(node, cancel)) : 0;
         return await cluster[node].WipeAsync(cancel);
     }

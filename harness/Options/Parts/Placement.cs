@@ -29,7 +29,7 @@ internal sealed class Placement(RunSpec spec, StoreSetup store, HostOs os, Func<
     /// The node program of a built-in store, or null for the bundled program. External stores keep their program in
     /// their description.
     /// </summary>
-    public string? NodeProgram => store.System.UsesBundledNode ? spec.Get(Flags.NodeProgram) : null;
+    public string? NodeProgram => store.System.BuiltIn is null ? null : spec.Get(Flags.NodeProgram);
 
     public IReadOnlyDictionary<string, string> NamedSettings =>
         spec.Get(Flags.Setting).ToDictionary(each => each.Key, each => Passwords.Expand(each.Value));
@@ -55,7 +55,7 @@ internal sealed class Placement(RunSpec spec, StoreSetup store, HostOs os, Func<
     public string? Image => NodeImage ?? store.System.Launcher.Image;
 
     /// <summary>True if the nodes run the program next to the harness.</summary>
-    public bool StartsBundledProgram => store.System.UsesBundledNode
+    public bool StartsBundledProgram => store.System.BuiltIn is not null
         && Kind is ClusterKind.Process or ClusterKind.Docker && NodeImage is null && NodeProgram is null;
 
     public KubePlace Kube => KubeIn(spec);

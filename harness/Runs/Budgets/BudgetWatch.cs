@@ -9,12 +9,12 @@ namespace Testbed.Harness.Runs.Budgets;
 /// <summary>
 /// Tracks the fault budget (how many more nodes may fail) at each sample. The start time of some faults, such as cut
 /// links, becomes known only seconds later. The recorded budget is therefore computed with a delay, while the live view
-/// shows a provisional value.
+/// shows a provisional value. External stores have no budget, since they do not report which data their nodes hold.
 /// </summary>
 /// <param name="statuses">Returns the node statuses from the latest sample.</param>
 /// <param name="faults">Returns the current fault records.</param>
 internal sealed class BudgetWatch(
-    StoreSetup store, Func<IReadOnlyList<NodeStatus?>> statuses,
+    StoreSetup store, BuiltInNode builtIn, Func<IReadOnlyList<NodeStatus?>> statuses,
     Func<IReadOnlyList<FaultRecord>> faults)
 {
     /// <summary>
@@ -23,10 +23,8 @@ internal sealed class BudgetWatch(
     /// </summary>
     private const int KnownAfter = 40;
 
-    // External stores do not report which data their nodes hold.
-    private readonly bool _isKnown = store.System.Admin.ReportsProgress;
-    private readonly FaultBudget _shown = new(store.System, store.Layout, IsVolatile(store));
-    private readonly FaultBudget _kept = new(store.System, store.Layout, IsVolatile(store));
+    private readonly FaultBudget _shown = new(store.System, builtIn, store.Layout, IsVolatile(store));
+    private readonly FaultBudget _kept = new(store.System, builtIn, store.Layout, IsVolatile(store));
     private readonly Queue<Sample> _waiting = [];
     private readonly List<BudgetRow> _rows = [];
     private volatile BudgetRow? _last;
@@ -37,7 +35,7 @@ internal sealed class BudgetWatch(
     public void Add(IReadOnlyList<NodeRow> sample)
     {
         var said = statuses();
-        if (!_isKnown || said.Count != store.Nodes || sample.Count != store.Nodes)
+        if (said.Count != store.Nodes || sample.Count != store.Nodes)
         {
             return;
         }

@@ -16,9 +16,8 @@ internal readonly record struct SeenNode(
 /// Computes how many more arbitrary nodes may fail, based on the data that the nodes report holding. Keeps state
 /// between samples, because an unresponsive node is assumed to hold the same data as before. Does no I/O.
 /// </summary>
-/// <param name="system">A built-in store.</param>
 /// <param name="isVolatile">True at durability level memory, where a node loses its data when it exits.</param>
-internal sealed class FaultBudget(SystemDescription system, ClusterLayout layout, bool isVolatile)
+internal sealed class FaultBudget(SystemDescription system, BuiltInNode builtIn, ClusterLayout layout, bool isVolatile)
 {
     private const int Exhausted = -1;
 
@@ -39,11 +38,11 @@ internal sealed class FaultBudget(SystemDescription system, ClusterLayout layout
         var leader = NodeStatus.Leader(statuses);
         var leading = leader is { } known ? statuses[known] : null;
         var isLed = !system.Facts.HasLeader
-            || (leading is not null && !nodes[leader!.Value].IsAway && system.Admin.Serves(leading));
+            || (leading is not null && !nodes[leader!.Value].IsAway && builtIn.Serves(leading));
         _leaderless = isLed ? 0 : _leaderless + 1;
         var picture = ClusterHealth.Of(
             system, layout.DataElements, isVolatile, statuses, node => nodes[node].State != "down",
-            node => leading is not null && !system.Admin.Counts(leading, node));
+            node => leading is not null && !builtIn.Counts(leading, node));
         var (holding, serving) = (0, 0);
         for (var node = 0; node < nodes.Count; node++)
         {
@@ -76,7 +75,7 @@ internal sealed class FaultBudget(SystemDescription system, ClusterLayout layout
     {
         var before = _serves[node];
         var isElecting = _leaderless is > 0 and <= LongestElection;
-        _serves[node] = seen.Status is { } status && (system.Admin.Serves(status) || (isElecting && before));
+        _serves[node] = seen.Status is { } status && (builtIn.Serves(status) || (isElecting && before));
         return !seen.IsAway && seen.State is "up" or "unknown"
             && (_serves[node] || (seen.Status is null && before));
     }

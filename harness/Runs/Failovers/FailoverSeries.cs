@@ -25,7 +25,7 @@ internal sealed class FailoverSeries(
     private readonly SortedDictionary<int, Failover> _attempts = [];
 
     /// <summary>Built-in nodes answer a probe at little cost. An external store's probe may need a login.</summary>
-    private readonly TimeSpan _poll = TimeSpan.FromMilliseconds(store.System.Admin.AnswersAtOnce ? 20 : 200);
+    private readonly TimeSpan _poll = TimeSpan.FromMilliseconds(store.System.BuiltIn is null ? 200 : 20);
 
     private FaultExecutor _executor = null!;
     private long? _roundBeganNanos;

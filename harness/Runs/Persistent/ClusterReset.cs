@@ -95,7 +95,7 @@ internal static class ClusterReset
     /// <summary>Throws <see cref="UsageException"/> for a system whose nodes cannot be reset.</summary>
     internal static void Require(SystemDescription system)
     {
-        if (!system.Admin.CanReset)
+        if (system.BuiltIn is not { CanReset: true })
         {
             throw new UsageException(system.Name
                 + " does not support reset; to discard the data and start over, run cluster down, then cluster up");

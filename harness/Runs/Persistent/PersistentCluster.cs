@@ -85,7 +85,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     {
         var name = Member(node).Name;
         _ = await AskRuleAsync(Step.Replace, node, "replaced", cancel);
-        if (System.Admin.ChangesMembers
+        if (System.BuiltIn is { ChangesMembers: true }
             && await cluster.Members.Changes.VoterAsync(node, cancel) == 0)
         {
             throw new NodeControlException($"{name} is not a voting member, so it cannot be replaced");
@@ -185,7 +185,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
         cluster.Members.Described?.Defines(step) != false ? cluster.Members.Described
             : throw new UsageException($"the store description of {System.Name} does not define this operation; add members.{key}");
 
-    private MemberChanges Changes() => System.Admin.ChangesMembers ? cluster.Members.Changes
+    private MemberChanges Changes() => System.BuiltIn is { ChangesMembers: true } ? cluster.Members.Changes
         : throw new UsageException(
             $"{System.Cluster} has fixed membership; use 'cluster replace' to replace a node");
 
@@ -197,7 +197,7 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
 
         // Wait for init to reap the zombie. A store that checks a pid file would mistake it for a live process.
         var begun = Time.GetTimestamp();
-        while (System.Launcher.MayLeaveFiles && ProcessStat.Read(pid) is { IsAlive: false }
+        while (System.BuiltIn is null && ProcessStat.Read(pid) is { IsAlive: false }
             && Time.GetElapsedTime(begun) < ReapTimeout)
         {
             await Task.Delay(Poll, Time, cancel);

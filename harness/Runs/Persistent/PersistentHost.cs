@@ -189,15 +189,17 @@ internal sealed class PersistentHost(string path, ClusterState state, TimeProvid
     private static ClusterState WithFreePorts(ClusterState state, int basePort)
     {
         var (former, system) = (state.Ports, state.System);
-        var written = system.Launcher.KeepsAddresses ? former.Count
-            : system.Admin.ChangesMembers && state.Members.Any(member => member.Joins) ? state.Members.Count : 0;
+
+        // External nodes may store each other's addresses from their first start on.
+        var written = system.BuiltIn is null ? former.Count
+            : system.BuiltIn.ChangesMembers && state.Members.Any(member => member.Joins) ? state.Members.Count : 0;
         var wanted = basePort > 0 ? Ports.From(basePort, former.Count) : former;
         var others = new Queue<int>(Ports.Choose(former.Count));
         int[] free = [.. wanted.Select(port => port > 0 && Ports.IsFree(port) ? port : others.Dequeue())];
         var left = former.Take(written).Where((port, i) => port != free[i]).FirstOrDefault();
         return left == 0 ? state.WithPorts(free)
             : throw new ClusterStartException(
-                $"cannot change the addresses of {(system.Launcher.KeepsAddresses ? system.Cluster : "a cluster whose members changed")}; "
+                $"cannot change the addresses of {(system.BuiltIn is null ? system.Cluster : "a cluster whose members changed")}; "
                 + (basePort > 0 ? "omit --base-port" : $"stop the process that is listening on {Ports.Loopback(left)}"));
     }
 

@@ -1,5 +1,4 @@
 using Testbed.Checker;
-using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Clusters;
@@ -72,7 +71,7 @@ internal static class ReplicaCheck
 
         var all = Enumerable.Range(0, holders).ToList();
         var samples = await Task.WhenAll(all.Select(node => cluster.SampleAsync(node, cancel)));
-        var statuses = system.Admin.ChangesMembers
+        var statuses = system.BuiltIn is { ChangesMembers: true }
             ? await Task.WhenAll(all.Select(node => cluster.StatusAsync(node, cancel))) : [];
         var leader = NodeStatus.Leader(statuses) is { } leading ? statuses[leading] : null;
 
@@ -80,8 +79,7 @@ internal static class ReplicaCheck
             node => GapOf(samples[node], statuses.ElementAtOrDefault(node), leader?.IsMember(node)));
         var settle = !faults.AreAsked && faults.UpgradeTo is null ? SettleNanos : SettleAfterFaultsNanos;
         settle = Math.Max(settle, store.Promises.MaxStalenessNanos ?? 0);
-        List<NodeProbe> probes =
-            system.Admin.CanPeek ? [.. cluster.Addresses.Select(node => new NodeProbe(node, load.Certificates))] : [];
+        var probes = system.BuiltIn?.Connect(cluster.Addresses, load.Certificates);
 
         // The clients of the comparison have their own pools, and all pools together must fit the server.
         var takesTurns = store.Distance?.FreeConnections is not null;
@@ -95,8 +93,8 @@ internal static class ReplicaCheck
             options => system.Client.Connect(options, store.Settings));
         try
         {
-            var read = system.Admin.CanPeek
-                ? ReplicaReaders.Peeking(probes) : ReplicaReaders.Through((own ?? load.Client).To);
+            var read = probes is null
+                ? ReplicaReaders.Through((own ?? load.Client).To) : ReplicaReaders.Peeking(probes);
             if (store.Promises.AllowsMisses)
             {
                 read = WithoutMisses(read);
@@ -109,7 +107,7 @@ internal static class ReplicaCheck
         }
         finally
         {
-            probes.ForEach(probe => probe.Dispose());
+            probes?.ForEach(probe => probe.Dispose());
             if (takesTurns)
             {
                 load.Client.CloseIdle();

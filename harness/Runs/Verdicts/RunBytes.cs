@@ -12,7 +12,7 @@ internal static class RunBytes
     public static ByteMetrics Of(StoreSetup store, RunFindings found, RunMetrics metrics)
     {
         var logical = found.FinalRead?.ReadBytes ?? 0;
-        var (payload, total) = store.System.Admin.ReportsBytes ? Stored(found) : ((long?)null, (long?)null);
+        var (payload, total) = store.System.BuiltIn is null ? ((long?)null, (long?)null) : Stored(found);
         var operations = metrics.Attempted;
         var usage = found.Usage.ToList();
         var sent = Sum(NodeMetric.Sent);
@@ -27,7 +27,7 @@ internal static class RunBytes
             operations == 0 || usage.Count == 0 ? null : cpuSeconds * 1e6 / operations);
 
         long? Sum(NodeMetric metric) =>
-            store.System.Admin.ReportsBytes || usage.Exists(u => u.Known(metric) is not null)
+            store.System.BuiltIn is not null || usage.Exists(u => u.Known(metric) is not null)
             ? (long)usage.Sum(u => u[metric]) : null;
     }
 

@@ -157,7 +157,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
     private StoredSamples? Stored(
         RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
     {
-        if (!store.System.Admin.ReportsBytes || found.MeasuredFromNanos is not { } from)
+        if (store.System.BuiltIn is null || found.MeasuredFromNanos is not { } from)
         {
             return null;
         }

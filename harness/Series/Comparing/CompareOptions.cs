@@ -133,7 +133,7 @@ internal sealed record CompareOptions
         }
 
         List<SystemDescription> systems = [.. from cell in cells from side in sides select SystemOf(cell, side)];
-        ThrowIf(spec.Has(Flags.NodeProgram) && !systems.Any(system => system.UsesBundledNode)
+        ThrowIf(spec.Has(Flags.NodeProgram) && systems.All(system => system.BuiltIn is null)
             && systems.DistinctBy(system => system.Launcher.Program).Count() > 1,
             "--node-program names one program, and these stores have different ones; name both with "
             + "--node-programs", Flags.NodeProgram);
@@ -167,7 +167,7 @@ internal sealed record CompareOptions
 
         List<IReadOnlyList<RunRequest>> runs =
             [.. cells.Select((_, cell) => sides.Select((_, side) => RunOf(cell, side, null)).ToList())];
-        var builds = runs.SelectMany(cell => cell).Where(run => run.System.Admin.ReportsBuild)
+        var builds = runs.SelectMany(cell => cell).Where(run => run.System.BuiltIn is not null)
             .Select(run => run.Place.NodeProgram).Distinct().ToList();
         foreach (var build in builds.Skip(1).Where(_ => !spec.Get(CompareFlags.Force)))
         {
@@ -227,7 +227,7 @@ internal sealed record CompareOptions
     }
 
     private static bool IsNative(RunRequest run) =>
-        run.System.Admin.ReportsBuild && NodeBuild.Kind(run.Place.NodeProgram) == ProgramBuild.Aot;
+        run.System.BuiltIn is not null && NodeBuild.Kind(run.Place.NodeProgram) == ProgramBuild.Aot;
 
     private static List<Variant> SidesOf(RunSpec spec)
     {
@@ -336,7 +336,7 @@ internal sealed record CompareOptions
         // If all stores are external, drop nothing, so that an option that none of them supports is rejected.
         if (all.Any(each => each.Options.Count > 0))
         {
-            Flag[] lacked = [.. Overrides.Lacked(system), .. system.UsesBundledNode ? [] : (Flag[])[Flags.NodeProgram]];
+            Flag[] lacked = [.. Overrides.Lacked(system), .. system.BuiltIn is null ? (Flag[])[Flags.NodeProgram] : []];
             spec = spec.Without([.. lacked.Where(flag => !stays(flag))]);
         }
 

@@ -55,7 +55,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         try
         {
             await TryAsync(options);
-            if (IsStarted && Store.NeedsTrial)
+            if (IsStarted && Store.BuiltIn is null)
             {
                 var trial = new FaultTrial(Run.Store, Run.Place, options, Limits, report, cancel)
                 {
@@ -240,8 +240,8 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         _ = await cluster.StartAsync(node, cancel);
 
         // A built-in node serves before it has caught up. Wait, or the next kill could destroy the last copy.
-        while (Store.Admin.ReportsProgress
-            && !(await cluster.StatusAsync(node, cancel) is { } status && Store.Admin.Serves(status)))
+        while (Store.BuiltIn is { } builtIn
+            && !(await cluster.StatusAsync(node, cancel) is { } status && builtIn.Serves(status)))
         {
             Require(Elapsed < Store.Launcher.StartTimeout ? null : $"{cluster[node].Name} restarted but did not catch up");
             await Task.Delay(Poll, request.Time, cancel);

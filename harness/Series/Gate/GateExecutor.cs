@@ -97,7 +97,7 @@ internal static class GateExecutor
     private static async Task<GateFindings> CompareAsync(GateOptions options, Builds builds, RunSeries series)
     {
         var (baseline, candidate) = await builds.FindAsync(options.Baseline, options.Candidate, series.Cancel);
-        if (options.Run.System.Admin.ReportsBuild && !options.Force)
+        if (options.Run.System.BuiltIn is not null && !options.Force)
         {
             NodeBuild.RequireSameKind(baseline.Program, candidate.Program);
         }
@@ -105,7 +105,7 @@ internal static class GateExecutor
         await series.Host.PullImagesAsync([options.RunOf(baseline), options.RunOf(candidate)]);
         series.StartBudget(options.BudgetNanos);
         var findings = Begin(options, baseline, candidate);
-        findings = options.Run.System.Simulated is not null ? await CountAsync(findings, options, series)
+        findings = options.Run.System.BuiltIn is not null ? await CountAsync(findings, options, series)
             : findings with { NotCounted = "only the built-in stores have them" };
         if (findings.Verdict == GateVerdict.Passed)
         {

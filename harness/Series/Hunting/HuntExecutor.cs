@@ -81,7 +81,7 @@ internal sealed class HuntExecutor : IDisposable
     {
         _series.View.Note(Invariant($"hunting for bugs in {_options.Run.System.Facts.Title}, seed {_options.Run.Seed}"));
         _series.StartBudget(_options.Run.Spec.Get(HuntOptions.Budget));
-        if (_options.Run.System.NeedsTrial)
+        if (_options.Run.System.BuiltIn is null)
         {
             await LearnLimitsAsync();
         }

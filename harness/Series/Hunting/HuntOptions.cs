@@ -236,7 +236,7 @@ internal sealed class HuntOptions
                    WhyNot = kind => WhyNot(kind, whyNot),
                    HasLeader = system.Facts.HasLeader && _limits.WhyNoLeader is null,
                }
-               select new HuntCluster(level, limits, system.Admin.RejoinsEmpty)
+               select new HuntCluster(level, limits, system.BuiltIn is not null)
                {
                    NeedsOperator = system.Launcher.NeedsBootstrap && nodes > 1,
                    MaxFailoverNanos = system.MaxFailoverNanos,

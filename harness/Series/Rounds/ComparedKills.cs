@@ -57,7 +57,8 @@ internal sealed record ComparedKills(int Sides, string KillRole, bool HasLeader,
             waves = KillWaves.Shortest(faults.Request.Kill);
         }
 
-        if (!system.IsQuick && !load.IsMaxLagChosen)
+        // Only the built-in stores are known to fail over within moments.
+        if (system.BuiltIn is null && !load.IsMaxLagChosen)
         {
             healthy = healthy.With(Flags.MaxLag, MaxLagNanos);
         }
@@ -71,7 +72,7 @@ internal sealed record ComparedKills(int Sides, string KillRole, bool HasLeader,
     /// Returns false if nothing shows the end of the store's failover, which an early restart could then cut short.
     /// </summary>
     private static bool CanRestartEarly(SystemDescription system, FaultSettings faults) => WaitNanos(system, faults) > 0
-        && (system.IsQuick || system.Facts is { HasLeader: true, IsSharded: false });
+        && (system.BuiltIn is not null || system.Facts is { HasLeader: true, IsSharded: false });
 
     private static long WaitNanos(SystemDescription system, FaultSettings faults) =>
         faults.GivenWaitNanos ?? Math.Max(system.MaxFailoverNanos ?? 0, DefaultWaitNanos);

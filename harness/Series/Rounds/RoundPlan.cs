@@ -69,7 +69,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     /// <summary>
     /// The longest failover so far, or null if the latest is unknown. The built-in stores are known to be quick.
     /// </summary>
-    public long? FailoverNanos { get; init; } = Sides[0].System.IsQuick ? 0 : null;
+    public long? FailoverNanos { get; init; } = Sides[0].System.BuiltIn is null ? null : 0;
 
     /// <summary>The rate that replaces a gate's default, or null if the runs keep their own.</summary>
     public double? LoweredRate { get; private init; }
@@ -225,7 +225,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
         }
 
         // External clusters are slow to start and check, so a trial and a soak round can take a third of the budget.
-        return Kills is not null && !Sides.All(side => side.System.IsQuick)
+        return Kills is not null && Sides.Any(side => side.System.BuiltIn is null)
             ? "testing the slices would take time from the kills" : null;
     }
 

@@ -93,7 +93,7 @@ internal static class ShrinkExecutor
 
         var path = ShellWord.Quote(shown.DirectoryPath);
         yield return $"again: harness rerun {path}";
-        var canBeSimulated = options.Run.System.Simulated is not null
+        var canBeSimulated = options.Run.System.BuiltIn is not null
             && !plan.Faults.Any(fault => fault.NeedsRealNodes);
         if (plan.Faults.Count > 0 && canBeSimulated && Simulation.Fits(plan))
         {

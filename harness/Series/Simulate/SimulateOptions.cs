@@ -22,7 +22,7 @@ internal sealed class SimulateOptions
     // explicit end.
     private const long WrittenNanos = LongestNanos - 10_000_000_000;
 
-    private static readonly SystemDescription[] Simulated = [.. KnownSystems.All.Where(s => s.Simulated is not null)];
+    private static readonly SystemDescription[] Simulated = [.. KnownSystems.All.Where(s => s.BuiltIn is not null)];
 
     private static readonly Flag<string> Strategy = new(
         "--strategy", Forms.Word([.. Simulated.Select(system => system.Name), Both]), "Store to simulate.")
@@ -68,7 +68,7 @@ internal sealed class SimulateOptions
         Seeds = spec.Find(Flags.Seed) is { } seed ? (seed, seed) : spec.Get(Range);
         ThrowIf(spec.Has(Flags.Seed) && spec.Has(Range), "--seed and --seeds are mutually exclusive");
         ThrowIf(spec.Get(Trace) && Seeds.First != Seeds.Last, "--trace needs one seed: add --seed N");
-        foreach (var names in Systems.Select(system => Simulation.PlantNames(system.Simulated!.Value)))
+        foreach (var names in Systems.Select(system => Simulation.PlantNames(system.BuiltIn!.Simulated)))
         {
             ThrowIf(spec.Get(Flags.Plant) is { } plant && !names.Contains(plant),
                 $"--plant: '{spec.Get(Flags.Plant)}' is not one of {string.Join(", ", names)}");
@@ -115,7 +115,7 @@ internal sealed class SimulateOptions
     /// </summary>
     public SimulationOptions Of(SystemDescription system, ulong seed, TextWriter trace) => new()
     {
-        Strategy = system.Simulated!.Value,
+        Strategy = system.BuiltIn!.Simulated,
         Seed = seed,
         Plan = Chaos is { } level ? FaultRules.DrawForDefaults(level, system, seed) : _plan,
         KeepFaults = _spec.Get(Keep),

@@ -45,9 +45,7 @@ internal sealed class EccSystem : OwnNodeSystem
 
     public override IReadOnlyList<SystemOption> Options { get; } = [Width, RebuildRate, Transport];
 
-    public override SimulatedStrategy? Simulated => SimulatedStrategy.Ecc;
-
-    public override NodeAdmin Admin { get; } = new EccAdmin();
+    public override BuiltInNode BuiltIn { get; } = new EccBuiltInNode();
 
     public override SystemClient Client => new((options, settings, _) =>
         base.Client.Connect(options with { FixedWidth = IsFixed(settings) }, settings))
@@ -83,10 +81,11 @@ internal sealed class EccSystem : OwnNodeSystem
     private static bool IsFixed(SystemSettings settings) => settings[Width] == FixedWidth;
 }
 
-internal sealed class EccAdmin : OwnNodeAdmin
+internal sealed class EccBuiltInNode : BuiltInNode
 {
+    public override SimulatedStrategy Simulated => SimulatedStrategy.Ecc;
+
     public override bool CanReset => true;
 
-    public override bool Votes(IReadOnlyDictionary<string, string> status) =>
-        status.GetValueOrDefault("standing") == "ready";
+    public override bool Votes(NodeStatus status) => status.Text("standing") == "ready";
 }

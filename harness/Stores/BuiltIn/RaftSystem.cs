@@ -33,13 +33,13 @@ internal sealed class RaftSystem : OwnNodeSystem
 
     public override IReadOnlyList<SystemOption> Options { get; } = [Reads, Transport];
 
-    public override SimulatedStrategy? Simulated => SimulatedStrategy.Raft;
-
-    public override NodeAdmin Admin { get; } = new RaftAdmin();
+    public override BuiltInNode BuiltIn { get; } = new RaftBuiltInNode();
 }
 
-internal sealed class RaftAdmin : OwnNodeAdmin
+internal sealed class RaftBuiltInNode : BuiltInNode
 {
+    public override SimulatedStrategy Simulated => SimulatedStrategy.Raft;
+
     public override bool ChangesMembers => true;
 
     /// <summary>
@@ -47,29 +47,28 @@ internal sealed class RaftAdmin : OwnNodeAdmin
     /// the outgoing configuration still lists its old incarnation, so the restarted node cannot vote in that
     /// configuration.
     /// </summary>
-    public override bool Votes(IReadOnlyDictionary<string, string> status) =>
-        status.GetValueOrDefault("part") == "voter"
+    public override bool Votes(NodeStatus status) =>
+        status.Text("part") == "voter"
         && (Outgoing(status) is not { Length: > 0 } outgoing || outgoing.Contains(
-            $"{status.GetValueOrDefault("node")}.{status.GetValueOrDefault("incarnation")}"));
+            $"{status.Name}.{status.Text("incarnation")}"));
 
     /// <summary>
     /// Returns true if the node is ready, is a voter and has caught up, since a lagging voter would delay commits. The
     /// catch-up check is skipped during a membership change, when no node reports being caught up.
     /// </summary>
-    public override bool Serves(IReadOnlyDictionary<string, string> status) =>
+    public override bool Serves(NodeStatus status) =>
         base.Serves(status) && Votes(status)
-        && (status.GetValueOrDefault("caught_up") == "1" || Outgoing(status).Length > 0);
+        && (status.IsCaughtUp || Outgoing(status).Length > 0);
 
-    public override bool Counts(IReadOnlyDictionary<string, string> leading, int node) =>
+    public override bool Counts(NodeStatus leading, int node) =>
         Words(leading, "voters").Concat(Outgoing(leading)).Any(member =>
             member.StartsWith(FormattableString.Invariant($"n{node}."), StringComparison.Ordinal));
 
-    public override int MembersIn(IReadOnlyDictionary<string, string> status) =>
+    public override int MembersIn(NodeStatus status) =>
         Math.Max(Words(status, "voters").Length, Outgoing(status).Length);
 
-    private static string[] Outgoing(IReadOnlyDictionary<string, string> status) =>
-        Words(status, "voters_outgoing");
+    private static string[] Outgoing(NodeStatus status) => Words(status, "voters_outgoing");
 
-    private static string[] Words(IReadOnlyDictionary<string, string> status, string list) =>
-        status.GetValueOrDefault(list, "").Split(' ', StringSplitOptions.RemoveEmptyEntries);
+    private static string[] Words(NodeStatus status, string list) =>
+        status.Text(list).Split(' ', StringSplitOptions.RemoveEmptyEntries);
 }

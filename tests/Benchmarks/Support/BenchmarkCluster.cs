@@ -67,7 +67,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
             Faults = linkProxy ? [FaultKinds.Partition] : fault is null ? [] : [fault],
             NodeAccess = access,
             Platform = Harness.Cli.Platforms.Of(Faults.ClusterKinds.Parse(kind)),
-            NodeProgram = KnownSystems.Find(strategy) is { UsesBundledNode: true } ? NamedProgram : null,
+            NodeProgram = KnownSystems.Find(strategy) is { BuiltIn: not null } ? NamedProgram : null,
             Owner = "benchmark",
         };
         ICluster cluster;

@@ -118,7 +118,7 @@ public sealed class FaultBudgetTests
             },
             Node = 4, State = FaultState.Requested, RequestedNanos = 2,
         };
-        var watch = new BudgetWatch(new TestRun { Strategy = "raft" }, () => said, () => [fault]);
+        var watch = new BudgetWatch(new TestRun { Strategy = "raft" }, RaftNode, () => said, () => [fault]);
         for (var now = 0; now < 60; now++)
         {
             fault = now switch
@@ -215,12 +215,15 @@ public sealed class FaultBudgetTests
         Assert.Equal(new BudgetSpan(2, 0, 90 - sampled), BudgetMetrics.Of(rows, 0, 50, killed)!.UntilOutage);
     }
 
+    private static BuiltInNode RaftNode => KnownSystems.Of("raft").BuiltIn!;
+
     /// <summary>The budget of five nodes of which all processes live, under a fault.</summary>
     private static string Watched(
         NodeStatus?[] said, string level, FaultRecord fault)
     {
         var watch = new BudgetWatch(
-            new TestRun { Strategy = "raft", Level = DurabilityWords.Parse(level) }, () => said, () => [fault]);
+            new TestRun { Strategy = "raft", Level = DurabilityWords.Parse(level) }, RaftNode,
+            () => said, () => [fault]);
         watch.Add([.. said.Select((status, node) => NodeStatus.Row($"n{node}", "up", default, status))]);
         return Text(Assert.Single(watch.Finish()));
     }
@@ -231,7 +234,8 @@ public sealed class FaultBudgetTests
     private static FaultBudget Budget(string strategy, string level)
     {
         var options = new TestRun { Strategy = strategy }.Resolve();
-        return new FaultBudget(options.System, options.Store.Layout, isVolatile: level == "memory");
+        return new FaultBudget(
+            options.System, options.System.BuiltIn!, options.Store.Layout, isVolatile: level == "memory");
     }
 
     private static SeenNode Seen(string nodes, char letter, int node)

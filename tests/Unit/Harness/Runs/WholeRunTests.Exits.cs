@@ -32,7 +32,7 @@ public sealed partial class WholeRunTests
     [Theory]
     [InlineData(134, CauseKind.RefusedToStart)]
     [InlineData(1, CauseKind.RefusedToStart)]
-    [InlineData(OwnNodeLauncher.PortInUse, CauseKind.RefusedToStart)]
+    [InlineData(BuiltInNode.PortInUse, CauseKind.RefusedToStart)]
     [InlineData(NodeEnd.Killed, CauseKind.NodeKilled)]
     public void An_exit_during_a_start_counts_although_the_next_start_works(int code, CauseKind cause)
     {
@@ -63,7 +63,7 @@ public sealed partial class WholeRunTests
     [Fact]
     public void Exit_code_69_of_an_external_store_is_a_crash_like_any_other()
     {
-        After(PhaseNames.Fault, 50, () => _host.Crash(2, OwnNodeLauncher.PortInUse));
+        After(PhaseNames.Fault, 50, () => _host.Crash(2, BuiltInNode.PortInUse));
 
         Assert.Equal(CauseKind.Crashed, RunBriefly("kill:n1@100ms for 100ms").Causes[0].Kind);
     }
