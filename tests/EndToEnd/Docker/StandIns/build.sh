@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds a stand-in for a store's official image from the installed programs, and prints its name. It has the users,
 # paths, volumes and variables of the official Dockerfile. Exits with 3 if a program is not installed.
-#   build.sh postgres|patroni|repmgr|autofailover|pgbouncer|mariadb|mysql|mongo|mongos|redis|valkey|etcd|nats|haproxy|app
+#   build.sh postgres|patroni|repmgr|autofailover|pgbouncer|mariadb|mysql|mongo|mongos|redis|valkey|etcd|nats|haproxy|app|shop
 set -euo pipefail
 umask 022
 store=$1
@@ -128,6 +128,11 @@ case $store in
     distribution app 1000 /app
     PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH programs /usr/bin psql
     declares 'USER app' 'CMD ["app"]' ;;
+  # Python with the stores' usual drivers, for the application of tests/pods.
+  shop)
+    distribution shop 1000 /shop
+    python psycopg2 redis async_timeout packaging pymongo bson
+    declares 'USER 1000' ;;
   mariadb)
     distribution mysql 999 /var/lib/mysql /run/mysqld
     programs /usr/sbin mariadbd
