@@ -1,3 +1,5 @@
+using Testbed.Harness.Machine.Timing;
+
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
@@ -23,9 +25,13 @@ internal sealed class ClusterBootstrap(Cluster cluster)
     /// <summary>Waits until a node may restart. Throws <see cref="ClusterStartException"/> on failure.</summary>
     public async Task WaitForTurnAsync(int node, CancellationToken cancel)
     {
-        var time = cluster.Options.Time;
-        var begun = time.GetTimestamp();
-        while (cluster.Options.System.Launcher.NeedsBootstrap)
+        var launcher = cluster.Options.System.Launcher;
+        if (!launcher.NeedsBootstrap)
+        {
+            return;
+        }
+
+        await foreach (var waited in cluster.Options.Time.PollAsync(Poll, TimeSpan.MaxValue, cancel))
         {
             await ChooseAsync(node, cancel);
             var founder = _founder;
@@ -34,14 +40,12 @@ internal sealed class ClusterBootstrap(Cluster cluster)
                 return;
             }
 
-            var isLate = time.GetElapsedTime(begun) > 2 * cluster.Options.System.Launcher.StartTimeout;
+            var isLate = waited > 2 * launcher.StartTimeout;
             if (founder != NoFounder && (isLate || cluster[founder].HasFailed))
             {
                 throw new ClusterStartException(
                     $"{cluster[node].Name} cannot start before {cluster[founder].Name}, which must bootstrap the cluster");
             }
-
-            await Task.Delay(Poll, time, cancel);
         }
     }
 

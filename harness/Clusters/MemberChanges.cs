@@ -1,4 +1,5 @@
 using Testbed.Client;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores;
 using Testbed.Injectors;
 using static System.FormattableString;
@@ -107,9 +108,8 @@ internal sealed class MemberChanges(
 
     private async Task AskAsync(MembersChange change, int node, string address, CancellationToken cancel)
     {
-        var begun = time.GetTimestamp();
         var last = "no node responded";
-        while (time.GetElapsedTime(begun) < WaitTimeout)
+        await foreach (var _ in time.PollAsync(Poll, WaitTimeout, cancel))
         {
             foreach (var at in addresses())
             {
@@ -126,8 +126,6 @@ internal sealed class MemberChanges(
 
                 last = answer.Outcome == MembersOutcome.AskLater ? answer.Text : last;
             }
-
-            await Task.Delay(Poll, time, cancel);
         }
 
         throw new NodeControlException($"gave up after {WaitTimeout.TotalSeconds:F0} s: {last}");
@@ -141,9 +139,8 @@ internal sealed class MemberChanges(
         Func<NodeStatus, bool> condition, string failure, CancellationToken cancel,
         Func<Task>? ask = null)
     {
-        var begun = time.GetTimestamp();
         var asked = long.MinValue;
-        while (time.GetElapsedTime(begun) < WaitTimeout)
+        await foreach (var _ in time.PollAsync(Poll, WaitTimeout, cancel))
         {
             if (ask is not null && (asked == long.MinValue || time.GetElapsedTime(asked) > AskAgain))
             {
@@ -155,8 +152,6 @@ internal sealed class MemberChanges(
             {
                 return status;
             }
-
-            await Task.Delay(Poll, time, cancel);
         }
 
         throw new NodeControlException(Invariant($"{failure} within {WaitTimeout.TotalSeconds:F0} s"));

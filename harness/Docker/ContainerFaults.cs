@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Docker.DotNet.Models;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Injectors;
 using static System.FormattableString;
 
@@ -208,11 +209,8 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
         await Volumes.WriteFillerAsync(node.Index, 0);
 
         // A node that has only just hit the full disk may still be about to exit.
-        for (var begun = Stopwatch.GetTimestamp();
-            node.State != NodeState.Down && Stopwatch.GetElapsedTime(begun) < DiskExitTimeout;)
-        {
-            await Task.Delay(Poll);
-        }
+        await TimeProvider.System.PollAsync(Poll, DiskExitTimeout, CancellationToken.None)
+            .UntilAsync(() => node.State == NodeState.Down);
 
         node.ExitExpected = false;
         if (node.LastExit is not { } exit)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Testbed.Harness.Machine.Processes;
+using Testbed.Harness.Machine.Timing;
 
 namespace Testbed.Harness.Kubernetes;
 
@@ -29,18 +30,9 @@ internal sealed class RouteCheck(Func<Task<string>> socketTables, int port)
     /// <summary>Waits until the node is listening. Returns false if it exits or the timeout expires.</summary>
     public async Task<bool> ListensAsync(Task exit, TimeSpan timeout, CancellationToken cancel)
     {
-        var waited = Stopwatch.StartNew();
-        while ((await PeersAsync(SocketRole.Listening)).Count == 0)
-        {
-            if (exit.IsCompleted || waited.Elapsed >= timeout)
-            {
-                return false;
-            }
-
-            await Task.Delay(Pause, cancel);
-        }
-
-        return true;
+        var listeners = await TimeProvider.System.PollAsync(Pause, timeout, cancel)
+            .UntilAsync(() => PeersAsync(SocketRole.Listening), found => found.Count > 0 || exit.IsCompleted);
+        return listeners.Count > 0;
     }
 
     /// <summary>Waits until the address routes to the Pod. Throws <see cref="KubeException"/> on timeout.</summary>

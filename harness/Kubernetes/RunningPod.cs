@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Kubernetes.Pods;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Injectors;
 
 namespace Testbed.Harness.Kubernetes;
@@ -130,18 +130,10 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
     /// Polls the process states until the condition holds or the timeout expires, and returns them. Resends the signal
     /// on each poll to reach newly forked children.
     /// </summary>
-    private async Task<string> UntilAsync(
-        Func<string, bool> isReached, string? signal, CancellationToken cancel)
-    {
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, cancel))
-        {
-            var states = await shell.StatesAsync(signal);
-            if (isReached(states) || Stopwatch.GetElapsedTime(begun) > StateTimeout)
-            {
-                return states;
-            }
-        }
-    }
+    private Task<string> UntilAsync(
+        Func<string, bool> isReached, string? signal, CancellationToken cancel) =>
+        TimeProvider.System.PollAsync(Poll, StateTimeout, cancel)
+            .UntilAsync(() => shell.StatesAsync(signal), isReached);
 
     /// <summary>Waits for the Pod's status to settle, then reports the node's exit and its cause.</summary>
     private async Task JudgeAsync()

@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores;
 using Testbed.Injectors;
 using Testbed.Results;
@@ -64,19 +65,16 @@ internal sealed class ContainerCluster(FoundContainers found, ClusterOptions opt
         }
 
         var timeout = options.System.Launcher.StartTimeout;
-        while (await StatusAsync(node, cancel) is not { IsCaughtUp: true })
+        await foreach (var _ in time.PollAsync(Poll, timeout - time.GetElapsedTime(begun), cancel))
         {
-            if (time.GetElapsedTime(begun) > timeout)
+            if (await StatusAsync(node, cancel) is { IsCaughtUp: true })
             {
-                var name = found.Nodes[node].Name;
-                throw new NodeControlException(
-                    Invariant($"{name} was started, but not ready within {timeout.TotalSeconds} s; see: {nodes.LogCommand(node)}"));
+                return undone.Then(Invariant($"ready after {time.GetElapsedTime(begun).TotalMilliseconds:F0} ms"));
             }
-
-            await Task.Delay(Poll, time, cancel);
         }
 
-        return undone.Then(Invariant($"ready after {time.GetElapsedTime(begun).TotalMilliseconds:F0} ms"));
+        throw new NodeControlException(Invariant(
+            $"{found.Nodes[node].Name} was started, but not ready within {timeout.TotalSeconds} s; see: {nodes.LogCommand(node)}"));
     }
 
     public Task UndoFaultsAsync() => nodes.UndoFaultsAsync();

@@ -2,6 +2,7 @@ using System.Globalization;
 using Testbed.Client;
 using Testbed.Clients.Connections;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Stores;
@@ -76,15 +77,8 @@ internal static class Attachment
         using var limit = new TimeLimit(timeout, time, cancel);
         try
         {
-            while (true)
-            {
-                if (await AskOnceAsync(address, probe, time, limit.Token) is { } status)
-                {
-                    return status;
-                }
-
-                await Task.Delay(Poll, time, limit.Token);
-            }
+            return (await time.PollAsync(Poll, TimeSpan.MaxValue, limit.Token)
+                .UntilAsync(() => AskOnceAsync(address, probe, time, limit.Token), status => status is not null))!;
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {

@@ -3,6 +3,7 @@ using System.Security.Authentication;
 using System.Text;
 using Testbed.Client;
 using Testbed.Clients.Connections;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Links;
@@ -23,18 +24,10 @@ internal sealed class LinkControl(Stream stream, TimeProvider time) : ILinkContr
     /// Connects and checks that the proxy responds, retrying until the timeout. Returns null on timeout.
     /// <paramref name="certificates"/> is the certificate directory, or null if TLS is disabled.
     /// </summary>
-    public static async Task<LinkControl?> ConnectAsync(
-        string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel, string? certificates = null)
-    {
-        for (var begun = time.GetTimestamp(); ; await Task.Delay(ConnectPoll, time, cancel))
-        {
-            var control = await TryConnectAsync(address, certificates, time, cancel);
-            if (control is not null || time.GetElapsedTime(begun) > timeout)
-            {
-                return control;
-            }
-        }
-    }
+    public static Task<LinkControl?> ConnectAsync(
+        string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel, string? certificates = null) =>
+        time.PollAsync(ConnectPoll, timeout, cancel)
+            .UntilAsync(() => TryConnectAsync(address, certificates, time, cancel), control => control is not null);
 
     public async Task<IReadOnlyList<string>> AskAsync(string command, CancellationToken cancel)
     {

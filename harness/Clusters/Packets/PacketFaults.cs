@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Faults;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Packets;
@@ -49,22 +50,11 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue, TimeProvider time)
         try
         {
             await Queue.BeginAsync(node, netem, cancel);
-            for (var begun = time.GetTimestamp(); ;)
-            {
-                var counts = await Queue.CountAsync(node, cancel);
-                if (Shows(fault, counts))
-                {
-                    return new PacketsHit(counts, netem, IsOver: false);
-                }
-
-                if (time.GetElapsedTime(begun) > timeout)
-                {
-                    throw new NodeControlException(string.Create(CultureInfo.InvariantCulture,
-                        $"netem {netem} did not take effect within {timeout.TotalSeconds} s: {counts}"));
-                }
-
-                await Task.Delay(Poll, time, cancel);
-            }
+            var counts = await time.PollAsync(Poll, timeout, cancel)
+                .UntilAsync(() => Queue.CountAsync(node, cancel), counted => Shows(fault, counted));
+            return Shows(fault, counts) ? new PacketsHit(counts, netem, IsOver: false)
+                : throw new NodeControlException(string.Create(CultureInfo.InvariantCulture,
+                    $"netem {netem} did not take effect within {timeout.TotalSeconds} s: {counts}"));
         }
         catch
         {

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Processes;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Processes;
@@ -254,10 +255,8 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
     private async Task<NodeEnd> GoneAsync(int? code)
     {
-        while (_tree?.IsAlive ?? !_process.HasExited)
-        {
-            await Task.Delay(ExitPoll);
-        }
+        await TimeProvider.System.PollAsync(ExitPoll, TimeSpan.MaxValue, CancellationToken.None)
+            .UntilAsync(() => !_tree?.IsAlive ?? _process.HasExited);
 
         // The kernel reports only the number of OOM kills, not the victims.
         var isOutOfMemory = code == NodeEnd.Killed && !_isEnding && OomKiller.Kills() > _oomKillsBefore;
@@ -270,15 +269,10 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
     private async Task<string> StatesOnceAsync(Func<char, bool> isReached, CancellationToken cancel)
     {
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(1, cancel))
-        {
-            if (States is var states
-                && (states.All(isReached) || Stopwatch.GetElapsedTime(begun) > PauseTimeout))
-            {
-                Looked();
-                return states;
-            }
-        }
+        var states = await TimeProvider.System.PollAsync(TimeSpan.FromMilliseconds(1), PauseTimeout, cancel)
+            .UntilAsync(() => Task.FromResult(States), read => read.All(isReached));
+        Looked();
+        return states;
     }
 
     private void Send(int signal)

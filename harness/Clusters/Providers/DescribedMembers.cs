@@ -142,8 +142,10 @@ internal sealed class DescribedMembers(Cluster cluster, SystemFile file)
     private async Task<FaultEvidence> RepeatAsync(
         string step, int node, Func<int, Task<FaultEvidence>> tryAt, CancellationToken cancel)
     {
-        var time = cluster.Options.Time;
-        for (var (begun, turn) = (time.GetTimestamp(), 0); ; turn++)
+        var turn = 0;
+        var why = "";
+        await foreach (var _ in cluster.Options.Time.PollAsync(
+            Pause, cluster.Options.System.Launcher.StartTimeout, cancel))
         {
             try
             {
@@ -154,15 +156,12 @@ internal sealed class DescribedMembers(Cluster cluster, SystemFile file)
             }
             catch (NodeControlException e)
             {
-                if (time.GetElapsedTime(begun) > cluster.Options.System.Launcher.StartTimeout)
-                {
-                    throw new NodeControlException(
-                        $"members.{step} did not succeed for n{node} within {file.Start.Timeout} s: {e.Message}");
-                }
+                why = e.Message;
+                turn++;
             }
-
-            await Task.Delay(Pause, time, cancel);
         }
+
+        throw new NodeControlException($"members.{step} did not succeed for n{node} within {file.Start.Timeout} s: {why}");
     }
 }
 

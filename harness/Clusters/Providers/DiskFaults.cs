@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Disks;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Injectors;
 using Testbed.Operations;
 
@@ -171,15 +172,8 @@ internal sealed class DiskFaults(Cluster cluster)
             + (unseen is null ? "" : $"; the fault does not affect writes that use {unseen}"));
     }
 
-    private async Task<bool> WithinAsync(TimeSpan timeout, Func<bool> isReached, CancellationToken cancel)
-    {
-        for (var begun = Time.GetTimestamp(); !isReached() && Time.GetElapsedTime(begun) < timeout;)
-        {
-            await Task.Delay(Poll, Time, cancel);
-        }
-
-        return isReached();
-    }
+    private Task<bool> WithinAsync(TimeSpan timeout, Func<bool> isReached, CancellationToken cancel) =>
+        Time.PollAsync(Poll, timeout, cancel).UntilAsync(isReached);
 }
 
 /// <summary>Evidence that syncs were delayed. The durations are means, or null if no sync could be timed.</summary>

@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Machine.Processes;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Injectors;
 using Testbed.Results;
 
@@ -142,12 +142,8 @@ internal sealed class DockerNodes : IUserNodes
         }
 
         // Without a first reading, all CPU time since the container's start would be charged to the run.
-        var begun = Stopwatch.GetTimestamp();
-        while (_nodes.Exists(node => node.Running.Sample().CpuSeconds is null)
-            && Stopwatch.GetElapsedTime(begun) < StatisticsTimeout)
-        {
-            await Task.Delay(Poll, cancel);
-        }
+        await TimeProvider.System.PollAsync(Poll, StatisticsTimeout, cancel)
+            .UntilAsync(() => _nodes.TrueForAll(node => node.Running.Sample().CpuSeconds is not null));
     }
 
     /// <summary>Starts a node's helper in advance, so that a partition begins on time.</summary>

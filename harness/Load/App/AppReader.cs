@@ -33,15 +33,11 @@ internal sealed class AppReader(AppScript script, AppClient client, RunClock clo
             return $"the application returns the same {script.ReturnedPath} for different writes";
         }
 
-        var deadline = clock.NowNanos + PatienceNanos;
-        while (await ReadAsync(writes[^1].Values, cancel) is var answer && !IsFound(answer))
+        var answer = await clock.PollAsync(RetryNanos, PatienceNanos, cancel)
+            .UntilAsync(() => ReadAsync(writes[^1].Values, cancel), IsFound);
+        if (!IsFound(answer))
         {
-            if (clock.NowNanos >= deadline)
-            {
-                return $"the second request does not find a write that was just made: the application {answer.Words}";
-            }
-
-            await clock.DelayUntilAsync(clock.NowNanos + RetryNanos, cancel);
+            return $"the second request does not find a write that was just made: the application {answer.Words}";
         }
 
         var unwritten = writes[^1].Values with { Id = Guid.NewGuid() };
@@ -106,16 +102,7 @@ internal sealed class AppReader(AppScript script, AppClient client, RunClock clo
         return ([.. rest[false]], [.. rest[true]]);
     }
 
-    private async Task<AppAnswer> ReadPatientlyAsync(AppValues values, CancellationToken cancel)
-    {
-        var deadline = clock.NowNanos + LimitedPatienceNanos;
-        var answer = await ReadAsync(values, cancel);
-        while (answer.Reply == AppReply.RateLimited && clock.NowNanos < deadline)
-        {
-            await clock.DelayUntilAsync(clock.NowNanos + RetryNanos, cancel);
-            answer = await ReadAsync(values, cancel);
-        }
-
-        return answer;
-    }
+    private Task<AppAnswer> ReadPatientlyAsync(AppValues values, CancellationToken cancel) =>
+        clock.PollAsync(RetryNanos, LimitedPatienceNanos, cancel)
+            .UntilAsync(() => ReadAsync(values, cancel), answer => answer.Reply != AppReply.RateLimited);
 }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Testbed.Checker;
 using Testbed.Clients.Connections;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Results;
 using static System.FormattableString;
 
@@ -23,7 +24,7 @@ internal sealed class GeneratorGroup(
     /// <summary>The time allowed for the start command to reach all generators.</summary>
     private const long HeadStartNanos = 300_000_000;
 
-    private const int MaxLooks = 20;
+    private static readonly TimeSpan s_exitTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan s_watch = TimeSpan.FromMilliseconds(500);
 
@@ -242,12 +243,9 @@ internal sealed class GeneratorGroup(
     /// <summary>Returns how an unresponsive generator exited, in parentheses, or an empty string if unknown.</summary>
     private async Task<string> EndOfAsync(int generator)
     {
-        for (var i = 0; _at[generator]!.Ended() is null && i < MaxLooks; i++)
-        {
-            // The connection closes shortly before the process exit becomes visible.
-            await Task.Delay(s_look, time, CancellationToken.None);
-        }
-
+        // The connection closes shortly before the process exit becomes visible.
+        await time.PollAsync(s_look, s_exitTimeout, CancellationToken.None)
+            .UntilAsync(() => _at[generator]!.Ended() is not null);
         return _at[generator]!.Ended() is { } ended ? $" ({ended})" : "";
     }
 

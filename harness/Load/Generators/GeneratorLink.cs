@@ -5,6 +5,7 @@ using System.Text.Json;
 using Testbed.Client;
 using Testbed.Clients.Connections;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Machine.Timing;
 
 namespace Testbed.Harness.Load.Generators;
 
@@ -56,7 +57,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
         GeneratorPlace place, string? certificates, Func<long> now, TimeProvider time, Action<byte[]> take,
         CancellationToken cancel)
     {
-        for (var begun = time.GetTimestamp(); ;)
+        await foreach (var _ in time.PollAsync(s_poll, s_startTimeout, cancel))
         {
             if (await TryConnectAsync(place.Address, certificates, time, cancel) is { } connection)
             {
@@ -67,15 +68,9 @@ internal sealed class GeneratorLink : IAsyncDisposable
             {
                 throw new ClusterStartException(why);
             }
-
-            if (time.GetElapsedTime(begun) > s_startTimeout)
-            {
-                throw new ClusterStartException(
-                    $"nothing is listening at {place.Address} after {s_startTimeout.TotalSeconds:0} s");
-            }
-
-            await Task.Delay(s_poll, time, cancel);
         }
+
+        throw new ClusterStartException($"nothing is listening at {place.Address} after {s_startTimeout.TotalSeconds:0} s");
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Clusters.Links;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Measurements;
@@ -219,14 +220,9 @@ internal sealed class FailoverSeries(
     {
         // A user's container may need longer than its start timeout, for example to rewind its log.
         var deadline = store.Containers is null ? Now : NewDeadline();
-        record = await _executor.HealNowAsync(record, cancel);
-        while (record.State == FaultState.NotHealed && Now < deadline)
-        {
-            await recording.Clock.DelayUntilAsync(Now + SecondNanos, cancel);
-            record = await _executor.HealNowAsync(record, cancel);
-        }
-
-        return record;
+        return await recording.Clock.PollAsync(SecondNanos, deadline - Now, cancel).UntilAsync(
+            async () => record = await _executor.HealNowAsync(record, cancel),
+            healed => healed.State != FaultState.NotHealed);
     }
 
     /// <summary>Waits for a successor beside the command, which may return only when the cluster is complete.</summary>
@@ -305,15 +301,11 @@ internal sealed class FailoverSeries(
     /// <summary>Returns false if the wait is over before a successor was seen.</summary>
     private async Task<bool> AwaitSuccessorAsync(Func<bool> isOver, CancellationToken cancel)
     {
-        string? successor;
-        while ((successor = await witness.SuccessorAsync(cancel)) is null)
+        var successor = await recording.Clock.Time.PollAsync(_poll, TimeSpan.MaxValue, cancel)
+            .UntilAsync(() => witness.SuccessorAsync(cancel), found => found is not null || isOver());
+        if (successor is null)
         {
-            if (isOver())
-            {
-                return false;
-            }
-
-            await Task.Delay(_poll, recording.Clock.Time, cancel);
+            return false;
         }
 
         Round = Round with { Outcome = FailoverOutcome.TookOver, Successor = successor, TakeoverNs = Now };
@@ -388,17 +380,9 @@ internal sealed class FailoverSeries(
     }
 
     /// <summary>Repeats a check until it returns null. Returns its last clause if the deadline is first.</summary>
-    private async Task<string?> PollAsync(Func<Task<string?>> check, long deadline, CancellationToken cancel)
-    {
-        var gap = await check();
-        while (gap is not null && Now < deadline)
-        {
-            await Task.Delay(_poll, recording.Clock.Time, cancel);
-            gap = await check();
-        }
-
-        return gap;
-    }
+    private Task<string?> PollAsync(Func<Task<string?>> check, long deadline, CancellationToken cancel) =>
+        recording.Clock.Time.PollAsync(_poll, TimeSpan.MaxValue, cancel)
+            .UntilAsync(check, gap => gap is null || Now >= deadline);
 
     private long NewDeadline() => Math.Min(Now + faults.FailoverWaitNanos, _executor.EndNanos);
 

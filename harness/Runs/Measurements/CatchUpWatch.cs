@@ -89,18 +89,11 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
     public async Task<bool> IsCaughtUpSoonAsync(int node, CancellationToken cancel)
     {
         var begun = clock.NowNanos;
-        while (true)
-        {
-            var status = await cluster.StatusAsync(node, cancel);
-            var isCaughtUp = status is { IsCaughtUp: true };
-            if (isCaughtUp || _isLost || status?.Rebuild is { IsLost: true }
-                || clock.NowNanos - begun > TimeoutNanos)
-            {
-                return isCaughtUp;
-            }
-
-            await Task.Delay(Poll, clock.Time, cancel);
-        }
+        var last = await clock.Time.PollAsync(Poll, TimeSpan.MaxValue, cancel).UntilAsync(
+            () => cluster.StatusAsync(node, cancel),
+            status => status is { IsCaughtUp: true } or { Rebuild.IsLost: true } || _isLost
+                || clock.NowNanos - begun > TimeoutNanos);
+        return last is { IsCaughtUp: true };
     }
 
     /// <summary>

@@ -21,17 +21,13 @@ internal sealed class LastLook(ICluster cluster, NodeSampler sampler, RunClock c
     {
         await cluster.UndoFaultsAsync();
         var begun = clock.NowNanos;
-        while (true)
-        {
-            await sampler.SampleAsync(CancellationToken.None);
-            var state = FinalStates.Of(sampler.Roles.Timeline, rules, before, sampler.Last);
-            var patience = interruption.IsCancellationRequested ? InterruptedPatienceNanos : PatienceNanos;
-            if (!state.NeedsAttention || clock.NowNanos - begun >= patience)
+        return await clock.PollAsync(PollNanos, PatienceNanos, CancellationToken.None).UntilAsync(
+            async () =>
             {
-                return state;
-            }
-
-            await clock.DelayUntilAsync(clock.NowNanos + PollNanos, CancellationToken.None);
-        }
+                await sampler.SampleAsync(CancellationToken.None);
+                return FinalStates.Of(sampler.Roles.Timeline, rules, before, sampler.Last);
+            },
+            state => !state.NeedsAttention
+                || (interruption.IsCancellationRequested && clock.NowNanos - begun >= InterruptedPatienceNanos));
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Client;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores;
 using Testbed.Injectors;
 
@@ -28,7 +29,8 @@ internal static class ClusterReset
         NodeProbe[] probes = [.. addresses.Select(a => new NodeProbe(a, certificates))];
         try
         {
-            var statuses = await AnswersAsync(probes, time, cancel);
+            var statuses = await time.PollAsync(Poll, AnswerTimeout, cancel)
+                .UntilAsync(() => StatusesAsync(probes, cancel), all => all.All(status => status is not null));
             var incarnations = Check(addresses, statuses);
             var begun = time.GetTimestamp();
             var failures = await Task.WhenAll(probes.Select((p, i) => p.ResetAsync(incarnations[i], cancel)));
@@ -41,7 +43,15 @@ internal static class ClusterReset
                     + string.Join("; ", failed));
             }
 
-            await FoundedAsync(probes, begun, time, cancel);
+            statuses = await time.PollAsync(Poll, WaitTimeout - time.GetElapsedTime(begun), cancel)
+                .UntilAsync(() => StatusesAsync(probes, cancel), IsFounded);
+            if (!IsFounded(statuses))
+            {
+                throw new NodeControlException(
+                    "all nodes were reset, but did not form a new cluster within "
+                    + Invariant($"{WaitTimeout.TotalSeconds:F0} s: ") + Standings(statuses));
+            }
+
             var took = time.GetElapsedTime(begun).TotalSeconds;
             return Invariant($"{probes.Length} nodes discarded their data; ")
                 + Invariant($"the cluster is empty and serving again after {took:F2} s");
@@ -102,43 +112,7 @@ internal static class ClusterReset
         }
     }
 
-    /// <summary>Returns the status of every node, with null for nodes that do not respond in time.</summary>
-    private static async Task<NodeStatus?[]> AnswersAsync(
-        NodeProbe[] probes, TimeProvider time, CancellationToken cancel)
-    {
-        var begun = time.GetTimestamp();
-        while (true)
-        {
-            var statuses = await StatusesAsync(probes, cancel);
-            if (statuses.All(s => s is not null) || time.GetElapsedTime(begun) > AnswerTimeout)
-            {
-                return statuses;
-            }
-
-            await Task.Delay(Poll, time, cancel);
-        }
-    }
-
-    private static async Task FoundedAsync(NodeProbe[] probes, long begun, TimeProvider time, CancellationToken cancel)
-    {
-        while (true)
-        {
-            var statuses = await StatusesAsync(probes, cancel);
-            if (statuses.All(s => s?.Rebuild is { IsReady: true }))
-            {
-                return;
-            }
-
-            if (time.GetElapsedTime(begun) > WaitTimeout)
-            {
-                throw new NodeControlException(
-                    "all nodes were reset, but did not form a new cluster within "
-                    + Invariant($"{WaitTimeout.TotalSeconds:F0} s: ") + Standings(statuses));
-            }
-
-            await Task.Delay(Poll, time, cancel);
-        }
-    }
+    private static bool IsFounded(NodeStatus?[] statuses) => statuses.All(s => s?.Rebuild is { IsReady: true });
 
     private static Task<NodeStatus?[]> StatusesAsync(
         NodeProbe[] probes, CancellationToken cancel) =>

@@ -2,6 +2,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Clusters.Providers;
 using Testbed.Harness.Machine.Processes;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Injectors;
@@ -158,15 +159,16 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
     /// <summary>Waits until all members have caught up. Returns false on timeout.</summary>
     public async Task<bool> AllCaughtUpAsync(CancellationToken cancel)
     {
-        for (var begun = Time.GetTimestamp(); ; await Task.Delay(Poll, Time, cancel))
+        await foreach (var _ in Time.PollAsync(Poll, WaitTimeout, cancel))
         {
             var (picture, _) = await LookAsync(cancel);
-            var all = picture.Nodes.All(n => n is NodeShare.Whole or NodeShare.Removed);
-            if (all || Time.GetElapsedTime(begun) > WaitTimeout)
+            if (picture.Nodes.All(n => n is NodeShare.Whole or NodeShare.Removed))
             {
-                return all;
+                return true;
             }
         }
+
+        return false;
     }
 
     public ValueTask DisposeAsync() => cluster.DisposeAsync();
@@ -196,12 +198,8 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
         Host.Remember(node, member => member.Down);
 
         // Wait for init to reap the zombie. A store that checks a pid file would mistake it for a live process.
-        var begun = Time.GetTimestamp();
-        while (System.BuiltIn is null && ProcessStat.Read(pid) is { IsAlive: false }
-            && Time.GetElapsedTime(begun) < ReapTimeout)
-        {
-            await Task.Delay(Poll, Time, cancel);
-        }
+        await Time.PollAsync(Poll, ReapTimeout, cancel)
+            .UntilAsync(() => System.BuiltIn is not null || ProcessStat.Read(pid) is not { IsAlive: false });
     }
 
     /// <summary>

@@ -34,11 +34,8 @@ internal sealed class SlicedRun(
     public async Task<SliceMetrics> LeaveAsync(CancellationToken cancel)
     {
         var loadNanos = Math.Min(clock.NowNanos - _joinedNanos, load.WarmupNanos + load.DurationNanos);
-        var deadline = clock.NowNanos + CatchUpTimeoutNanos;
-        while (IsNearFault(clock.NowNanos) && clock.NowNanos < deadline)
-        {
-            await clock.DelayUntilAsync(clock.NowNanos + SliceTurns.MeanSliceNanos, cancel);
-        }
+        await clock.PollAsync(SliceTurns.MeanSliceNanos, CatchUpTimeoutNanos, cancel)
+            .UntilAsync(() => !IsNearFault(clock.NowNanos));
 
         clock.Turns.Leave(clock);
         await clock.Turns.Over.WaitAsync(cancel);

@@ -103,18 +103,15 @@ internal sealed class RollingUpgrade(
             return false;
         }
 
-        while (watch.CaughtUpNanos(restart.Id) is null)
+        await clock.Time.PollAsync(Poll, TimeSpan.MaxValue, cancel)
+            .UntilAsync(() => watch.CaughtUpNanos(restart.Id) is not null || clock.NowNanos >= executor.EndNanos);
+        if (watch.CaughtUpNanos(restart.Id) is not { } caughtUpNanos)
         {
-            if (clock.NowNanos >= executor.EndNanos)
-            {
-                return false;
-            }
-
-            await Task.Delay(Poll, clock.Time, cancel);
+            return false;
         }
 
         _upgraded++;
-        _slowestNanos = Math.Max(_slowestNanos ?? 0, watch.CaughtUpNanos(restart.Id)!.Value - servedNanos);
+        _slowestNanos = Math.Max(_slowestNanos ?? 0, caughtUpNanos - servedNanos);
         return true;
     }
 

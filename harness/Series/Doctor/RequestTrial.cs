@@ -1,5 +1,6 @@
 using System.Text;
 using Testbed.Client;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Operations;
 
 namespace Testbed.Harness.Series.Doctor;
@@ -55,21 +56,9 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, TimeProv
     /// <summary>
     /// Retries a request, since a cluster that has just started or lost a node may have no leader yet.
     /// </summary>
-    private async Task<string?> RetryAsync(Func<Task<KvResult>> request, TimeSpan limit)
-    {
-        var begun = time.GetTimestamp();
-        while (await ExpectAsync(request(), Outcome.Ok) is { } why)
-        {
-            if (client.Fault is not null || time.GetElapsedTime(begun) > limit)
-            {
-                return why;
-            }
-
-            await Task.Delay(Pause, time, cancel);
-        }
-
-        return null;
-    }
+    private Task<string?> RetryAsync(Func<Task<KvResult>> request, TimeSpan limit) =>
+        time.PollAsync(Pause, limit, cancel)
+            .UntilAsync(() => ExpectAsync(request(), Outcome.Ok), why => why is null || client.Fault is not null);
 
     public Task<string?> HoldsAsync(char name) => HoldsAsync(name, First);
 
@@ -107,20 +96,16 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, TimeProv
     /// Reads until the key has the expected value. The smoke test tolerates brief replica lag; only a full run checks
     /// whether stale reads are allowed.
     /// </summary>
-    private async Task<string?> HoldsAsync(char name, byte[]? value)
-    {
-        for (var begun = time.GetTimestamp(); ; await Task.Delay(Pause, time, cancel))
-        {
-            var read = client.GetAsync(Key(name), Timeout);
-            var why = await ExpectAsync(read, value is null ? Outcome.NotFound : Outcome.Ok)
-                ?? ((await read).Value.Span.SequenceEqual(value) ? null
-                    : "a read returned different bytes than were written; values are binary, not text");
-            if (why is null || time.GetElapsedTime(begun) > Timeout)
+    private Task<string?> HoldsAsync(char name, byte[]? value) =>
+        time.PollAsync(Pause, Timeout, cancel).UntilAsync(
+            async () =>
             {
-                return why;
-            }
-        }
-    }
+                var read = client.GetAsync(Key(name), Timeout);
+                return await ExpectAsync(read, value is null ? Outcome.NotFound : Outcome.Ok)
+                    ?? ((await read).Value.Span.SequenceEqual(value) ? null
+                        : "a read returned different bytes than were written; values are binary, not text");
+            },
+            why => why is null);
 
     private async Task<string?> ExpectAsync(Task<KvResult> request, Outcome expected)
     {

@@ -3,6 +3,7 @@ using Testbed.Faults;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
+using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
@@ -212,19 +213,15 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
             return;
         }
 
-        int? leader;
-        while ((leader = await cluster.LeaderAsync(cancel)) is null)
+        var leader = await request.Time.PollAsync(Poll, ElectionTimeout - Elapsed, cancel)
+            .UntilAsync(() => cluster.LeaderAsync(cancel), found => found is not null);
+        if (leader is null)
         {
-            if (Elapsed >= ElectionTimeout)
-            {
-                Limits.WhyNoLeader = Store.Redact($"no node passed the 'leader' probe within {ElectionTimeout.Seconds} s"
-                    + (cluster.WhyNoLeader is { } why ? ": " + why : ""));
-                Require(IsForHunt ? null : Limits.WhyNoLeader);
-                Say(Severity.Warn, Limits.WhyNoLeader);
-                return;
-            }
-
-            await Task.Delay(Poll, request.Time, cancel);
+            Limits.WhyNoLeader = Store.Redact($"no node passed the 'leader' probe within {ElectionTimeout.Seconds} s"
+                + (cluster.WhyNoLeader is { } why ? ": " + why : ""));
+            Require(IsForHunt ? null : Limits.WhyNoLeader);
+            Say(Severity.Warn, Limits.WhyNoLeader);
+            return;
         }
 
         Say(Severity.Ok, LinkPlan.NodeName(leader.Value) + " is the primary");
@@ -240,11 +237,12 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         _ = await cluster.StartAsync(node, cancel);
 
         // A built-in node serves before it has caught up. Wait, or the next kill could destroy the last copy.
-        while (Store.BuiltIn is { } builtIn
-            && !(await cluster.StatusAsync(node, cancel) is { } status && builtIn.Serves(status)))
+        if (Store.BuiltIn is { } builtIn)
         {
-            Require(Elapsed < Store.Launcher.StartTimeout ? null : $"{cluster[node].Name} restarted but did not catch up");
-            await Task.Delay(Poll, request.Time, cancel);
+            var serves = await request.Time.PollAsync(Poll, Store.Launcher.StartTimeout - Elapsed, cancel).UntilAsync(
+                async () => await cluster.StatusAsync(node, cancel) is { } status && builtIn.Serves(status),
+                isServing => isServing);
+            Require(serves ? null : $"{cluster[node].Name} restarted but did not catch up");
         }
 
         Require(await requests.WriteAsync('d') is { } why ? "writes failed after the restart: " + why : null);

@@ -207,8 +207,9 @@ internal sealed class DescribedLauncher(SystemFile file) : NodeLauncher
     private async Task<ProbeFailure?> AskUntilAsync(
         Probe probe, ProbeTransport transport, NodeValues node, CancellationToken cancel)
     {
-        var (time, last) = (file.Time, ProbeFailure.Late);
-        for (var begun = time.GetTimestamp(); !last.IsFinal && time.GetElapsedTime(begun) < StartTimeout;)
+        var time = file.Time;
+        var last = ProbeFailure.Late;
+        await foreach (var _ in time.PollAsync(Pause, StartTimeout, cancel))
         {
             // Interrupting a command or a query may leave the cluster half configured.
             var timeout = probe.Command.Count > 0 || probe.Query is not null ? StartTimeout : ProbeTimeout;
@@ -219,7 +220,10 @@ internal sealed class DescribedLauncher(SystemFile file) : NodeLauncher
             }
 
             last = answer?.Failure ?? last;
-            await Task.Delay(Pause, file.Time, cancel);
+            if (last.IsFinal)
+            {
+                break;
+            }
         }
 
         return last;
