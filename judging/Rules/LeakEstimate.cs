@@ -15,8 +15,14 @@ public readonly record struct LeakEstimate(double Most, bool IsSmall, bool IsSho
     /// <summary>Two launches of a heap that has two usual sizes often agree, and then show no variation.</summary>
     public const int MinPairs = 3;
 
-    /// <summary>The two-sided p-value of the bounds. It is small, because a gate looks again after each pair.</summary>
-    private const double Level = 0.02;
+    /// <summary>
+    /// The two-sided p-value of the upper bound. A smaller one leaves more equal builds undecided, and a larger one
+    /// lets over 2 % of large leaks pass. <c>LeakErrorRateTests</c> measures both.
+    /// </summary>
+    private const double LevelToPass = 0.06;
+
+    /// <summary>The two-sided p-value that shows a leak. It is small, since a gate looks after each pair.</summary>
+    private const double LevelToFail = 0.02;
 
     /// <param name="margin">The allowed regression, as a fraction of the baseline.</param>
     public static LeakEstimate From(IReadOnlyList<FlooredPair> pairs, double margin)
@@ -36,9 +42,10 @@ public readonly record struct LeakEstimate(double Most, bool IsSmall, bool IsSho
         double squares = Squares(pairs.Select(pair => pair.Baseline)) + Squares(pairs.Select(pair => pair.Candidate));
         double error = Math.Sqrt(2 * squares / freedom / pairs.Count);
         double excess = pairs.Average(pair => pair.Candidate - pair.Baseline) - pairs.Min(pair => pair.Credit);
-        double reach = StudentT.Critical(Level, freedom) * error;
-        bool isSmall = hasGrownLittle || excess + reach < LargeAllowances * allowance;
-        return new(Math.Min(grown, excess + reach), isSmall, IsShown: excess > reach);
+        double most = excess + (StudentT.Critical(LevelToPass, freedom) * error);
+        bool isSmall = hasGrownLittle || most < LargeAllowances * allowance;
+        bool isShown = excess > StudentT.Critical(LevelToFail, freedom) * error;
+        return new(Math.Min(grown, most), isSmall, isShown);
     }
 
     private static double Squares(IEnumerable<double> values)

@@ -12,7 +12,7 @@ public sealed class LeakErrorRateTests(ITestOutputHelper output)
     private const int Gates = 5_000;
 
     /// <summary>The rule's constants were chosen with another seed.</summary>
-    private const int Seed = 101;
+    private const int Seed = 2027;
 
     /// <summary>The ways in which launches differ. Each has a mean of 0 and a deviation of 1.</summary>
     private static readonly Dictionary<string, Func<Random, double>> Noises = new()
@@ -36,13 +36,13 @@ public sealed class LeakErrorRateTests(ITestOutputHelper output)
 
     /// <summary>Failures are so rare that only their sum over all kinds of noise can be compared.</summary>
     [Fact]
-    public void Equal_builds_fail_no_more_often_than_by_counting_and_four_of_five_pass()
+    public void Equal_builds_fail_no_more_often_than_by_counting_and_six_of_seven_pass()
     {
         ILookup<FailState, int>[] ends = [.. Noises.Keys.Select(kind => Simulate(kind, Rule, leak: 0))];
         int failedByCounting = Noises.Keys.Sum(kind => Simulate(kind, Counting, leak: 0)[FailState.Failed].Count());
 
         Assert.InRange(ends.Sum(each => each[FailState.Failed].Count()), 0, failedByCounting);
-        Assert.All(ends, each => Assert.InRange(each[FailState.Kept].Count(), Gates * 4 / 5, Gates));
+        Assert.All(ends, each => Assert.InRange(each[FailState.Kept].Count(), Gates * 6 / 7, Gates));
     }
 
     private static double Normal(Random random) =>

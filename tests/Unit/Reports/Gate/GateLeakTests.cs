@@ -89,9 +89,9 @@ public sealed class GateLeakTests
 
         GateCoverage coverage = GateCoverage.From(Gate(GateVerdict.Passed, series));
 
-        // Both sides have a mean of 220 MB and a deviation of 20 MB, so the bound is 3.747 * 20 MB * sqrt(2 / 3).
+        // Both sides have a mean of 220 MB and a deviation of 20 MB, so the bound is 2.601 * 20 MB * sqrt(2 / 3).
         Assert.Equal(FailState.Kept, Growth(series).State);
-        Assert.Contains(coverage.NotRuledOut, doubt => doubt.StartsWith("a leak of up to +61.2 MB", StringComparison.Ordinal));
+        Assert.Contains(coverage.NotRuledOut, doubt => doubt.StartsWith("a leak of up to +42.5 MB", StringComparison.Ordinal));
         Assert.DoesNotContain("growth under load +38.0 MB", string.Concat(coverage.RuledOut), StringComparison.Ordinal);
     }
 
