@@ -8,6 +8,11 @@ namespace Testbed.Harness.Load;
 /// while reads succeed. If they fail, the phase times out, because retrying every key could take hours and would not
 /// change the verdict.
 /// </summary>
+/// <remarks>
+/// A server that cannot answer all concurrent reads within the timeout answers none in time, because it keeps working
+/// on reads that the client has given up. So the concurrency is halved whenever a timeout passes without any answer,
+/// and grows slowly while answers are quick.
+/// </remarks>
 internal sealed class FinalReadPhase(LoadEngine engine, int concurrency, long pauseMicros, int attempts)
     : ListPhase(engine, engine.Written.All().Select(Read).GetEnumerator(), concurrency, pauseMicros, attempts)
 {
@@ -16,15 +21,35 @@ internal sealed class FinalReadPhase(LoadEngine engine, int concurrency, long pa
     private readonly long _begunNanos = engine.Clock.NowNanos;
     private long _answeredNanos = engine.Clock.NowNanos;
     private long _answered;
+    private long _halvedNanos = long.MinValue;
+    private double? _limit;
 
     /// <summary>The number of keys that could not be read, including those never attempted.</summary>
     public long Unanswered => Engine.Written.Count - _answered;
 
+    protected override int Limit => (int)(_limit ?? Concurrency);
+
     public override void Ended(LoadSlot slot, Outcome outcome)
     {
+        var halfTimeoutNanos = slot.TimeoutMicros * 1000 / 2;
+        var isQuick = slot.EndNanos - slot.StartNanos < halfTimeoutNanos;
         if (IsAnswer(outcome))
         {
             (_answered, _answeredNanos) = (_answered + 1, slot.EndNanos);
+            if (isQuick && _limit is { } limit)
+            {
+                _limit = Math.Min(Concurrency, limit + (1 / limit));
+            }
+        }
+        else if (!isQuick && slot.StartNanos >= Math.Max(_answeredNanos, _halvedNanos) && HasAttemptsLeft(slot))
+        {
+            (_limit, _halvedNanos) = (Math.Max(1, Limit / 2), slot.EndNanos);
+        }
+
+        // With fewer reads at once, the keys of a silent store would take much longer to exhaust their attempts.
+        if (Limit < Concurrency && slot.EndNanos - _answeredNanos > PatienceNanosOf(slot))
+        {
+            Stop();
         }
 
         // Once a key has exhausted its attempts, successful reads no longer extend the deadline.

@@ -12,19 +12,22 @@ internal abstract class ListPhase(
 
     public override bool IsExhausted => (_empty || IsStopping) && !AnyResting;
 
+    /// <summary>The number of operations that may be outstanding now.</summary>
+    protected virtual int Limit => Concurrency;
+
     public override bool Dispatch()
     {
         var any = false;
         if (AnyResting)
         {
-            while (TryWake(Engine.Clock.NowNanos, out var slot))
+            while ((IsStopping || Outstanding < Limit) && TryWake(Engine.Clock.NowNanos, out var slot))
             {
                 Again(slot);
                 any = true;
             }
         }
 
-        while (!_empty && !IsStopping && TryTake(out var slot))
+        while (!_empty && !IsStopping && Outstanding < Limit && TryTake(out var slot))
         {
             Next(slot);
             any = true;
@@ -35,24 +38,33 @@ internal abstract class ListPhase(
 
     public override void Ended(LoadSlot slot, Outcome outcome)
     {
-        if (IsAnswer(outcome))
+        if (!IsAnswer(outcome))
         {
-            Next(slot);
-        }
-        else if (HasAttemptsLeft(slot) && !IsStopping)
-        {
-            Rest(slot);
-        }
-        else
-        {
+            if (HasAttemptsLeft(slot) && !IsStopping)
+            {
+                Rest(slot);
+                return;
+            }
+
             Engine.Counters.Unfinished++;
-            Next(slot);
         }
+
+        if (Limit < Concurrency)
+        {
+            // Dispatch applies the limit, and serves the retries first.
+            Release(slot);
+            return;
+        }
+
+        Next(slot);
     }
 
     protected abstract bool IsAnswer(Outcome outcome);
 
     protected bool HasAttemptsLeft(LoadSlot slot) => slot.Attempts < attempts;
+
+    /// <summary>Returns the time in which an operation uses up its attempts if each of them times out.</summary>
+    protected long PatienceNanosOf(LoadSlot slot) => attempts * (slot.TimeoutMicros + PauseMicros) * 1000;
 
     private void Next(LoadSlot slot)
     {

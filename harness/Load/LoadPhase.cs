@@ -21,9 +21,14 @@ internal abstract class LoadPhase(LoadEngine engine, int concurrency, long pause
     /// <summary>The maximum number of operations that are outstanding or backing off.</summary>
     protected int Concurrency { get; } = concurrency;
 
+    protected long PauseMicros { get; } = pauseMicros;
+
     protected int Taken { get; private set; }
 
     protected bool AnyResting => _resting.Count > 0;
+
+    /// <summary>The number of taken slots that are not backing off.</summary>
+    protected int Outstanding => Taken - _resting.Count;
 
     /// <summary>Prevents further operations from starting. Thread-safe.</summary>
     public void Stop() => _stopping = true;
@@ -61,7 +66,7 @@ internal abstract class LoadPhase(LoadEngine engine, int concurrency, long pause
     /// <summary>Starts a slot's backoff. All backoffs are equally long, so the queue stays sorted.</summary>
     protected void Rest(LoadSlot slot)
     {
-        slot.ReadyNanos = slot.EndNanos + (pauseMicros * 1000);
+        slot.ReadyNanos = slot.EndNanos + (PauseMicros * 1000);
         _resting.Enqueue(slot);
     }
 
