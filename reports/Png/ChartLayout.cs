@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using SkiaSharp;
 
 namespace Testbed.Reports;
 
@@ -116,11 +115,10 @@ internal sealed partial record ChartLayout(double Width, double Height, IReadOnl
     /// <summary>Breaks a text at spaces into lines that fit between the margins.</summary>
     private static PlacedText[] Paragraph(string text, double size, double width, double firstBaseline)
     {
-        using SKFont font = ReportFont.Of(size, bold: false);
         List<string> lines = [];
         foreach (string word in Break().Split(text).Where(word => word.Length > 0))
         {
-            if (lines.Count > 0 && font.MeasureText($"{lines[^1]} {word}") <= width - (2 * Margin))
+            if (lines.Count > 0 && ReportFont.Width($"{lines[^1]} {word}", size) <= width - (2 * Margin))
             {
                 lines[^1] += " " + word;
             }

@@ -135,8 +135,9 @@ internal static class PngMarks
 
     private static void Text(Plot plot, TextMark mark)
     {
-        ScottPlot.Plottables.Text text = plot.Add.Text(mark.Text, mark.X, mark.Y);
-        text.LabelFontName = ReportFont.Family;
+        SkiaSharp.SKTypeface face = ReportFont.FaceFor(mark.Text);
+        ScottPlot.Plottables.Text text = plot.Add.Text(ReportFont.Drawable(mark.Text, face), mark.X, mark.Y);
+        text.LabelFontName = face.FamilyName;
         text.LabelFontSize = (float)mark.Size;
         text.LabelBold = mark.Bold;
         text.LabelFontColor = PngRenderer.PlotColor(mark.Tone, mark.Opacity);

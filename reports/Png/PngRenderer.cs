@@ -87,11 +87,8 @@ public sealed class PngRenderer : ChartPainter
             }
         }
 
-        void Cell(string text, double y, Tone tone, bool bold)
-        {
-            using SKFont font = ReportFont.Of(RowFontSize, bold);
-            Text(canvas, text, right - font.MeasureText(text), y, RowFontSize, tone, bold);
-        }
+        void Cell(string text, double y, Tone tone, bool bold) =>
+            Text(canvas, text, right - ReportFont.Width(text, RowFontSize, bold), y, RowFontSize, tone, bold);
     }
 
     private static void Header(SKCanvas canvas, PlacedPanel placed)
@@ -111,11 +108,10 @@ public sealed class PngRenderer : ChartPainter
 
     private static void Legend(SKCanvas canvas, IEnumerable<LegendEntry> entries, double right, double baseline)
     {
-        using SKFont font = ReportFont.Of(12, false);
         double x = right;
         foreach (LegendEntry entry in entries.Reverse())
         {
-            x -= font.MeasureText(entry.Label);
+            x -= ReportFont.Width(entry.Label, 12);
             Text(canvas, entry.Label, x, baseline, 12, Tone.Muted, false);
             x -= 26;
             Swatch(canvas, entry, x, baseline - 4.5);
@@ -125,9 +121,8 @@ public sealed class PngRenderer : ChartPainter
 
     private static void NameAbove(SKCanvas canvas, PlacedPanel placed, TextMark name)
     {
-        using SKFont font = ReportFont.Of(name.Size, name.Bold);
         double x = placed.X(name.X);
-        x += name.Anchor == Anchor.Right ? -PngMarks.NameOffset - font.MeasureText(name.Text)
+        x += name.Anchor == Anchor.Right ? -PngMarks.NameOffset - ReportFont.Width(name.Text, name.Size, name.Bold)
             : PngMarks.NameOffset;
         Text(canvas, name.Text, x, placed.Data.Top - 4, name.Size, name.Tone, name.Bold);
     }
@@ -169,6 +164,7 @@ public sealed class PngRenderer : ChartPainter
     private static void Body(SKCanvas canvas, PlacedPanel placed)
     {
         Panel panel = placed.Panel;
+        ReportFont.EnsureRegistered();
         using Plot plot = new();
         plot.Font.Set(ReportFont.Family);
         plot.FigureBackground.Color = ScottPlot.Colors.White;
@@ -210,20 +206,18 @@ public sealed class PngRenderer : ChartPainter
         AxisLabels(canvas, placed);
         if (panel.Empty is not null)
         {
-            using SKFont font = ReportFont.Of(14, false);
-            double x = (placed.Data.Left + placed.Data.Right - font.MeasureText(panel.Empty)) / 2;
+            double x = (placed.Data.Left + placed.Data.Right - ReportFont.Width(panel.Empty, 14)) / 2;
             Text(canvas, panel.Empty, x, (placed.Data.Top + placed.Data.Bottom) / 2, 14, Tone.Muted, false);
         }
     }
 
     private static void AxisLabels(SKCanvas canvas, PlacedPanel placed)
     {
-        using SKFont font = ReportFont.Of(12, false);
         Rect area = placed.Data;
         if (placed.XLabels)
         {
             string label = placed.Panel.X.Label;
-            Text(canvas, label, (area.Left + area.Right - font.MeasureText(label)) / 2, area.Bottom + 37, 12,
+            Text(canvas, label, (area.Left + area.Right - ReportFont.Width(label, 12)) / 2, area.Bottom + 37, 12,
                 Tone.Muted, false);
         }
 
@@ -236,17 +230,18 @@ public sealed class PngRenderer : ChartPainter
         canvas.Translate((float)area.Left - placed.Panel.LeftPadding + 22,
             (float)(area.Top + area.Bottom) / 2);
         canvas.RotateDegrees(-90);
-        Text(canvas, placed.Panel.Y.Label, -font.MeasureText(placed.Panel.Y.Label) / 2, 0, 12, Tone.Muted,
+        Text(canvas, placed.Panel.Y.Label, -ReportFont.Width(placed.Panel.Y.Label, 12) / 2, 0, 12, Tone.Muted,
             false);
         canvas.Restore();
     }
 
     private static void SetAxis(IAxis axis, Axis wanted, bool labels)
     {
+        SKTypeface face = ReportFont.FaceFor(string.Concat(wanted.Ticks.Select(tick => tick.Label)));
         NumericManual ticks = new();
         foreach (Tick tick in wanted.Ticks)
         {
-            ticks.AddMajor(tick.Position, labels ? tick.Label : "");
+            ticks.AddMajor(tick.Position, labels ? ReportFont.Drawable(tick.Label, face) : "");
         }
 
         foreach (double minor in wanted.Minor)
@@ -255,7 +250,7 @@ public sealed class PngRenderer : ChartPainter
         }
 
         axis.TickGenerator = ticks;
-        axis.TickLabelStyle.FontName = ReportFont.Family;
+        axis.TickLabelStyle.FontName = face.FamilyName;
         axis.TickLabelStyle.FontSize = 11.5f;
         axis.TickLabelStyle.ForeColor = PlotColor(Tone.Ink, 0.85);
         axis.MajorTickStyle.Length = labels ? 4 : 0;
@@ -268,17 +263,17 @@ public sealed class PngRenderer : ChartPainter
     /// <summary>Returns the requested font size, reduced if the text would not fit.</summary>
     private static double FitSize(string text, double size, double room, bool bold)
     {
-        using SKFont font = ReportFont.Of(size, bold);
-        double width = font.MeasureText(text);
+        double width = ReportFont.Width(text, size, bold);
         return width <= room ? size : Math.Max(9, size * room / width);
     }
 
     private static void Text(
         SKCanvas canvas, string text, double x, double y, double size, Tone tone, bool bold)
     {
-        using SKFont font = ReportFont.Of(size, bold);
+        SKTypeface face = ReportFont.FaceFor(text, bold);
+        using SKFont font = ReportFont.Of(face, size);
         using SKPaint paint = new() { Color = Color(tone, 1), IsAntialias = true };
-        canvas.DrawText(text, (float)x, (float)y, SKTextAlign.Left, font, paint);
+        canvas.DrawText(ReportFont.Drawable(text, face), (float)x, (float)y, SKTextAlign.Left, font, paint);
     }
 
     private static SKColor Color(Tone tone, double opacity) =>

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Xml.Linq;
-using SkiaSharp;
 
 namespace Testbed.Reports;
 
@@ -56,10 +55,9 @@ internal sealed class PrintSvg
 
     private void Legend(IEnumerable<LegendEntry> entries, double right, double y)
     {
-        using SKFont font = ReportFont.Of(12, bold: false);
         foreach (LegendEntry entry in entries.Reverse())
         {
-            double left = right - font.MeasureText(entry.Label);
+            double left = right - ReportFont.Width(entry.Label, 12);
             Text(entry.Label, left, y, "start", Tone.Muted);
             Line(new([left - 26, left - 6], [y - 4, y - 4], entry.Tone) { Dashed = entry.Shape == LegendShape.Dashed });
             right = left - 40;

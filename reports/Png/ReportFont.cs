@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using ScottPlot;
 using SkiaSharp;
 
@@ -5,13 +7,14 @@ namespace Testbed.Reports;
 
 /// <summary>
 /// Provides the embedded Inter font, so that charts look the same even on a machine with no fonts installed. The
-/// licence is in Fonts/OFL.txt.
+/// licence is in Fonts/OFL.txt. A text in a script that Inter lacks, such as Chinese, gets an installed font.
 /// </summary>
 internal sealed class ReportFont : IFontResolver
 {
     public const string Family = "Inter";
 
     private static readonly Lazy<ReportFont> Shared = new(Register);
+    private static readonly Lazy<SKTypeface[]> Installed = new(ListInstalled);
 
     private readonly SKTypeface regular = Open("Inter-Regular.ttf");
     private readonly SKTypeface semiBold = Open("Inter-SemiBold.ttf");
@@ -27,11 +30,51 @@ internal sealed class ReportFont : IFontResolver
     public SKTypeface? CreateTypeface(string fontName, bool bold, bool italic) =>
         fontName == Family ? Face(bold) : null;
 
+    /// <summary>Makes Inter known to ScottPlot. Call it before creating a plot.</summary>
+    public static void EnsureRegistered() => _ = Shared.Value;
+
     /// <summary>Creates a font with subpixel positioning for even spacing.</summary>
-    public static SKFont Of(double size, bool bold) =>
-        new(Shared.Value.Face(bold), (float)size) { Subpixel = true, Edging = SKFontEdging.Antialias };
+    public static SKFont Of(SKTypeface face, double size) =>
+        new(face, (float)size) { Subpixel = true, Edging = SKFontEdging.Antialias };
+
+    /// <summary>Returns the width of a text as it is drawn.</summary>
+    public static float Width(string text, double size, bool bold = false)
+    {
+        SKTypeface face = FaceFor(text, bold);
+        using SKFont font = Of(face, size);
+        return font.MeasureText(Drawable(text, face));
+    }
+
+    /// <summary>Returns Inter, unless it lacks a character of the text and an installed font has them all.</summary>
+    public static SKTypeface FaceFor(string text, bool bold = false)
+    {
+        SKTypeface inter = Shared.Value.Face(bold);
+        return CanDraw(inter) ? inter : Array.Find(Installed.Value, CanDraw) ?? inter;
+
+        bool CanDraw(SKTypeface face) => Drawable(text, face) == text;
+    }
+
+    /// <summary>
+    /// Replaces each character that the typeface lacks with its code, such as [4E2D]. Empty boxes would make different
+    /// names look alike.
+    /// </summary>
+    public static string Drawable(string text, SKTypeface face)
+    {
+        using SKFont font = new(face);
+        return string.Concat(text.EnumerateRunes().Select(Drawn));
+
+        string Drawn(Rune character) => Rune.IsControl(character) || font.ContainsGlyph(character.Value)
+            ? character.ToString() : string.Create(CultureInfo.InvariantCulture, $"[{character.Value:X4}]");
+    }
 
     private SKTypeface Face(bool bold) => bold ? semiBold : regular;
+
+    /// <summary>Lists the installed fonts. Without fontconfig, Skia cannot search them for a character.</summary>
+    private static SKTypeface[] ListInstalled() =>
+    [
+        .. SKFontManager.Default.FontFamilies.Order(StringComparer.Ordinal)
+            .Select(family => SKFontManager.Default.MatchFamily(family)).OfType<SKTypeface>(),
+    ];
 
     /// <summary>
     /// Registers the font with ScottPlot. Runs once per process, because the resolver list is global.

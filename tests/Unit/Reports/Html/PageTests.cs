@@ -266,8 +266,7 @@ public sealed class PageTests : IDisposable
         using StreamReader reader = new(licence);
 
         Assert.Contains("SIL Open Font License", reader.ReadToEnd(), StringComparison.Ordinal);
-        using var font = ReportFont.Of(12, bold: false);
-        Assert.Equal("Inter", font.Typeface.FamilyName);
+        Assert.Equal("Inter", ReportFont.FaceFor("read p99").FamilyName);
     }
 
     private static string Page(RunData run)
