@@ -12,8 +12,9 @@ internal static class RunChoice
     /// <summary>
     /// Returns the run's path. If no run matches, treats the text as a path and leaves error reporting to the caller.
     /// </summary>
-    public static string Resolve(string text, CliContext context) =>
-        Find(text, context) ?? Path.GetFullPath(text, context.DirectoryPath);
+    /// <param name="results">The command's <c>--results</c>, which is searched before the usual directory.</param>
+    public static string Resolve(string text, CliContext context, string? results = null) =>
+        Find(text, context, results) ?? Path.GetFullPath(text, context.DirectoryPath);
 
     /// <summary>
     /// Finds a run in the results directory by name, by label or as <c>latest</c>. Returns null if none matches, or if

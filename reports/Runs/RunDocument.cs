@@ -219,7 +219,10 @@ internal static class RunDocument
         {
             if (actions.Contains(fault.Kind) && fault.AppliedNs is long asked)
             {
-                return $"{fault.Kind} was requested on {fault.Node} at {Units.Seconds(findings.Clock.Seconds(asked))}";
+                // The only action of --failovers is the trigger, which runs in the user's shell and not on a node.
+                string time = Units.Seconds(findings.Clock.Seconds(asked));
+                return run.Summary.Failovers is { Planned: > 0 } ? $"the trigger command was started at {time}"
+                    : $"{fault.Kind} was requested on {fault.Node} at {time}";
             }
 
             FaultMetrics? metrics = run.Summary.Faults.FirstOrDefault(each => each.Id == fault.Id);

@@ -46,7 +46,8 @@ internal static class RerunCommand
         return command.With(name).With([OptionSources.File]).Does((parse, cancel) =>
         {
             var given = OptionSources.Read(parse, context);
-            var directory = RunDirectory.Open(RunChoice.Resolve(parse.GetRequiredValue(name), context));
+            var path = RunChoice.Resolve(parse.GetRequiredValue(name), context, given.Get(Flags.Results));
+            var directory = RunDirectory.Open(path);
             var earlier = new EarlierRun(
                 directory, given, context.DirectoryPath, manifest => OptionSources.OfArguments(manifest, parse));
             return CliCommand.LocatingAsync(earlier.Spec, async spec =>

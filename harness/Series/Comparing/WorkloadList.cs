@@ -22,6 +22,9 @@ internal static class WorkloadList
     /// <summary>Replaces the list with a variation, and adds the defaults.</summary>
     public static RunSpec Expand(RunSpec spec, string directory)
     {
+        UsageException.ThrowIf(
+            spec.Has(CompareFlags.FailOn), "--fail-on needs a single --workload", CompareFlags.FailOn, Flags.Workload);
+
         Variation workloads;
         try
         {

@@ -171,6 +171,21 @@ public sealed class RerunTests
         }
     }
 
+    [Theory]
+    [InlineData("night", 700)]
+    [InlineData("empty", 300)]
+    public async Task The_latest_run_is_sought_in_the_given_results_and_then_in_the_usual_ones(string results, int rate)
+    {
+        using var cli = new CliRun();
+        Write(cli, ["run", "--rate", "700"], root: "night");
+        Write(cli, ["run", "--rate", "300"]);
+
+        var options = await RerunAsync(cli, "rerun", "latest", "--results", results);
+
+        Assert.Equal(rate, options.RatePerSecond);
+        Assert.Equal(Path.Combine(cli.DirectoryPath, results), options.Output.ResultsRoot);
+    }
+
     [Fact]
     public async Task What_is_no_run_is_refused_in_one_line()
     {
@@ -182,10 +197,11 @@ public sealed class RerunTests
         Wording.Hold(cli.ErrorLines[1]);
     }
 
-    private static RunDirectory Write(CliRun cli, string[] argv, Func<Manifest, Manifest>? change = null)
+    private static RunDirectory Write(
+        CliRun cli, string[] argv, Func<Manifest, Manifest>? change = null, string root = "results/runs")
     {
         var directory = RunDirectory.Create(
-            Path.Combine(cli.DirectoryPath, "results", "runs"), DateTimeOffset.UnixEpoch, "ecc", "a", "healthy");
+            Path.GetFullPath(root, cli.DirectoryPath), DateTimeOffset.UnixEpoch, "ecc", "a", "healthy");
         var manifest = Sample.Manifest(directory.RunId) with
         {
             Argv = argv, Seed = 4711, Options = new Dictionary<string, string>(),

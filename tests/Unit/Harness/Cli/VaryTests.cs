@@ -147,6 +147,15 @@ public sealed class VaryTests : IDisposable
         Assert.Empty((await OptionsAsync("--systems", "raft,ecc", "--workload", "a,b")).Plan!.Axes);
     }
 
+    [Fact]
+    public async Task A_rule_with_a_list_of_workloads_is_refused_by_the_options_that_were_typed()
+    {
+        var exitCode = await _cli.Run("compare", "--systems=raft,ecc", "--workload=a,b", "--fail-on=goodput<-5%");
+
+        Assert.Equal(ExitCodes.Usage, exitCode);
+        Assert.Equal("--fail-on needs a single --workload", Assert.Single(_cli.ErrorLines));
+    }
+
     [Theory]
     [InlineData("a,a", "distinct")]
     [InlineData("a,", "distinct")]

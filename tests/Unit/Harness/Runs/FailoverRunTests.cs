@@ -327,6 +327,8 @@ public sealed class FailoverRunTests : IDisposable
 
         Assert.Equal((VerdictKind.Valid, 3), (run.Summary.Verdict, _host.Launches.Count));
         Assert.Equal(["n1", "n2"], run.Summary.Failovers!.Attempts.Select(each => each.Successor));
+        Assert.Equal(2, run.Text.Split("the trigger command was started at ").Length - 1);
+        Assert.DoesNotContain("requested on", run.Text, StringComparison.Ordinal);
     }
 
     [Theory]
