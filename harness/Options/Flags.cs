@@ -292,7 +292,7 @@ internal static class Flags
 
     public static readonly Flag<int> Failovers = Add(OfFaults, "--failovers", Forms.Number(0, 1_000),
         "Takes the primary away N times. Each time, waits for a successor, brings the old primary back, and waits until it "
-        + "has rejoined. The defaults become --workload set and --rate 200, and --duration only limits the run.");
+        + "has rejoined. The defaults become --workload set and --rate 200 (MongoDB: 50), and --duration only limits the run.");
 
     public static readonly Flag<string> FailoverBy = Add(OfFaults, "--failover-by",
         Forms.Word("kill", "partition", "pause"),

@@ -8,7 +8,12 @@ namespace Testbed.Reports;
 /// </summary>
 public static class GateChecks
 {
+    /// <summary>The name under which result files hold the time to catch up at the end of a soak round.</summary>
     public const string Recovery = "recovery";
+
+    /// <summary>The name that help and messages use for <see cref="Recovery"/>.</summary>
+    public const string SoakCatchUp = "soak-catch-up";
+
     public const string Failed = "failed";
     public const string Stall = "stall";
     public const string LeaderStall = "leader-stall";
@@ -77,8 +82,8 @@ public static class GateChecks
             new(Margin: 0.5, Timing, (baseline, _) => Math.Max(2e-4, 5.0 / baseline.Offered), run => run.FailedShares)),
         Check("start", "time to start", "startup", Units.Micros, run => run.Footprint?.StartNs / 1e3,
             new(Margin: 0.25, Erratic + 1, Millis(250)) { Scope = CheckScope.AllRounds }),
-        Check(Recovery, "time to recover", "time to recover", Units.Micros, AtFixedRate(run => run.RecoveryMicros),
-            new(Margin: 0.5, Timing, Millis(250))),
+        Check(Recovery, "time to catch up after the soak", "time to catch up", Units.Micros,
+            AtFixedRate(run => run.RecoveryMicros), new(Margin: 0.5, Timing, Millis(250))) with { Alias = SoakCatchUp },
         StallAtKill("follower-stall", "a replica", "the stall at a replica's kill or return",
             new(Margin: 0.5, Erratic, Millis(50)) { Scope = CheckScope.FollowerKill }),
         Degraded("degraded-failed", "failed operations after a kill", "failures", Units.Percent, run => run.NotOkShare,

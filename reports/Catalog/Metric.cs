@@ -40,7 +40,7 @@ internal sealed record Metric(
     public IEnumerable<string> Names =>
         new[] { Name, Key, Alias }.OfType<string>().Concat(Limit?.Names ?? []).Select(FailRule.NameOf);
 
-    /// <summary>The metric's column in trend files, if that is none of its other names.</summary>
+    /// <summary>A further name of the metric, such as its column in trend files.</summary>
     public string? Alias { get; init; }
 
     public string Name { get; init; } = FailRule.NameOf(Key);

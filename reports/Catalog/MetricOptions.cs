@@ -24,6 +24,10 @@ public static class MetricOptions
         return OfGate.Contains(name) ? name : Metrics.Find(name)?.Name ?? name;
     }
 
+    /// <summary>Joins main names for a reader, using the plainer spelling where a name has one.</summary>
+    public static string ListOf(IEnumerable<string> names) =>
+        string.Join(", ", names.Select(name => name == GateChecks.Recovery ? GateChecks.SoakCatchUp : name));
+
     /// <summary>Returns true for a yes-or-no check, which can be switched off but has no margin.</summary>
     public static bool IsEvent(string name) => Metrics.Find(name)?.Check is { IsEvent: true };
 

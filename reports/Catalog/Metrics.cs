@@ -101,9 +101,9 @@ internal static class Metrics
             with { IsOfFaults = true, StallNanos = fault => fault.WriteStallNs },
         Limited(new("outage", "the longest outage, or the longest time for which writes were down at a failover",
             ThresholdUnit.Time, (run, _) => PhaseValues.WorstOutage(run)) { HasPhases = false, IsOfIncidents = true }),
-        Limited(new("recovery", "the longest time until goodput and latency were normal, from the end of a spike or "
+        Limited(new("time_to_recover", "the longest time until goodput and latency were normal, from the end of a spike or "
             + "the start of a fault", ThresholdUnit.Time, (run, _) => PhaseValues.Recovery(run))
-            { HasPhases = false, IsOfIncidents = true, Source = MetricSource.Incident }),
+            { Also = ["recovery"], HasPhases = false, IsOfIncidents = true, Source = MetricSource.Incident }),
         Down(thing: null, _ => true, down => down.EitherNs),
         Down("read", OperationNames.IsRead, down => down.ReadNs),
         Down("write", OperationNames.IsWrite, down => down.WriteNs),

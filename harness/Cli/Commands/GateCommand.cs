@@ -12,7 +12,7 @@ internal static class GateCommand
     {
         var command = new CliCommand(
             "gate",
-            "Tests whether one build of a store is slower than another, or needs more memory, disk or recovery time. "
+            "Tests whether one build of a store is slower than another, or needs more memory, disk space or time to catch up. "
             + "Runs both until the result is conclusive or the budget ends. Exit code 1 means a regression or a missed threshold.",
             "harness gate --system mystore.json --baseline git:origin/main",
             "harness gate --system etcd --nodes 3 --baseline old/etcd --candidate new/etcd",

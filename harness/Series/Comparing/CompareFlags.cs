@@ -74,7 +74,7 @@ internal static class CompareFlags
         "--fail-on", Forms.Of("RULE", Rule).Many(),
         "Change that gives exit code 1, or 3 if statistically inconclusive, such as \"read-p99>+20%\" or "
         + $"\"goodput<-5%\"; metrics are {string.Join(", ", MetricOptions.Deciding)}, those of "
-        + $"compare.csv and --limit, and the checks {string.Join(", ", GateChecks.OfRules)}; repeatable.")
+        + $"compare.csv and --limit, and the checks {MetricOptions.ListOf(GateChecks.OfRules)}; repeatable.")
     { AddsUp = true, Default = [] };
 
     public static readonly Flag<bool> Force =
@@ -108,12 +108,12 @@ internal static class CompareFlags
         // A rule that fails on an improvement needs an explicit sign, and is never allowed for a gate check.
         var limitsImprovement = rule.IsRise != (direction == Direction.LowerIsBetter);
         var isUnsigned = rule.IsRise && !text.Contains('+', StringComparison.Ordinal);
-        if (limitsImprovement && (isUnsigned || GateChecks.Names.Contains(rule.Metric)))
+        if (limitsImprovement && (isUnsigned || GateChecks.Names.Contains(MetricOptions.MainName(rule.Metric))))
         {
             var meant = rule with { IsRise = !rule.IsRise, Change = -rule.Change };
             throw Forms.Wrong(text, $"is an improvement; write {meant}");
         }
 
-        return rule;
+        return rule.Metric == GateChecks.SoakCatchUp ? rule with { Metric = GateChecks.Recovery } : rule;
     }
 }

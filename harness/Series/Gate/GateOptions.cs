@@ -223,13 +223,13 @@ internal static class GateFlags
 
     public static readonly Flag<long> Soak = new(
         "--soak", SoakPlan.Form,
-        "Length of a round of continuous load, which checks resources, recovery and stalls; 0s skips it.")
+        "Length of a round of continuous load, which checks resources, stalls and the time to catch up; 0s skips it.")
     { DefaultText = "30s, or --duration if that is longer" };
 
     public static readonly Flag<IReadOnlyList<(string Name, double Percent)>> Allow = new(
         "--allow", Forms.Of("NAME=N%", Rise, Text).Many(),
         "Tolerated change, such as runs=10% for the metrics of the short rounds (the default), memory=50% "
-        + $"or messages=5%. The metrics and checks (NAME={Off} disables one) are {string.Join(", ", MetricOptions.OfGate)}. "
+        + $"or messages=5%. The metrics and checks (NAME={Off} disables one) are {MetricOptions.ListOf(MetricOptions.OfGate)}. "
         + $"Counters of the built-in stores are {string.Join(", ", CostComparison.Names)}. Repeatable.")
     { AddsUp = true, Default = [] };
 
@@ -250,7 +250,7 @@ internal static class GateFlags
         string[] names = [Runs, .. CostComparison.Names, .. MetricOptions.OfGate];
         if (!names.Contains(name))
         {
-            throw Forms.Wrong(name, $"is not one of {string.Join(", ", names)}");
+            throw Forms.Wrong(name, $"is not one of {MetricOptions.ListOf(names)}");
         }
 
         if (MetricOptions.OfGate.Contains(name) && share.Equals(Off, StringComparison.OrdinalIgnoreCase))

@@ -83,7 +83,7 @@ public sealed class GateTests
         TestContext.Current.TestOutputHelper?.WriteLine(output + error);
         Assert.Equal(3, exitCode);
         var text = Regex.Replace(output, @"\s+", " ");
-        Assert.All(["bytes kept on disk", "memory after loading", "time to recover"], label =>
+        Assert.All(["bytes kept on disk", "memory after loading", "time to catch up after the soak"], label =>
             Assert.Matches($@"is not decided: {label} [^(]*\((beyond its limit|many times worse) in 1 of 1", text));
         Assert.Contains("descriptors>+50% holds", text, StringComparison.Ordinal);
     }

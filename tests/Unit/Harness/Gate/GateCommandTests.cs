@@ -32,6 +32,20 @@ public sealed class GateCommandTests
         Assert.True(gate.AsksForRuns);
     }
 
+    [Theory]
+    [InlineData("soak-catch-up")]
+    [InlineData("recovery")]
+    public async Task The_time_to_catch_up_after_a_soak_has_its_plain_name_and_its_released_one(string name)
+    {
+        using var cli = new CliRun();
+
+        Assert.Equal(0, await cli.Run("gate", "--baseline=git:main", "--candidate=git:HEAD", $"--allow={name}=off"));
+        Assert.Equal(0, await cli.Run("compare", "--systems=raft,ecc", $"--fail-on={name}>+25%"));
+
+        Assert.Equal(double.PositiveInfinity, cli.Gate!.AllowedCosts["recovery"]);
+        Assert.Equal("recovery", Assert.Single(cli.Comparison!.FailOn).Metric);
+    }
+
     [Fact]
     public async Task A_gate_takes_limits_that_its_runs_can_have()
     {

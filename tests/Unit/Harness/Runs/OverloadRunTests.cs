@@ -119,7 +119,7 @@ public sealed class OverloadRunTests : IDisposable
         Serve(memory, () => memory.Host.IsServing(0) ? ServiceMillis : 4 * ServiceMillis, () => ++count % 10 == 0);
 
         var run = memory.Make(1, "--rate=100", "--duration=20s", "--timeout=200ms", "--fault=kill:n0@4s for 3s",
-            $"--retries={retries}", "--limit=recovery < 10s");
+            $"--retries={retries}", "--limit=time_to_recover < 10s");
 
         Assert.Equal(lastPhase, run.Summary.Phases[^2].Name);
         Assert.Equal(retries > 0 ? 1 : 0, run.Summary.ExitCode);

@@ -43,6 +43,8 @@ public sealed class ThresholdTests
     [InlineData("write.p99 in degraded <= 50ms", "writes.p99", "<=", 50_000, "degraded")]
     [InlineData("read-modify-write.max < 1m", "read-modify-write.max", "<", 60_000_000, "measured")]
     [InlineData("downtime < 2s", "downtime", "<", 2e9, "measured")]
+    [InlineData("time-to-recover < 2s", "time_to_recover", "<", 2e9, "measured")]
+    [InlineData("recovery < 2s", "time_to_recover", "<", 2e9, "measured")]
     [InlineData("goodput > 1,900", "goodput", ">", 1900, "measured")]
     [InlineData("goodput >= 1.9k ops/s in steady", "goodput", ">=", 1900, "steady")]
     [InlineData("node_cpu_us_per_op < 700", "node_cpu_us_per_op", "<", 700, "measured")]
