@@ -47,3 +47,10 @@ internal sealed class ProcessLaneAttribute : Attribute, ITraitAttribute
 {
     public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("tier", "process-lane")];
 }
+
+/// <summary>Makes CI start a Kubernetes for an end-to-end test, and run no other test meanwhile.</summary>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
+internal sealed class OnKubernetesAttribute : Attribute, ITraitAttribute
+{
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("tier", "kubernetes")];
+}

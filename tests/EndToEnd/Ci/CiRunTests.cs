@@ -125,6 +125,28 @@ public sealed class CiRunTests
         await clone.RunAsync(".ci/run changed no-such-commit", 64);
     }
 
+    [Fact]
+    public async Task Only_the_Kubernetes_tests_get_a_cluster_and_a_failed_one_is_not_fixed_by_the_lack_of_it()
+    {
+        const string Test = "Testbed.Tests.EndToEnd.Kubernetes.PodTests.first";
+        using var clone = await ScratchClone.CreateAsync();
+        await clone.RunAsync($"""
+            install -D /dev/null tests/EndToEnd/Kubernetes/PodTests.cs
+            echo kubernetes {Test} Pass >>tests/list.cs
+            git add -A && git -c user.name=t -c user.email=t commit -qm second
+            """);
+
+        var unrelated = await clone.RunAsync("touch reports/New.cs; .ci/run changed HEAD");
+        Assert.Empty(Labelled("cluster", unrelated));
+        var without = await clone.RunAsync("NO_CLUSTER=1 TESTBED_KUBECONFIG=another .ci/run serial");
+        Assert.Contains("no cluster could start", without, StringComparison.Ordinal);
+        Assert.Empty(Labelled("kubeconfig", without));
+
+        Assert.Equal([Test], Labelled("kubeconfig", await clone.RunAsync(Set(Test, "Fail") + ".ci/run serial", 1)));
+        await clone.RunAsync("export NO_CLUSTER=1; " + FixAndRerun, 1);
+        Assert.Equal([Test], Labelled("kubeconfig", await clone.RunAsync(".ci/run rerun")));
+    }
+
     private static string Set(string test, string outcome) => $"sed -i '/ {test} /s/Pass/{outcome}/' tests/list.cs; ";
 
     private static List<string> Tests(string output) => Labelled("test", output);

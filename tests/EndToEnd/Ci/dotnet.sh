@@ -18,7 +18,7 @@ case $words in
   *tests/Simulation*) tiers=simulation ;;
   *--filter-not-trait*) tiers=serial ;;
   *--filter-trait*) tiers=$(option --filter-trait) ;;
-  *tests/EndToEnd*) tiers='concurrent docker-lane process-lane serial' ;;
+  *tests/EndToEnd*) tiers='concurrent docker-lane process-lane serial kubernetes' ;;
   *) tiers=quick ;;
 esac
 patterns='*'
@@ -34,6 +34,7 @@ while read -r tier test outcome; do
   [[ $tiers == *$tier* ]] && is_selected "$test" || continue
   echo "test: $test"
   [ -z "$INSTALLED_HARNESS" ] || echo "with the package"
+  [ -z "${TESTBED_KUBECONFIG-}" ] || echo "kubeconfig: $test"
   [ "$outcome" != Crash ] || exit 7
   if [ "$outcome/$patterns" = 'Busy/*' ]; then
     printf 'Machine\t1\t%s\t%s\n' "$test" "$(mktemp -d)" >>"$TESTBED_FAILED_RUNS"

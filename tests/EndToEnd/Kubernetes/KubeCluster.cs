@@ -4,7 +4,7 @@ namespace Testbed.Tests.EndToEnd.Kubernetes;
 
 /// <summary>
 /// The Kubernetes that TESTBED_KUBECONFIG names, asked through kubectl and not through our code. It must have
-/// the image <c>testbed-harness</c>. docs/guides/kubernetes.md says how to make one.
+/// the image <c>testbed-harness</c>. CONTRIBUTING.md says how to make one.
 /// </summary>
 internal static class KubeCluster
 {

@@ -4,6 +4,7 @@ using Testbed.Tests.EndToEnd.Harness;
 namespace Testbed.Tests.EndToEnd.Kubernetes;
 
 /// <summary>The main job on a real Kubernetes, where one is named.</summary>
+[OnKubernetes]
 public sealed class KubernetesRunTests
 {
     private static readonly string[] Common =
