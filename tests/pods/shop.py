@@ -40,7 +40,8 @@ class Sentinel(stores.Sentinel):
         return redis.Sentinel([(host, 26379) for host in hosts], sentinel_kwargs={"password": PASSWORD})
 
     def prepare(self):
-        views = [each.sentinel_master("shop") for each in self.sentinels(f"{pod}.shop-headless" for pod in PODS).sentinels]
+        sentinels = self.sentinels(f"{pod}.shop-headless" for pod in PODS).sentinels
+        views = [sentinel.sentinel_master("shop") for sentinel in sentinels]
         return all(view["num-slaves"] == view["num-other-sentinels"] == 2 for view in views) and super().prepare()
 
 

@@ -55,7 +55,7 @@ class PodTrial(Trial):
         # Other faults leave no trace in Kubernetes, so only a single one can be timed.
         starts = deletions or [(began, None)]
         attempts = summary["failovers"]["attempts"]
-        self.expect(len(attempts) == len(starts) == count, f"{len(attempts)} failovers were reported, and {deletions} deleted")
+        self.expect(len(attempts) == len(starts) == count, f"{len(attempts)} failovers; deletions: {deletions}")
         ends = [time for time, _ in starts[1:]] + [math.inf]
         for attempt, (start, victim), end in zip(attempts, starts, ends):
             self.check_failover(attempt, summary["outages"], victim, self.application.outage(start, end), is_timed)
