@@ -99,6 +99,9 @@ public sealed record ExternalClientOptions
     /// <summary>Removes secrets from the messages of a store or program before they are reported.</summary>
     public Func<string, string> Redact { get; init; } = text => text;
 
+    /// <summary>Returns the address at which this machine reaches one that the store announces, or null.</summary>
+    internal Func<string, string>? ReachAnnounced { get; init; }
+
     internal IServerAccess? Servers { get; init; }
 }
 

@@ -14,7 +14,10 @@ public static partial class FaultKinds
         string.Join(", ", All.SkipLast(1).Select(k => k.Name)) + " or " + All[^1].Name;
 
     /// <summary>Returns the kind with the given name, or null if there is none.</summary>
-    public static FaultKind? Find(string name) => All.FirstOrDefault(k => k.Name == name);
+    public static FaultKind? Find(string name) => name == Delete.Name ? Delete : FindReserved(name);
+
+    /// <summary>Returns the kind whose name a store description cannot give another meaning, or null.</summary>
+    public static FaultKind? FindReserved(string name) => All.FirstOrDefault(k => k.Name == name);
 
     /// <summary>
     /// Creates a custom fault kind defined in a store description. It targets one node and takes no arguments.

@@ -36,6 +36,11 @@ internal static partial class MongoKind
             "MONGO_INITDB_ROOT_PASSWORD", "MONGODB_INITDB_ROOT_PASSWORD", "MONGODB_ROOT_PASSWORD",
             "MONGODB_INITIAL_PRIMARY_ROOT_PASSWORD");
         logins.Add(root?.Text ?? "root", password, userDatabase: "admin");
+        if (await logins.VariableAsync("MONGODB_DATABASE_ADMIN_USER") is { } percona)
+        {
+            logins.Add(percona.Text, await logins.VariableAsync("MONGODB_DATABASE_ADMIN_PASSWORD"), userDatabase: "admin");
+        }
+
         if (await logins.VariableAsync("MONGODB_USERNAME") is { } user && await logins.VariableAsync("MONGODB_DATABASE") is { } own)
         {
             logins.Add(user.Text, await logins.VariableAsync("MONGODB_PASSWORD"), own.Text, own.Text);

@@ -11,6 +11,7 @@ internal sealed class RespLogin
 {
     private readonly string[]? _select;
     private readonly Dictionary<DnsEndPoint, DnsEndPoint> _addressMap = [];
+    private readonly Func<string, string>? _reachAnnounced;
 
     public RespLogin(ExternalClientOptions options)
     {
@@ -26,6 +27,7 @@ internal sealed class RespLogin
 
         // Some proxies and users cannot select even the default database.
         _select = database == 0 ? null : ["SELECT", database.ToString(CultureInfo.InvariantCulture)];
+        _reachAnnounced = options.ReachAnnounced;
         var pairs = options.Settings.GetValueOrDefault(RespClient.AddressMapSetting, "");
         foreach (var pair in pairs.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
@@ -70,7 +72,8 @@ internal sealed class RespLogin
     public DnsEndPoint AddressOf(string text) => Reach(Parse(text));
 
     /// <summary>Returns the address at which this machine reaches a server that the store announces.</summary>
-    public DnsEndPoint Reach(DnsEndPoint announced) => _addressMap.GetValueOrDefault(announced, announced);
+    public DnsEndPoint Reach(DnsEndPoint announced) => _reachAnnounced is null
+        ? _addressMap.GetValueOrDefault(announced, announced) : Parse(_reachAnnounced(HostAndPort.Format(announced)));
 
     /// <summary>
     /// Queues the commands before it returns, so that the caller can pipeline its own. The result is the server's error

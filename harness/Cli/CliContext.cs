@@ -30,6 +30,9 @@ internal sealed record CliContext
     /// <summary>The platform of <c>--compose</c> and <c>--containers</c>, or null if there is none.</summary>
     public Attached.Containers.IUserContainers? UserContainers { get; init; }
 
+    /// <summary>The platform of <c>--service</c>, or null if there is none.</summary>
+    public Attached.Containers.IUserContainers? UserPods { get; init; }
+
     public HostOs Os { get; init; } = HostOs.Current;
 
     public IReadOnlyList<string> Argv { get; init; } = [];
@@ -94,6 +97,7 @@ internal sealed record CliContext
         Os = Os,
         Platforms = Platforms.Of,
         UserContainers = UserContainers,
+        UserPods = UserPods,
         Say = Error.WriteLine,
     };
 

@@ -61,7 +61,9 @@ internal static class CliHost
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal);
         await using var containers = new Docker.Attached.UserContainers();
-        var exitCode = await RunAsync(CliContext.OfProcess(args) with { UserContainers = containers }, stop.Token);
+        await using var pods = new Kubernetes.Attached.UserPods(line => Console.Error.WriteLine(TableLayout.Printable(line)));
+        var context = CliContext.OfProcess(args) with { UserContainers = containers, UserPods = pods };
+        var exitCode = await RunAsync(context, stop.Token);
         if (output.Failure is not { } failure)
         {
             return exitCode;

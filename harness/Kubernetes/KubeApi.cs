@@ -26,6 +26,11 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
     /// <summary>The namespace in which all objects are created.</summary>
     public string Namespace => space;
 
+    /// <summary>The context of the kubeconfig, or null inside the cluster.</summary>
+    public string? Context { get; init; }
+
+    public string Place => $"the namespace {space} of " + (Context is null ? "this Pod's cluster" : "the context " + Context);
+
     public string Name => $"Kubernetes {version} at {HostOf(client)}, namespace {space}";
 
     /// <summary>
@@ -33,15 +38,18 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
     /// </summary>
     public static async Task<KubeApi> ConnectAsync(KubePlace place, CancellationToken cancel)
     {
-        var (client, ofContext) = Kubeconfig.Open(
+        var (client, settings) = Kubeconfig.Open(
             Environment.GetEnvironmentVariable("KUBECONFIG"), place.Context);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(FirstAnswerTimeout);
         try
         {
             var version = await client.Version.GetCodeAsync(limit.Token);
-            var space = place.Namespace ?? ofContext;
-            return new KubeApi(client, string.IsNullOrEmpty(space) ? "default" : space, version.GitVersion);
+            var space = place.Namespace ?? settings.Namespace;
+            return new KubeApi(client, string.IsNullOrEmpty(space) ? "default" : space, version.GitVersion)
+            {
+                Context = settings.CurrentContext,
+            };
         }
         catch (Exception e) when (IsRefusal(e) && !cancel.IsCancellationRequested)
         {

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 
 namespace Testbed.Harness.Kubernetes;
@@ -9,6 +10,10 @@ public sealed class KubeException(string message, HttpStatusCode? status = null)
 {
     /// <summary>The HTTP status of the response. Null if there was no response.</summary>
     public HttpStatusCode? Status { get; } = status;
+
+    /// <summary>The message without its advice, which is meant for the nodes that the harness starts.</summary>
+    [AllowNull]
+    internal string Cause { get => field ?? Message; init; }
 
     /// <summary>True if the error may be transient.</summary>
     public bool MayPass =>

@@ -10,6 +10,8 @@ namespace Testbed.Harness.Kubernetes;
 /// <summary>Turns API server errors into one-line messages with a suggested fix.</summary>
 internal static class KubeRefusal
 {
+    private const string Rejected = "the API server rejected the request: ";
+
     private const string Rights =
         "; 'harness doctor --cluster kubernetes' lists the permissions that you lack";
 
@@ -30,11 +32,16 @@ internal static class KubeRefusal
         };
         var reason = e is HttpOperationException http
             ? FieldIn(http.Response?.Content ?? "", "reason") : (e as KubernetesException)?.Status?.Reason;
+        var said = e switch
+        {
+            HttpOperationException { Response: { } refusal } => WordsOf(refusal.StatusCode, refusal.Content ?? ""),
+            KubernetesException { Status.Message: { Length: > 0 } message } => Line(message),
+            _ => null,
+        };
         return new KubeException(
             e switch
             {
-                HttpOperationException { Response: { } refusal } => Of(refusal.StatusCode, refusal.Content ?? ""),
-                KubernetesException { Status.Message: { Length: > 0 } said } => Said(status, Line(said)),
+                _ when said is not null => Said(status, said),
                 OperationCanceledException or TimeoutException => "the request to the API server timed out",
                 JsonException => "cannot parse the API server's response: " + Line(e.Message),
                 _ => "the request to the API server failed: " + Line(Root(e).Message),
@@ -43,14 +50,13 @@ internal static class KubeRefusal
         {
             // Check the reason, because AlreadyExists has the same HTTP status as Conflict.
             IsConflictOrThrottled = status == HttpStatusCode.TooManyRequests || reason == "Conflict",
+            Cause = said is null ? null : Rejected + said,
         };
     }
 
     /// <summary>Returns the message for an error response.</summary>
     /// <param name="body">A Kubernetes Status object, or arbitrary text from a proxy.</param>
-    public static string Of(HttpStatusCode status, string body) => Said(
-        status, (FieldIn(body, "message") ?? body) is { Length: > 0 } said
-            ? Line(said) : FormattableString.Invariant($"status {(int)status}"));
+    public static string Of(HttpStatusCode status, string body) => Said(status, WordsOf(status, body));
 
     /// <summary>Creates the exception for an unusable kubeconfig.</summary>
     public static KubeException OfConfig(Exception e)
@@ -84,8 +90,11 @@ internal static class KubeRefusal
     /// <summary>Joins a message into one line and strips any embedded stack trace.</summary>
     public static string Line(string text) => text.Split("\n   at ")[0].ReplaceLineEndings(" ").Trim();
 
-    private static string Said(HttpStatusCode? status, string said) =>
-        "the API server rejected the request: " + said + Advice(status, said);
+    private static string WordsOf(HttpStatusCode status, string body) =>
+        (FieldIn(body, "message") ?? body) is { Length: > 0 } said
+            ? Line(said) : FormattableString.Invariant($"status {(int)status}");
+
+    private static string Said(HttpStatusCode? status, string said) => Rejected + said + Advice(status, said);
 
     private static string Advice(HttpStatusCode? status, string said)
     {

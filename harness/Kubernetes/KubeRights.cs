@@ -28,12 +28,12 @@ internal static class KubeRights
     /// creating anything: a forbidden connection to a Pod fails without an explanation, and objects that cannot be
     /// listed cannot be cleaned up.
     /// </summary>
-    public static async Task RequireAsync(KubeApi api, ClusterOptions options)
+    public static async Task RequireAsync(KubeApi api, IEnumerable<(string Resource, string Verb)> needed)
     {
         IReadOnlyList<string> missing;
         try
         {
-            missing = await MissingAsync(api, NeededBy(options));
+            missing = await MissingAsync(api, needed);
         }
         catch (KubeException)
         {
@@ -60,8 +60,24 @@ internal static class KubeRights
             _ => true,
         });
 
-    private static IEnumerable<(string Resource, string Verb)> All =>
-        Needed.SelectMany(right => right.Verbs, (right, verb) => (right.Resource, Verb: verb));
+    /// <summary>Returns the permissions of <c>--service</c>. The role <c>edit</c> lacks only one for partitions.</summary>
+    internal static IEnumerable<(string Resource, string Verb)> OfService(bool partitions) => Each(
+    [
+        ("pods", ["create", "delete", "list", "watch"]),
+        ("pods/exec", ["create", "get"]),
+        ("pods/portforward", ["create", "get"]),
+        ("services", ["list"]),
+        ("endpointslices.discovery.k8s.io", ["list"]),
+        ("secrets", ["get"]),
+        ("pods/attach", partitions ? ["create", "get"] : []),
+        ("pods/ephemeralcontainers", partitions ? ["patch"] : []),
+    ]);
+
+    private static IEnumerable<(string Resource, string Verb)> All => Each(Needed);
+
+    private static IEnumerable<(string Resource, string Verb)> Each(
+        IEnumerable<(string Resource, IReadOnlyList<string> Verbs)> rights) =>
+        rights.SelectMany(right => right.Verbs, (right, verb) => (right.Resource, Verb: verb));
 
     private static async Task<IReadOnlyList<string>> MissingAsync(
         KubeApi api, IEnumerable<(string Resource, string Verb)> asked)
@@ -79,6 +95,7 @@ internal static class KubeRights
     private static async Task<bool> IsAllowedAsync(KubeApi api, string resource, string verb)
     {
         var parts = resource.Split('/');
+        var names = parts[0].Split('.', 2);
         var question = new V1SelfSubjectAccessReview
         {
             ApiVersion = "authorization.k8s.io/v1",
@@ -87,8 +104,8 @@ internal static class KubeRights
             {
                 ResourceAttributes = new V1ResourceAttributes
                 {
-                    NamespaceProperty = api.Namespace, Verb = verb, Resource = parts[0],
-                    Subresource = parts.Length > 1 ? parts[1] : null,
+                    NamespaceProperty = api.Namespace, Verb = verb, Resource = names[0],
+                    Group = names.ElementAtOrDefault(1), Subresource = parts.ElementAtOrDefault(1),
                 },
             },
         };

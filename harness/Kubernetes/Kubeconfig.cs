@@ -18,10 +18,11 @@ namespace Testbed.Harness.Kubernetes;
 internal static partial class Kubeconfig
 {
     /// <summary>
-    /// Returns a client for a context, and the context's namespace. Throws <see cref="KubeException"/>.
+    /// Returns a client for a context, and the context's settings. Throws <see cref="KubeException"/>.
     /// </summary>
     /// <param name="context">The context name, or null for the current context.</param>
-    public static (k8s.Kubernetes Client, string? Namespace) Open(string? variable, string? context)
+    public static (k8s.Kubernetes Client, KubernetesClientConfiguration Settings) Open(
+        string? variable, string? context)
     {
         try
         {
@@ -44,7 +45,7 @@ internal static partial class Kubeconfig
             }
 
             client.CreateWebSocketBuilder = () => NewWebSocket(configuration.TlsServerName, proxy, headers);
-            return (client, configuration.Namespace);
+            return (client, configuration);
         }
         catch (Exception e) when (e is not KubeException)
         {
@@ -75,7 +76,7 @@ internal static partial class Kubeconfig
                 : throw new KubeException("no kubeconfig found: "
                     + (isNamed ? $"KUBECONFIG points to {variable}, which does not exist"
                         : "there is no ~/.kube/config, and KUBECONFIG is not set")
-                    + "; to run the nodes as processes, omit --cluster kubernetes");
+                    + "; set KUBECONFIG to the file of your cluster");
         }
 
         var chosen = Choose([.. files.Select(Load)], context);

@@ -174,7 +174,7 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
     private async Task<KubeApi> ConnectAsync(CancellationToken cancel)
     {
         _api = await KubeApi.ConnectAsync(options.Kube, cancel);
-        await KubeRights.RequireAsync(_api, options);
+        await KubeRights.RequireAsync(_api, KubeRights.NeededBy(options));
         return _api;
     }
 

@@ -45,7 +45,7 @@ internal sealed class PodAccess(KubeApi api, KubePlace place, string chosen) : I
         {
             if (!_tunnels.ContainsKey((pod, port)))
             {
-                _tunnels[(pod, port)] = new PodTunnel(api, pod, port);
+                _tunnels[(pod, port)] = new PodTunnel(pod, port, cancel => PodPort.OpenAsync(api, pod, port, cancel));
             }
 
             return _tunnels[(pod, port)].Address;

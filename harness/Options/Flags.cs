@@ -101,7 +101,8 @@ internal static class Flags
         + "The containers of its nodes get the faults, and are measured.");
 
     public static readonly Flag<string?> Containers = Maybe(OfContainers, "--containers", Forms.ContainerNames,
-        "Running containers of the store in --nodes, each as NAME or NAME:PORT. With --compose, also names of services.");
+        "Running containers of the store in --nodes, each as NAME or NAME:PORT. With --compose, also names of services; "
+        + "with --service, names of Pods.");
 
     public static readonly Flag<double> NodeCpus = Add(OfContainers, "--node-cpus", Forms.Real,
         "CPUs each container may use, such as 0.5.", text: "no limit");
@@ -127,6 +128,15 @@ internal static class Flags
         Forms.AbsolutePath("DIR"),
         "Certificate directory for connecting to a running cluster over TLS (built-in stores only). "
         + "'cluster up --tls' prints the path.");
+
+    public static readonly Flag<string?> Service = Maybe(OfKubernetes, "--service",
+        Forms.Of("NAME", text => Uri.CheckHostName(text) == UriHostNameType.Dns && !text.Contains('.') ? text
+            : throw Forms.Wrong(text, "is not the name of a Service; give it without its port, and its namespace in --namespace")),
+        "Service through which your application writes to its database. The database and its login are found behind it, "
+        + "the load goes through it, and the Pods of its nodes get the faults.");
+
+    public static readonly Flag<string> RelayImage = Add(OfKubernetes, "--relay-image", Forms.Text("IMAGE"),
+        "Image of BusyBox for the Pod that relays the load of --service, and for partitions.", "busybox:1.37.0");
 
     public static readonly Flag<string?> Context = Maybe(OfKubernetes, "--context", Forms.Text("NAME"),
         "The kubeconfig context to use.", text: "the current one");
@@ -292,12 +302,13 @@ internal static class Flags
 
     public static readonly Flag<int> Failovers = Add(OfFaults, "--failovers", Forms.Number(0, 1_000),
         "Takes the primary away N times. Each time, waits for a successor, brings the old primary back, and waits until it "
-        + "has rejoined. The defaults become --workload set and --rate 200 (MongoDB: 50), and --duration only limits the run.");
+        + "has rejoined. The defaults become --workload set and --rate 200 (MongoDB and --service: 50), and --duration "
+        + "only limits the run.");
 
     public static readonly Flag<string> FailoverBy = Add(OfFaults, "--failover-by",
-        Forms.Word("kill", "partition", "pause"),
+        Forms.Word("kill", "partition", "pause", "delete"),
         "Fault that causes each failover. A partition cuts the primary off from its peers and managers, but not from "
-        + "the clients.", "kill");
+        + "the clients. Only Pods can be deleted.", "kill", "kill; delete with --service");
 
     public static readonly Flag<string?> Trigger = Maybe(OfFaults, ShellPasswords.Option,
         Forms.Of("COMMAND", text => text.Trim().Length > 0 ? text : throw Forms.Wrong(text, "is not a command")),
@@ -390,6 +401,9 @@ internal static class Flags
 
     /// <summary>The options that define the fault schedule.</summary>
     public static Flag[] Schedule => [.. In(OfFaults).Where(flag => flag != AllowOutage && flag != FailoverWait)];
+
+    /// <summary>The options that name running containers of the user's.</summary>
+    public static Flag[] OfUserContainers => [Compose, Containers, Service];
 
     /// <summary>The options that only spell another one differently. The help leaves them to the reference.</summary>
     public static Flag[] Shorthands => [Pause, PauseAt, ResumeAt, UpgradeFrom, MaxReadP99, MaxWriteP99, MinGoodput];

@@ -23,7 +23,7 @@ internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connec
         if (run.Spec.Has(Flags.App))
         {
             ThrowIf(!run.Store.MayHoldOthersKeys,
-                "--app needs the database that the application uses; give it with --compose or --nodes URL", Flags.App);
+                "--app needs the database that the application uses; give it with --compose, --service or --nodes URL", Flags.App);
         }
         else if (run.Thresholds.Limits.FirstOrDefault(each => each.Metric.Source == MetricSource.App) is { } limit)
         {
@@ -51,7 +51,7 @@ internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connec
     {
         Dictionary<string, string[]> routes = [];
         var isRelayed = false;
-        if (run.Place.Containers is { } choice && run.Context.UserContainers is { } platform)
+        if (run.Place.Containers is { } choice && run.UserPlatform is { } platform)
         {
             var all = await platform.ListAsync(choice, run.Place.NodeAccess, cancel);
             foreach (var url in new[] { script.Probe.Sample, script.ReadBack?.Sample }.OfType<Uri>())

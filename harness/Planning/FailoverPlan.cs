@@ -60,7 +60,7 @@ internal static class FailoverPlan
         {
             _ = ShellPasswords.Expand(command);
         }
-        else if (FaultSupport.WhyNot(faults.FailoverBy, store, place) is { } why)
+        else if (!place.HasService && FaultSupport.WhyNot(faults.FailoverBy, store, place) is { } why)
         {
             throw new UsageException(
                 $"--failovers cannot {faults.FailoverBy} the primary: {why}; or give a command that causes a failover with --trigger",
@@ -104,7 +104,7 @@ internal static class FailoverPlan
         if (faults.Trigger is null && store.Nodes == 1)
         {
             return $"no other node can take over, so the run measures {Units.Count(faults.Failovers, "restart")} "
-                + $"after a kill; {limit}";
+                + $"after a {faults.FailoverBy}; {limit}";
         }
 
         var subject = faults.Failovers == 1 ? "it" : "each";
@@ -129,13 +129,19 @@ internal static class FailoverPlan
 
         var victim = store.Nodes == 1 ? "the only node" : "the next node (no primary is known)";
         victim = HasRoles(store) ? "the primary" : victim;
+        if (faults.FailoverBy == FaultKinds.Delete)
+        {
+            return $"deletes the Pod of {victim}{times}";
+        }
+
         if (faults.FailoverBy != FaultKinds.Partition)
         {
             return $"{faults.FailoverBy}s {victim}{times}";
         }
 
         var managers = store.Containers?.Others.Where(each => store.Containers.Coordinators.Contains(each.Id)) ?? [];
-        var names = string.Join(", ", managers.Select(each => each.ShortName));
+        var names = string.Join(", ", managers.Select(each => each.ShortName)
+            .Concat(store.Containers?.Pods is null ? [] : ["the API server"]));
         return $"cuts {victim} off{times} from the other nodes" + (names.Length == 0 ? "" : " and from " + names);
     }
 }

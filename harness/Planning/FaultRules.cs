@@ -42,7 +42,7 @@ internal static class FaultRules
         }
 
         CheckContainers(run, store, plan);
-        run = Apply(run, SlowFailover.Resolve(run.Faults, store, plan));
+        run = Apply(run, SlowFailover.Resolve(run.Faults, store, plan) ?? SlowFailover.OfGracePeriod(run.Faults, store));
         if (run.Place.NodeDiskBytes is null && plan.Faults.Any(fault => fault.Kind == FaultKinds.DiskFull))
         {
             run = run.With(run.Spec.Derive(Flags.NodeDisk, DiskToFillBytes));
@@ -113,6 +113,11 @@ internal static class FaultRules
     {
         var restart = run.Spec.Said.Without(Flags.Failovers, Flags.FailoverBy, Flags.FailoverWait, Flags.DryRun)
             .With(Flags.Workload, run.Data.WorkloadName).With(Flags.Kill, 1).With(Flags.AllowOutage, true);
+        if (run.Place.HasService)
+        {
+            restart = run.Spec.Said.Without(Flags.FailoverBy, Flags.DryRun);
+        }
+
         return $"--failovers: {store.Name} has no node that could take over; to measure a restart instead, run: "
             + $"harness run {restart}";
     }
@@ -130,9 +135,14 @@ internal static class FaultRules
             $"no single node says that it is the primary; name a node, as in --fault kill:n0@10s ({found.Describe()})",
             Flags.Schedule);
 
+        UsageException.ThrowIf(
+            !plan.IsSequence && plan.Faults.Any(fault => fault.Kind == FaultKinds.Delete && fault.HealAtNanos - fault.AtNanos > 1),
+            "--fault: Kubernetes replaces a deleted Pod at once, so delete has no duration; omit 'for'", Flags.Fault);
+
         var needsReplica = plan.Faults.Any(fault => fault is { Target.Kind: TargetKind.Follower, IfPossible: false });
         if (needsReplica && store.Nodes == 1)
         {
+            UsageException.ThrowIf(found.Pods is not null, $"{store.Name} has no replica; name its only node n0 instead", Flags.Fault);
             var kill = run.Spec.Said.Without(Flags.KillRole, Flags.Fault, Flags.DryRun)
                 .With(Flags.Kill, 1).With(Flags.AllowOutage, true);
             throw new UsageException($"{store.Name} has no replica; to kill its only node instead, run: harness run {kill}");

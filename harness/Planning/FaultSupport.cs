@@ -41,6 +41,16 @@ internal static class FaultSupport
     /// </summary>
     public static string? WhyNot(FaultKind kind, StoreSetup store, Placement place)
     {
+        if (place.HasService)
+        {
+            return WhyNotInPods(kind);
+        }
+
+        if (kind == FaultKinds.Delete)
+        {
+            return "delete applies only to your own Pods; add --service NAME, or use kill";
+        }
+
         if (place.Containers is not null)
         {
             return WhyNotInUserContainers(kind);
@@ -136,7 +146,7 @@ internal static class FaultSupport
     public static IReadOnlyList<FaultKind> DescribedOf(StoreSetup store, Placement place) =>
     [
         .. store.System.FaultCommands.Select(each => each.Value.KindOf(each.Key)).Where(kind =>
-            kind.IsDescribed && (place.Kind == ClusterKind.Attach || FaultKinds.Find(kind.Name) is null)),
+            kind.IsDescribed && (place.Kind == ClusterKind.Attach || FaultKinds.FindReserved(kind.Name) is null)),
         .. store.System.Actions.Select(FaultKinds.Action),
     ];
 
@@ -159,6 +169,18 @@ internal static class FaultSupport
         _ => null,
     };
 
+    private static string? WhyNotInPods(FaultKind kind)
+    {
+        if (kind == FaultKinds.Kill)
+        {
+            return "Kubernetes restarts a killed container at once, so no schedule can keep it down; use --failovers N, "
+                + "or --fault delete:primary@10s";
+        }
+
+        return kind == FaultKinds.Delete || kind == FaultKinds.Pause || kind == FaultKinds.Partition ? null
+            : $"{kind} is not supported in your own Pods; use delete, pause or partition";
+    }
+
     private static string? WhyNotInUserContainers(FaultKind kind)
     {
         if (InUserContainers.Contains(kind))
@@ -176,7 +198,7 @@ internal static class FaultSupport
         : system.BuiltIn is not null ? "faults cannot be injected into an attached cluster; leave faults out"
         : system.FaultCommands.Count > 0
             ? $"the store description of {system.Name} has no commands for {kind}, only for {string.Join(", ", system.FaultCommands.Keys)}"
-        : $"faults in an attached cluster require --compose, --containers, or commands under \"faults\" in the store description of {system.Name}";
+        : $"faults in an attached cluster require --compose, --containers, --service, or commands under \"faults\" in the store description of {system.Name}";
 
     private static bool NeedsRedirect(FaultKind kind, SystemDescription system) =>
         kind is { NeedsLinkProxy: true, Links.Clients: false } && !system.Launcher.PeersUseProxy;

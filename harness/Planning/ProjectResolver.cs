@@ -8,9 +8,9 @@ using Testbed.Reports;
 namespace Testbed.Harness.Planning;
 
 /// <summary>
-/// Completes the options from the containers of <c>--compose</c> or <c>--containers</c>: the database and its entrance
-/// if <c>--nodes</c> is missing, and the login if <c>--nodes</c> names containers but no password. It first waits
-/// for containers that are still starting.
+/// Completes the options from the containers of <c>--compose</c>, <c>--containers</c> or <c>--service</c>: the database
+/// and its entrance if <c>--nodes</c> is missing, and the login if <c>--nodes</c> names containers but no password. It
+/// first waits for containers that are still starting.
 /// </summary>
 internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer> all, RunContext context)
 {
@@ -19,7 +19,7 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
     {
         var mayAttach = !spec.IsMeant(Flags.Cluster) || spec.Get(Flags.Cluster) == ClusterKind.Attach;
         var isOwnStore = spec.IsMeant(Flags.Strategy) && spec.Get(Flags.Strategy).Client.Kind?.Server is null;
-        if (context.UserContainers is not { } platform || Placement.ContainersIn(spec) is not { } choice
+        if (Placement.ContainersIn(spec) is not { } choice || context.PlatformOf(choice) is not { } platform
             || !mayAttach || isOwnStore)
         {
             return spec;
@@ -28,7 +28,7 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         // A property file or libpq's variables may name the server, too.
         var given = spec.Has(Flags.Nodes) || spec.Get(Flags.Cluster) == ClusterKind.Attach
             ? ConnectionResolver.Resolve(spec, context.DirectoryPath) : spec;
-        var needsStore = !given.Has(Flags.Nodes) && (spec.IsMeant(Flags.Compose) || spec.IsMeant(Flags.Containers));
+        var needsStore = !given.Has(Flags.Nodes) && Flags.OfUserContainers.Any(spec.IsMeant);
         var hasServers = given.Get(Flags.Nodes) is { Addresses.Count: > 0 }
             && given.Get(Flags.Strategy).Client.Kind?.Server is not null;
         if (!needsStore && !hasServers)
@@ -105,8 +105,10 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         var remedy = absent.Count == 0 ? "give its URL in --nodes, and its containers in --containers NAME:PORT,..."
             : TableLayout.Printable($"{absent[0]}, so repeat the command when it is ready");
         UsageException.ThrowIf(found.Count == 0,
-            $"none of the containers runs a database that the harness knows; {remedy}", Flags.Compose);
+            $"none of the containers runs a database that the harness knows; {remedy}", Flags.Compose, Flags.Service);
 
+        var service = ServiceEntry.In(all);
+        found = service?.Entry!.Narrow(found, all) ?? found;
         var advice = new ProjectAdvice(spec.Said, found, all.Any(each => each.IsProxy || each.IsSentinel));
         var meant = ProjectDatabase.WithoutCaches(found);
         var caches = found.Except(meant).ToList();
@@ -118,6 +120,12 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         if (meant is [{ IsSettled: false } open])
         {
             throw Refusal(["found " + advice.Explain(open)], found);
+        }
+
+        if (service is not null && meant.TrueForAll(each => each.Named.Count == 0))
+        {
+            var why = $"the Service {service.Name} does not always lead to a primary; name the one to which your application writes, or bypass it:";
+            throw Refusal(advice.Offers().Prepend(why), found);
         }
 
         if (meant is not [{ Entrances: [var entrance] } database])
@@ -148,7 +156,7 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
                 + "give its URL in --nodes");
         }
 
-        if (database.Sentinels is { } sentinels && !entrance.Addresses.SequenceEqual(sentinels.Addresses))
+        if (database.Sentinels is { } sentinels && service is null && !entrance.Addresses.SequenceEqual(sentinels.Addresses))
         {
             notes.Add($"to follow the Sentinels instead: {advice.CommandFor(database, sentinels)}");
         }

@@ -5,6 +5,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Options;
 using Testbed.Judging;
 
 namespace Testbed.Harness.Planning;
@@ -33,6 +34,8 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
     public Func<ClusterKind, IPlatform?> Platforms { get; init; } = _ => null;
 
     public IUserContainers? UserContainers { get; init; }
+
+    public IUserContainers? UserPods { get; init; }
 
     /// <inheritdoc cref="IServerAccess"/>
     public IServerAccess? Servers { get; init; }
@@ -75,6 +78,9 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
 
     /// <summary>Additional node arguments, for tests only.</summary>
     public IReadOnlyList<string> TestArguments { get; init; } = [];
+
+    /// <summary>Returns the platform of the containers that the user named, or null if this program lacks it.</summary>
+    public IUserContainers? PlatformOf(ContainerChoice? choice) => choice?.Service is null ? UserContainers : UserPods;
 
     /// <summary>Returns a random seed that is small enough for every JSON parser to read exactly.</summary>
     public static ulong RandomSeed() => (ulong)Random.Shared.NextInt64(1L << 48);

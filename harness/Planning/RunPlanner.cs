@@ -54,8 +54,7 @@ internal static class RunPlanner
     public static async Task<SurveyedRun> SurveyAsync(RunRequest request, CancellationToken cancel)
     {
         var store = await StoreSurvey.FindAsync(
-            request.Store, request.Place, request.Context.UserContainers, request.Faults.AreAsked, request.Time,
-            cancel);
+            request.Store, request.Place, request.UserPlatform, request.Faults.AreAsked, request.Time, cancel);
         return new SurveyedRun(request, store.WithUsualSetting(request.Data.Workload.HasTransactions));
     }
 
@@ -99,6 +98,12 @@ internal static class RunPlanner
         foreach (var warning in NetworkRules.Warnings(run.Network, run.System, schedule))
         {
             run = run.Noting("WARNING: " + warning);
+        }
+
+        if (run.Place.HasService && schedule.Faults.Any(fault => fault.Kind == FaultKinds.Partition))
+        {
+            run = run.Noting("a partition adds an ephemeral container to the Pod; it exits afterwards, but Kubernetes "
+                + "lists it until the Pod is replaced");
         }
 
         UsageException.ThrowIf(dataSet is not null && schedule.Faults.Any(fault => fault.Phase == FaultPhase.Load),
@@ -214,7 +219,7 @@ internal static class RunPlanner
     /// <summary>Refuses faults that could do lasting harm to the user's containers.</summary>
     private static async Task CheckContainersAsync(RunPlan plan, CancellationToken cancel)
     {
-        await plan.Context.UserContainers!.CheckAsync(plan.Store.Containers!, plan.ForCluster(plan.Schedule), cancel);
+        await plan.Request.UserPlatform!.CheckAsync(plan.Store.Containers!, plan.ForCluster(plan.Schedule), cancel);
         var pause = plan.Schedule.IsSequence ? "--failover-by pause" : "pause";
         var endsNode = plan.Schedule.Faults.Any(fault => fault.Kind.EndsNode);
         UsageException.ThrowIf(plan.Store.IsInMemory && endsNode && !plan.Faults.AllowOutage,

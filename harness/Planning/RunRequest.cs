@@ -1,4 +1,5 @@
 using Testbed.Faults;
+using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
@@ -52,6 +53,8 @@ internal sealed class RunRequest(RunSpec spec, RunContext context)
     /// </summary>
     public StoreFacts? KnownStore =>
         !Store.IsAttached || (System.FaultCommands.Count > 0 && !MayHideNodes) ? new StoreFacts(Store) : null;
+
+    public IUserContainers? UserPlatform => context.PlatformOf(Place.Containers);
 
     /// <summary>True if the faults cannot be planned until the store has been surveyed.</summary>
     public bool AwaitsSurvey => Faults.AreAsked && KnownStore is null;

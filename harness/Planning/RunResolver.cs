@@ -17,6 +17,12 @@ internal static class RunResolver
     private const double LowRate = 200;
 
     /// <summary>
+    /// The default rate for failovers through a relay Pod. It times an outage to 20 ms, and leaves a small cluster's
+    /// API server the capacity that the failover itself needs.
+    /// </summary>
+    private const double RelayRate = 50;
+
+    /// <summary>
     /// The default number of closed-loop clients for transactions. Anomalies need overlapping transactions. At a fixed
     /// rate they either rarely overlap or pile up behind locks; a closed loop keeps this many in flight on any machine.
     /// </summary>
@@ -83,8 +89,8 @@ internal static class RunResolver
         // Environment variables apply to many commands, so ignore those meant for another kind of cluster.
         Flag[] others =
         [
-            .. kind == ClusterKind.Kubernetes ? [] : Flags.In(Flags.OfKubernetes),
-            .. kind == ClusterKind.Attach ? [] : (Flag[])[Flags.Certificates, Flags.Compose, Flags.Containers],
+            .. RunRules.KubernetesFlagsWithoutEffect(spec),
+            .. kind == ClusterKind.Attach ? [] : (Flag[])[Flags.Certificates, .. Flags.OfUserContainers],
             .. system.MaxNodes > 0 ? [] : (Flag[])[Flags.BasePort],
             .. system.Options.Count > 0 ? [] : Flags.OfStores
                 .Where(own => spec.Get(own.Flag) == own.Option.Default).Select(own => own.Flag),
@@ -112,6 +118,11 @@ internal static class RunResolver
         }
 
         var spec = run.Spec;
+        if (run.Place.HasService && run.Faults.Trigger is null)
+        {
+            Default(Flags.FailoverBy, FaultKinds.Delete.Name);
+        }
+
         Default(Flags.Workload, "set");
         Default(Flags.FailoverWait, FailoverPlan.DefaultWaitNanos(run.Store));
         Default(Flags.Duration, FailoverPlan.DefaultDurationNanos(run.Faults.Failovers));
@@ -124,12 +135,13 @@ internal static class RunResolver
     {
         var spec = run.Spec;
         var isOnKubernetes = run.Place.Kind == ClusterKind.Kubernetes;
-        var isThroughApi = isOnKubernetes && run.Load.Generators == 0 && !run.Place.Kube.IsDirect(run.Place.NodeAccess);
+        var isThroughApi = run.Place.HasService
+            || (isOnKubernetes && run.Load.Generators == 0 && !run.Place.Kube.IsDirect(run.Place.NodeAccess));
         var isFast = run.Load.Shape.Peak > LowRate;
         Default(Flags.Rate, LoadShape.Of(LowRate), workload.ScanProportion > 0 || (isFast && isThroughApi));
 
         // A run of failovers may take many minutes, and each of its writes adds a record.
-        var failoverRate = run.System.Client.Kind?.Server?.FailoverRate ?? LowRate;
+        var failoverRate = run.System.Client.Kind?.Server?.FailoverRate ?? (run.Place.HasService ? RelayRate : LowRate);
         Default(Flags.Rate, LoadShape.Of(failoverRate), run.Faults.Failovers > 0);
         Default(Flags.Rate, LoadShape.Max, workload.HasTransactions);
         Default(Flags.Clients, TransactionClients, workload.HasTransactions);

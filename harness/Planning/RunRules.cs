@@ -32,13 +32,13 @@ internal static class RunRules
             Flags.Nodes, Flags.Cluster);
         if (!isAttached || system.BuiltIn is not null)
         {
-            Refuse(spec, "needs a running external store; give its URL in --nodes", Flags.Compose, Flags.Containers);
+            Refuse(spec, "needs a running external store; give its URL in --nodes", Flags.OfUserContainers);
         }
 
         if (system.FaultCommands.Count > 0)
         {
             Refuse(spec, "cannot be combined with \"faults\" in the store description; use only one of them",
-                Flags.Compose, Flags.Containers);
+                Flags.OfUserContainers);
         }
 
         if (spec.Find(Flags.Code) is var (n, k))
@@ -113,9 +113,16 @@ internal static class RunRules
         ThrowIf(run.Place.Tls && kind == ClusterKind.Attach,
             "--tls cannot be combined with --cluster attach; if the cluster uses TLS, use --certificates DIR",
             Flags.Tls);
-        if (kind != ClusterKind.Kubernetes)
+        if (run.Place.HasService)
         {
-            Refuse(spec, "applies only to Kubernetes; add --cluster kubernetes", Flags.In(Flags.OfKubernetes));
+            var access = run.Place.NodeAccess == Flags.NodeAccess.Default ? spec.Without(Flags.NodeAccess) : spec;
+            Refuse(access, "cannot be combined with --service, whose load goes through a relay Pod; omit it",
+                Flags.HarnessImage, Flags.NodeAccess, Flags.Generators);
+        }
+        else
+        {
+            Refuse(spec, "applies only to a database in Kubernetes; add --service NAME", Flags.RelayImage);
+            Refuse(spec, "applies only to Kubernetes; add --cluster kubernetes, or --service NAME", KubernetesFlagsWithoutEffect(spec));
         }
 
         if (kind is not (ClusterKind.Docker or ClusterKind.Kubernetes))
@@ -163,6 +170,13 @@ internal static class RunRules
                 + "omit --generators", Flags.Generators);
         }
     }
+
+    public static Flag[] KubernetesFlagsWithoutEffect(RunSpec spec) => spec.Get(Flags.Cluster) switch
+    {
+        ClusterKind.Kubernetes => [Flags.RelayImage],
+        ClusterKind.Attach when spec.Has(Flags.Service) => [Flags.HarnessImage],
+        _ => Flags.In(Flags.OfKubernetes),
+    };
 
     public static void CheckUpgrade(RunRequest run)
     {

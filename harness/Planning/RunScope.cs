@@ -50,6 +50,10 @@ internal static class RunScope
             {
                 lacks[MetricSource.Host] = "this run starts no nodes";
             }
+            else if (place.HasService)
+            {
+                lacks[MetricSource.Host] = "the resources of a user's Pods are not measured";
+            }
         }
 
         if (place.Kind == ClusterKind.Process

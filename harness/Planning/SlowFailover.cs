@@ -22,6 +22,27 @@ internal static class SlowFailover
         return Adjustment.Of(Flags.FailoverWait, limit, note);
     }
 
+    /// <summary>A deleted primary may keep its role for the whole grace period of its Pod.</summary>
+    public static Adjustment? OfGracePeriod(FaultSettings faults, StoreFacts store)
+    {
+        if (faults.Failovers == 0 || store.Containers?.Pods is not { } pods
+            || (faults.Trigger is null && faults.FailoverBy != FaultKinds.Delete))
+        {
+            return null;
+        }
+
+        var grace = (long)pods.GracePeriod.TotalNanoseconds;
+        var period = $"the Pods' grace period of {DurationText.Format(grace)}";
+        if (faults.IsWaitMeant)
+        {
+            return faults.FailoverWaitNanos > grace ? null
+                : new Adjustment($"WARNING: --failover-wait may expire before {period} does");
+        }
+
+        var wait = Math.Min(FailoverPlan.DefaultWaitNanos(store) + grace, FaultPlan.MaxFailoverWaitNanos);
+        return Adjustment.Of(Flags.FailoverWait, Math.Max(wait, faults.FailoverWaitNanos), "each wait allows for " + period);
+    }
+
     /// <summary>Returns a note if the user's <c>--failover-wait</c> cannot wait for a successor, or null.</summary>
     public static string? WhyNoWait(FaultSettings faults, StoreFacts store)
     {

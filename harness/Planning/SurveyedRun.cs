@@ -89,7 +89,7 @@ internal record SurveyedRun(RunRequest Request, StoreFacts Store)
         System = System,
         AttachTo = Store.AttachTo,
         AttachToContainers = Store.Containers is { } found
-            ? (options, cancel) => ContainerCluster.AttachAsync(Context.UserContainers!, found, options, cancel)
+            ? (options, cancel) => ContainerCluster.AttachAsync(Request.UserPlatform!, found, options, cancel)
             : null,
         Nodes = Store.Nodes,
         DataElements = Store.DataElements,

@@ -37,7 +37,7 @@ internal sealed class RunSession(
         await using var app = run.App is null ? null : new AppWatch(run, run.App, clock, view);
         var found = await DriveAsync(recording, outages, app, interruption);
         var metrics = recording.Finish();
-        found = app?.AddTo(found, metrics.Outages) ?? found;
+        found = app?.AddTo(found, metrics.Outages, metrics.ProxyPauses) ?? found;
         view.Phase("check");
         using var history = _disk.Try(() => HistoryReader.Read(directory.HistoryPath));
         found = found with { History = history };

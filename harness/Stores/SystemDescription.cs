@@ -96,6 +96,9 @@ internal abstract class SystemDescription
     /// </summary>
     public virtual SystemDescription WithProgram(string? other) => this;
 
+    /// <summary>Returns a copy whose client translates the addresses that the servers announce.</summary>
+    public virtual SystemDescription Reaching(Func<string, string> announced) => this;
+
     /// <summary>Returns a copy whose client and probes use these settings in place of the description's.</summary>
     public virtual SystemDescription WithClient(IReadOnlyDictionary<string, string> settings) => this;
 

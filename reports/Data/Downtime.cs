@@ -68,7 +68,9 @@ public static class Downtime
         Summary summary, IReadOnlyList<FaultRow> faults, int nodes, Func<OperationTimes> times)
     {
         ReportClock clock = ReportClock.Of(summary);
-        if (Deepest(Spans(faults, nodes, clock)) is not DownSpan down)
+
+        // A deleted Pod serves for an unknown part of its grace period.
+        if (Deepest(Spans([.. faults.Where(fault => fault.Kind != FaultKinds.Delete.Name)], nodes, clock)) is not DownSpan down)
         {
             return null;
         }

@@ -35,6 +35,7 @@ internal static class FailoverBlocks
     {
         { LateSuccessor: { } late } => NodeNames.Short(run, late) + " (late)",
         { Outcome: FailoverOutcome.NobodyTookOver } => failover.Unasked is null ? "nobody" : "none seen",
+        { Outcome: FailoverOutcome.Restarted } when run.Manifest.Nodes > 1 => "itself",
         _ => NodeNames.Short(run, failover.Successor ?? ""),
     };
 

@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -19,12 +20,14 @@ internal static class FailoverNews
         }
 
         string fault = findings.Run.Faults.FirstOrDefault(row => row.Id == completed[0].FaultId)?.Kind ?? "kill";
-        string by = fault is "partition" or "pause" ? " by " + fault : "";
+        string by = fault is "partition" or "pause" or "delete" ? " by " + fault : "";
+        int restarts = completed.Count(each => each.Outcome == FailoverOutcome.Restarted);
         string subject = completed switch
         {
             [{ Outcome: FailoverOutcome.NoPrimary }, ..] =>
                 $"{Units.Count(completed.Count, fault)} in a store without a known primary:",
-            [{ Outcome: FailoverOutcome.Restarted }, ..] => Units.Count(completed.Count, "restart") + ":",
+            _ when restarts == completed.Count => Units.Count(restarts, "restart") + ":",
+            _ when restarts > 0 => $"{Units.Count(completed.Count - restarts, "failover")}{by} and {Units.Count(restarts, "restart")}:",
             [var only] => $"1 failover{by}: {Takeover(only, findings.Run)}, and",
             _ => Units.Count(completed.Count, "failover") + by + ":",
         };
@@ -40,6 +43,10 @@ internal static class FailoverNews
         // Losses directly follow the split brain that caused them.
         bool precedesLosses = findings.LostWrites > 0 && findings.Run.Summary.SplitBrains is null;
         yield return new News(precedesLosses ? NewsRank.WrongAnswer : NewsRank.Outage, $"{subject} {effect}");
+        if (fault == FaultKinds.Delete.Name)
+        {
+            yield return new News(NewsRank.Aftermath, "A deleted Pod shuts down in order, so a crash may take longer");
+        }
     }
 
     /// <summary>Names the successors of primaries that a schedule killed, or says that there was none.</summary>

@@ -101,6 +101,8 @@ internal static class Provenance
                     kind.Untested!)),
             If(m => IsOn(m, ClusterKind.Attach) && kinds.Count > 0 && !HasContainers(m),
                 "Faults were injected by commands from the store description. Probes confirmed that they took effect; side effects were not checked."),
+            If(m => m.ClusterFacts.ContainsKey(Manifest.RelayFact),
+                "The latency of an application in the cluster: all latencies include the API server and a relay Pod."),
             kinds.Count > 0 || runs.Any(run => run.Summary.Outages is [_, ..]) ? null
                 : "No fault was applied, so availability under failures was not tested.",
             If(m => m.Nodes > 0 && IsOn(m, ClusterKind.Process),

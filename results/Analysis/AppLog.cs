@@ -101,6 +101,23 @@ public sealed class AppLog
         let answered = pair.Second.IsOk && pair.Second.TookNanos < SlowNanos ? pair.Second.TookNanos : 0
         select new Period(pair.First.SentNanos + IntervalNanos, pair.Second.SentNanos + answered));
 
+    /// <summary>
+    /// Leaves out the requests whose wait or failure a stall of the harness's own way explains. The first one stays,
+    /// since it dates the log.
+    /// </summary>
+    /// <param name="stalls">The periods of the stalls, disjoint and in order.</param>
+    public static List<AppCall> WithoutStalled(IReadOnlyList<AppCall> calls, List<Period> stalls, long endNanos)
+    {
+        return [.. calls.Take(1), .. calls.Skip(1).Where(call => !IsExplained(call))];
+
+        bool IsExplained(AppCall call)
+        {
+            var until = call.Reply == AppReply.Pending ? endNanos : call.SentNanos + call.TookNanos;
+            var time = new Period(call.SentNanos, until);
+            return time.Among(stalls).Any() && 2 * time.CoveredBy(stalls) >= time.Length;
+        }
+    }
+
     public long FailedIn(Period period) => SentIn(period).Count(call => !call.IsOk);
 
     /// <summary>Finds the outages by the rules for a store's, without the failures that were usual before.</summary>

@@ -14,7 +14,7 @@ public enum FailoverOutcome
     /// <summary>The store has no primary that the harness can see, and the other nodes accepted writes.</summary>
     NoPrimary,
 
-    /// <summary>The user's only node was killed and restarted at once.</summary>
+    /// <summary>The user's only node was restarted at once, or a Pod was back before another node took over.</summary>
     Restarted,
 }
 

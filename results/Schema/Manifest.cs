@@ -10,6 +10,9 @@ namespace Testbed.Results;
 /// </summary>
 public sealed record Manifest
 {
+    /// <summary>The key in <see cref="ClusterFacts"/> of a run whose latencies include a relay in Kubernetes.</summary>
+    public const string RelayFact = "relay";
+
     public string Schema { get; init; } = "testbed.manifest/1";
 
     public required string RunId { get; init; }

@@ -55,5 +55,18 @@ public static partial class FaultKinds
         Untested = PageCacheStays,
     };
 
+    /// <summary>Applies only to a user's Pods, so it is not in <see cref="All"/>.</summary>
+    public static FaultKind Delete { get; } = new()
+    {
+        Name = "delete",
+        Does = "the Pod shuts down within its grace period, as in a drain or an upgrade",
+        Means = "the Kubernetes API",
+        Evidence = "the API server accepts the deletion",
+        Undo = "the Pod's controller replaces it",
+        Word = "deleted",
+        Fate = NodeFate.Ends,
+        EndsAtOnce = true,
+    };
+
     private static FaultKind[] OnNodes => [Kill, Stop, Pause, Restart];
 }

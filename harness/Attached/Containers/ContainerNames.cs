@@ -26,13 +26,29 @@ internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
     /// Returns the containers that an address names. A scaled service has several. An IP address counts as no name,
     /// since the user who gives one has a route to it.
     /// </summary>
-    public List<NamedContainer> At(string address) =>
-        Uri.CheckHostName(NodePlace.HostOf(address)) is UriHostNameType.IPv4 or UriHostNameType.IPv6
-            ? [] : Called(NodePlace.HostOf(address));
+    public List<NamedContainer> At(string address)
+    {
+        var host = NodePlace.HostOf(address);
+        if (Uri.CheckHostName(host) is UriHostNameType.IPv4 or UriHostNameType.IPv6)
+        {
+            return [];
+        }
 
-    // A container may have any host name, but this one always means the user's machine.
-    public List<NamedContainer> Called(string host) =>
-        host == "localhost" ? [] : [.. all.Where(each => each.IsCalled(host))];
+        // In a Pod, the port tells a Sentinel from the server beside it.
+        return Called(host).ConvertAll(first => all.FirstOrDefault(each => each.Pod is not null && each.Pod == first.Pod
+            && each.IsSentinel && $"{each.SentinelPort}" == NodePlace.PortOf(address)) ?? first);
+    }
+
+    /// <summary>Returns the containers with this name. The first container of a Pod stands for all of it.</summary>
+    public List<NamedContainer> Called(string host)
+    {
+        // A container may have any host name, but this one always means the user's machine.
+        var named = all.Where(each => host != "localhost" && each.IsCalled(host)).ToList();
+
+        // A Service for a single Pod often has that Pod's name.
+        var hasPod = named.Exists(each => !each.IsService);
+        return [.. named.Where(each => !hasPod || !each.IsService).DistinctBy(each => each.Pod ?? each.Id)];
+    }
 
     /// <summary>Returns the addresses for a client. An address that names no container stays as it is.</summary>
     public async Task<string[]> ResolveAsync(string address)

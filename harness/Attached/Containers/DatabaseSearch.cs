@@ -59,8 +59,13 @@ internal sealed class DatabaseSearch(
                 Sentinels = isWatched && _server.Sentinels is not null ? await SentinelsAsync() : null,
                 LacksLog = LacksLog(database.Members[0]),
             };
-            return database.IsSettled
-                ? await WithProxiesAsync(await WithNamedAsync(database, cancel), cancel) : database;
+            if (!database.IsSettled)
+            {
+                return database;
+            }
+
+            return ServiceEntry.In(all) is { } service ? await WithServiceAsync(database, service, cancel)
+                : await WithProxiesAsync(await WithNamedAsync(database, cancel), cancel);
         }));
     }
 
@@ -68,6 +73,15 @@ internal sealed class DatabaseSearch(
         application.Addresses.SelectMany(_names.At).All(each => each.MayLeadTo(_server));
 
     private bool Admits(FoundLogin login) => !hasPassword && (user is null || login.User == user);
+
+    /// <summary>The user has named the way in, so those of applications and proxies do not matter.</summary>
+    private async Task<ProjectDatabase> WithServiceAsync(
+        ProjectDatabase database, NamedContainer service, CancellationToken cancel)
+    {
+        var entrance = await service.Entry!.EntranceAsync(service.Host, database, all, async port =>
+            database.TakesWritesAt(await SampleAsync(database, service, port, database.Login, cancel)));
+        return entrance is null ? database : database with { Named = [entrance] };
+    }
 
     private async Task<ProjectDatabase> WithNamedAsync(ProjectDatabase database, CancellationToken cancel)
     {

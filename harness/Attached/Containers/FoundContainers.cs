@@ -27,12 +27,16 @@ internal sealed record FoundNode(string Id, string Name, int Port, string? Addre
     /// <summary>The login from a container that the server accepted, or null if it accepted the client's.</summary>
     public FoundLogin? Login { get; init; }
 
-    /// <summary>The directory of the server's data. Null if it is unknown, or if no tmpfs made it matter.</summary>
+    /// <summary>The directory of the server's data. Null if it is unknown, or if no fault could erase it.</summary>
     public string? DataDirectory { get; init; }
 }
 
 /// <summary>A container that is no node. It is watched, but never changed.</summary>
 internal sealed record Neighbour(string Id, string Name, string ShortName);
+
+/// <param name="Place">The namespace and the context, for messages.</param>
+/// <param name="GracePeriod">The longest time that the Pod of a node may take to shut down.</param>
+internal sealed record FoundPods(string Place, TimeSpan GracePeriod);
 
 /// <summary>The parts that the user's containers play in an attached store.</summary>
 /// <param name="Primary">The only node that claims to lead, or null if none or several do.</param>
@@ -43,6 +47,9 @@ internal sealed record FoundContainers(
     IReadOnlyList<FoundNode> Nodes, int? Primary, IReadOnlyList<string> Coordinators, IReadOnlyList<Neighbour> Others)
 {
     public WriterLayout Writers { get; init; }
+
+    /// <summary>Null unless the nodes run in Pods, which Kubernetes starts again without being asked.</summary>
+    public FoundPods? Pods { get; init; }
 
     /// <summary>The addresses of the load as the user knows them, or null if the client can reach each node.</summary>
     public string? Entrance { get; init; }
@@ -64,7 +71,7 @@ internal sealed record FoundContainers(
     public string Describe()
     {
         var nodes = Nodes.Select((node, index) => $"n{index} is {node.Name}" + (node.Role == Membership.Primary ? " (primary)" : ""));
-        return "containers: " + string.Join(", ", nodes)
+        return (Pods is null ? "containers: " : $"Pods in {Pods.Place}: ") + string.Join(", ", nodes)
             + (Others.Count == 0 ? "" : "; left alone: " + string.Join(", ", Others.Select(each => each.Name)));
     }
 }

@@ -51,5 +51,11 @@ internal interface IUserNodes : IAsyncDisposable
     Task UndoFaultsAsync();
 
     /// <summary>Undoes a fault, without waiting for the store's server.</summary>
-    Task<FaultEvidence> HealAsync(PlannedFault fault, int node);
+    Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel);
+
+    /// <inheritdoc cref="ICluster.Flaws"/>
+    IReadOnlyList<Cause> Flaws => [];
+
+    /// <summary>Returns the periods since the last call in which the way to the store stalled, relative to now.</summary>
+    IReadOnlyList<Period> TakeStalls() => [];
 }

@@ -56,7 +56,10 @@ internal interface IContainerDoor
     Task<string?> ReadAsync(string path);
 }
 
-/// <summary>A running container that <c>--compose</c> or <c>--containers</c> names.</summary>
+/// <summary>
+/// A running container that <c>--compose</c>, <c>--containers</c> or <c>--service</c> names. A Kubernetes Service counts
+/// as a container without processes.
+/// </summary>
 /// <param name="Commands">The command lines of its processes. They may hold passwords, so never show them.</param>
 internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<string> Commands) : IServerContainer
 {
@@ -109,6 +112,20 @@ internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<stri
     /// <summary>True if Docker starts it again after it exits.</summary>
     public bool HasRestartPolicy { get; init; }
 
+    /// <summary>The name of its Pod, whose other containers share its addresses. Null in Docker.</summary>
+    public string? Pod { get; init; }
+
+    /// <summary>The time that its Pod may take to shut down.</summary>
+    public TimeSpan GracePeriod { get; init; }
+
+    /// <summary>The logins that the platform keeps for its server, outside the container.</summary>
+    public IReadOnlyList<FoundLogin> Logins { get; init; } = [];
+
+    public bool IsService { get; init; }
+
+    /// <summary>Null unless it is the Service of <c>--service</c>.</summary>
+    public ServiceEntry? Entry { get; init; }
+
     public required IContainerDoor Door { get; init; }
 
     public bool IsSentinel => Commands.Any(RunsSentinel);
@@ -119,7 +136,8 @@ internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<stri
     public bool IsCoordinator =>
         IsSentinel || IsMonitor || Runs(Coordinators) || Mentions("org.apache.zookeeper.server");
 
-    public bool IsProxy => Runs(Proxies) || Companions.All.SelectMany(each => each.InterpretedProxies).Any(Mentions);
+    public bool IsProxy => Entry is not null
+        || Runs(Proxies) || Companions.All.SelectMany(each => each.InterpretedProxies).Any(Mentions);
 
     /// <summary>False for the parts of any database, and for an exporter of metrics, which watches one node.</summary>
     public bool MayBeApplication => !KnownServer.All.Any(MayLeadTo) && !IsCoordinator && !Mentions("exporter");
@@ -146,8 +164,12 @@ internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<stri
 
     public bool Runs(IReadOnlyList<string> programs) => CommandsOf(programs).Any();
 
-    public bool IsCalled(string host) =>
-        Hosts.Append(Name).Append(Host).Contains(host, StringComparer.OrdinalIgnoreCase);
+    /// <summary>Ends a name in Kubernetes at "svc", since each cluster chooses the domain that follows.</summary>
+    public static string WithoutClusterDomain(string host) =>
+        host.Split(".svc.") is [var name, _] ? name + ".svc" : host;
+
+    public bool IsCalled(string host) => Hosts.Append(Name).Append(Host)
+        .Intersect([host, WithoutClusterDomain(host)], StringComparer.OrdinalIgnoreCase).Any();
 
     public bool MayLeadTo(KnownServer server) =>
         Runs([.. server.Programs, .. server.Routers]) || IsProxy || (IsSentinel && server.Sentinels is not null);

@@ -107,7 +107,7 @@ internal sealed class ServerInquiry(
     }
 
     private async Task<IReadOnlyList<FoundLogin>> LoginsOfAsync(NamedContainer container) =>
-        Server is null ? [] : Hidden(await ContainerLogins.ReadAsync(container, Server));
+        Server is null ? [] : Hidden([.. container.Logins, .. await ContainerLogins.ReadAsync(container, Server)]);
 
     private async Task<Candidate> AskAsync(
         NamedContainer container, FoundNode node, INodeTunnel tunnel, CancellationToken cancel)
@@ -115,7 +115,7 @@ internal sealed class ServerInquiry(
         var asking = LoggedIn(system, node.Login);
         var server = await tunnel.DescribeAsync(asking, Detail.Full, cancel);
         node = node with { IsArbiter = server.Role.Is(NodeRole.Arbiter) };
-        if (container.HasTemporaryTmpfs && Server is not null)
+        if ((container.HasTemporaryTmpfs || container.Pod is not null) && Server is not null)
         {
             node = node with { DataDirectory = server.DataDirectory.Value ?? container.ConfiguredDirectory(Server) };
         }

@@ -45,6 +45,10 @@ internal sealed class ContainerCluster(FoundContainers found, ClusterOptions opt
 
     public IReadOnlyList<string> Notes => nodes.Notes;
 
+    public IReadOnlyList<Cause> Flaws => nodes.Flaws;
+
+    public Task<IReadOnlyList<Period>> TakeProxyPausesAsync() => Task.FromResult(nodes.TakeStalls());
+
     public IReadOnlyList<NeighbourEvent>? NeighbourEvents(long nowNanos) => nodes.NeighbourEvents(nowNanos);
 
     public static async Task<ICluster> AttachAsync(
@@ -58,14 +62,14 @@ internal sealed class ContainerCluster(FoundContainers found, ClusterOptions opt
     {
         var time = options.Time;
         var begun = time.GetTimestamp();
-        var undone = await nodes.HealAsync(fault, node);
+        var undone = await nodes.HealAsync(fault, node, cancel);
         if (!fault.Kind.EndsNode || undone.Refutation is not null)
         {
             return undone;
         }
 
         var timeout = options.System.Launcher.StartTimeout;
-        await foreach (var _ in time.PollAsync(Poll, timeout - time.GetElapsedTime(begun), cancel))
+        await foreach (var _ in time.PollAsync(Poll, timeout, cancel))
         {
             if (await StatusAsync(node, cancel) is { IsCaughtUp: true })
             {

@@ -68,6 +68,13 @@ internal static class ContainerSurvey
             return store;
         }
 
+        // A Pod returns with another address, which no list could name in advance.
+        if (ServiceEntry.In(all)?.Entry is { } entry)
+        {
+            var own = store.AttachTo;
+            return store with { System = store.System.Reaching(each => own.Contains(each) ? each : entry.ReachAnnounced(each)) };
+        }
+
         var servers = new NodeSearch(store.System, store.AttachTo, time).ServersAmong(all)
             .Select(each => (each.Container, each.Node.Port));
         var sentinels = all.Where(each => each.IsSentinel).Select(each => (each, each.SentinelPort));
@@ -117,7 +124,12 @@ internal static class ContainerSurvey
         var server = store.System.Client.Kind?.Server;
         var mapped = store.ClientSettings.GetValueOrDefault(server?.Sentinels?.AddressMap ?? "", "").Split(',', '=');
         var tunnelled = all.Where(each => store.AttachTo.Concat(mapped).Any(each.Door.IsTunnel)).ToList();
-        if (tunnelled.Count > 0)
+        if (tunnelled.Count > 0 && found.Pods is not null)
+        {
+            yield return "the load passes through the API server and a relay Pod, so its latencies are not those of an "
+                + "application in the cluster";
+        }
+        else if (tunnelled.Count > 0)
         {
             yield return $"the load reaches {string.Join(", ", tunnelled.Select(each => each.ShortName))} "
                 + "through a tunnel of the harness, which adds latency";

@@ -24,7 +24,7 @@ internal static class StoreSurvey
         if (place.Containers is { } named)
         {
             var platform = containers
-                ?? throw new UsageException("--compose and --containers need Docker, which the library lacks; use the command line");
+                ?? throw new UsageException("--compose, --containers and --service need Docker or Kubernetes, which the library lacks; use the command line");
             var all = await platform.ListAsync(named, place.NodeAccess, cancel);
             return await ContainerSurvey.FindAsync(setup, all, hasFaults, time, cancel);
         }

@@ -18,6 +18,7 @@ internal static class RunCommand
             "harness run --nodes postgres://user@host/db --clean-up",
             "harness run --system raft --fault \"pause:primary@10s for 5s\"",
             "harness run --compose shop --failovers 3 --clean-up",
+            "harness run --service shop --namespace shop --failovers 3",
             "harness run --system raft --rate 1000..20000 --duration 60s",
             "harness run --system raft --sites \"n0,n1|n2,n3|n4\" --round-trip 60ms --rate 200",
             "harness run --workload a --rate max --clients 256 --duration 20s",
@@ -30,6 +31,7 @@ internal static class RunCommand
                 ("--nodes N|URL", "Nodes to start, or the URL of your database."),
                 ("--clean-up", "Deletes the run's records from your database."),
                 ("--compose PROJECT", "Tests the database in your Compose project."),
+                ("--service NAME", "Tests the database behind your Kubernetes Service."),
                 ("--workload b", "YCSB workload a to f, or a property file."),
                 ("--rate N|A..B|max", "Operations per second: fixed, a ramp, or the most."),
                 ("--duration 30s", "Length of the measurement."),
@@ -55,7 +57,8 @@ internal static class RunCommand
     public static async Task ConfirmFoundStoreAsync(RunRequest run, CliContext context, CancellationToken cancel)
     {
         var isSettled = run.Spec.Get(Flags.Yes) || run.Spec.Get(Flags.DryRun);
-        if (run.Spec.Found is not { } found || !run.Faults.AreAsked || isSettled)
+        var inference = run.Spec.Found?.Inference ?? (run.Place.HasService ? "the harness found these Pods by itself" : null);
+        if (inference is null || !run.Faults.AreAsked || isSettled)
         {
             return;
         }
@@ -63,8 +66,12 @@ internal static class RunCommand
         // Until the user has agreed, the store must be as unaffected as by a dry run.
         var plan = await RunPlanner.PlanAsync(run.With(run.Spec.Derive(Flags.DryRun, true)), cancel);
         var harm = run.Faults.Failovers > 0 ? FailoverPlan.Harm(run.Faults, plan.Store) : "the faults are real";
-        await Confirmation.RequireAsync(
-            context, run.Spec, $"{found.Inference}, and {harm}", DryRun.Lines(PlanText.Of(plan)), cancel);
+        if (plan.Store.Containers is { Pods.Place: var place, Nodes: var nodes })
+        {
+            inference += $" ({string.Join(", ", nodes.Select(node => node.Name))} in {place})";
+        }
+
+        await Confirmation.RequireAsync(context, run.Spec, $"{inference}, and {harm}", DryRun.Lines(PlanText.Of(plan)), cancel);
     }
 
     /// <summary>Executes a run, or prints its plan if <c>--dry-run</c> is set.</summary>

@@ -182,15 +182,14 @@ internal sealed class AttachedFaults(
         _heals[fault.Id] = async () =>
         {
             var dropped = (await Task.WhenAll(cuts.Select(cut => ReconnectAsync(fault, cut)))).Sum();
-            return dropped > 0 ? (FaultEvidence)Invariant($"routes removed; the kernel had discarded {dropped} packets")
-                : new Refuted("no packet met the partition; the nodes were idle, or reach each other through other addresses; try a pause instead");
+            return BlackholeRoutes.Removed(dropped);
         };
         var words = "blackhole routes in " + string.Join(", ", cuts.Select(cut => cut.Entry.Name))
             + (coordinators.Length == 0 ? "" : "; also cut off from " + string.Join(", ", coordinators.Select(each => each.Name)));
 
         // One end's routes are enough to break a link.
         var first = cuts.Select(cut => cut.Timestamp).DefaultIfEmpty(Stopwatch.GetTimestamp()).Min();
-        return new Routed(words, Stopwatch.GetElapsedTime(first));
+        return new Backdated(words, Stopwatch.GetElapsedTime(first));
     }
 
     private async Task<Cut> CutAsync(PlannedFault fault, AttachedNode node, List<string> addresses)
@@ -219,18 +218,4 @@ internal sealed class AttachedFaults(
     }
 
     private sealed record Cut(AttachedNode Node, long Pid, IUndoEntry Entry, long UnroutedBefore, long Timestamp);
-
-    private sealed record Routed(string Text, TimeSpan Since) : FaultEvidence
-    {
-        public override TimeSpan? Age => Since;
-
-        protected override FormattableString Words => $"{Text}";
-    }
-
-    private sealed record Refuted(string Why) : FaultEvidence
-    {
-        public override string Refutation => Why;
-
-        protected override FormattableString Words => $"{Why}";
-    }
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Docker.DotNet.Models;
 using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Options;
 using Testbed.Reports;
 
@@ -70,7 +71,7 @@ internal static class ContainerListing
                     Image = container.Details.Image,
                     Age = AgeOf(container),
                     Ports = [.. container.Ports],
-                    HasTemporaryTmpfs = mounts.Concat(container.Host.Tmpfs?.Keys ?? []).Any(HarmRules.IsTemporary),
+                    HasTemporaryTmpfs = mounts.Concat(container.Host.Tmpfs?.Keys ?? []).Any(DataPlaces.IsTemporary),
                     Variables = [.. container.Details.Config?.Env ?? []],
                     IsChosen = chosen.ContainsKey(id),
                     GivenPort = chosen.GetValueOrDefault(id),

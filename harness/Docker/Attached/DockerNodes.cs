@@ -72,7 +72,7 @@ internal sealed class DockerNodes : IUserNodes
     public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
         _faults.InjectAsync(fault, node, cancel);
 
-    public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node)
+    public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var undone = await _faults.HealAsync(fault);
         if (fault.Kind.EndsNode && undone.Refutation is null)

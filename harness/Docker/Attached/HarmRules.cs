@@ -1,6 +1,7 @@
 using System.Globalization;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Stores;
 using Testbed.Reports;
 
@@ -9,11 +10,6 @@ namespace Testbed.Harness.Docker.Attached;
 /// <summary>Refuses faults that could not be undone, or that would reach beyond the store's nodes.</summary>
 internal static class HarmRules
 {
-    private static readonly string[] ScratchDirectories = ["/run/", "/var/run/"];
-
-    /// <summary>Returns true for a directory of temporary files, which may hold a test database too.</summary>
-    public static bool IsTemporary(string path) => path.TrimEnd('/') is "/tmp" or "/var/tmp" or "/dev/shm";
-
     /// <summary>Checks every node, since a role may move to any of them. Throws <see cref="UsageException"/>.</summary>
     public static async Task CheckAsync(Engine engine, FoundContainers found, ClusterOptions options)
     {
@@ -77,14 +73,12 @@ internal static class HarmRules
 
     private static bool MayHoldData(string tmpfs, FoundNode node)
     {
-        if (IsTemporary(tmpfs))
+        if (DataPlaces.IsTemporary(tmpfs))
         {
-            return node.DataDirectory is not { } data || IsIn(data, tmpfs.TrimEnd('/') + "/");
+            return node.DataDirectory is not { } data || DataPlaces.IsIn(data, tmpfs);
         }
 
-        return !Array.Exists(ScratchDirectories, scratch => IsIn(tmpfs, scratch));
-
-        static bool IsIn(string path, string directory) => (path + "/").StartsWith(directory, StringComparison.Ordinal);
+        return !DataPlaces.IsScratch(tmpfs);
     }
 
     private static bool HasRandomPort(UserContainer container, FoundNode node)

@@ -18,6 +18,9 @@ internal sealed class Placement(RunSpec spec, StoreSetup store, HostOs os, Func<
     /// <summary>The running containers that the user named, or null.</summary>
     public ContainerChoice? Containers => ContainersIn(spec);
 
+    /// <summary>True if the nodes are a user's Pods.</summary>
+    public bool HasService => spec.Has(Flags.Service);
+
     /// <summary>The network between the run's sites, or null if the user asked for none.</summary>
     public SiteNetwork? Network => NetworkFlag is null ? null : new(
         spec.Get(Flags.Sites) ?? SiteMap.Apart(store.Nodes), spec.Get(Flags.RoundTrip), spec.Find(Flags.Bandwidth));
@@ -71,8 +74,17 @@ internal sealed class Placement(RunSpec spec, StoreSetup store, HostOs os, Func<
     /// <summary>Test-only: name of a bug planted in the nodes and the client.</summary>
     public string? Plant => spec.Get(Flags.Plant);
 
-    public static ContainerChoice? ContainersIn(RunSpec spec) => spec.Has(Flags.Compose) || spec.Has(Flags.Containers)
-        ? new(spec.Get(Flags.Compose), spec.Get(Flags.Containers)?.Split(',') ?? []) : null;
+    public static ContainerChoice? ContainersIn(RunSpec spec)
+    {
+        UsageException.ThrowIf(spec.Has(Flags.Compose) && spec.Has(Flags.Service),
+            "--compose is for Docker, and --service for Kubernetes; use only one of them", Flags.Compose, Flags.Service);
+        var partitions = spec.Get(Flags.Fault).Append(spec.Get(Flags.FailoverBy))
+            .Any(fault => fault.StartsWith(FaultKinds.Partition.Name, StringComparison.Ordinal));
+        var service = spec.Get(Flags.Service) is { } name
+            ? new ServiceChoice(name, KubeIn(spec), spec.Get(Flags.RelayImage), partitions) : null;
+        return Flags.OfUserContainers.Any(spec.Has)
+            ? new(spec.Get(Flags.Compose), spec.Get(Flags.Containers)?.Split(',') ?? [], service) : null;
+    }
 
     public static KubePlace KubeIn(RunSpec spec) => new()
     {

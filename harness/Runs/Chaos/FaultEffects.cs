@@ -65,6 +65,22 @@ internal static class FaultEffects
         }
     }
 
+    /// <summary>Returns a cause for each fault during which the harness's relay hid the store from the load.</summary>
+    public static IEnumerable<Cause> Unobserved(IReadOnlyList<FaultRecord> faults, IReadOnlyList<Period> stalls)
+    {
+        List<Period> notable = [.. stalls.Where(stall => stall.Length >= RunMetrics.NotablePauseNanos)];
+        foreach (var record in faults.Where(record => record.TookEffect))
+        {
+            var until = record.HealedNanos + OutageCauses.AfterHealNanos ?? long.MaxValue;
+            if (new Period(record.AppliedNanos!.Value, until).CoveredBy(notable) is > 0 and var hidden)
+            {
+                var detail = string.Create(CultureInfo.InvariantCulture,
+                    $"the outage at fault {record.Fault.Id} is uncertain, since the way through the API server stalled for {Units.Nanos(hidden)}");
+                yield return new Cause(CauseKind.PartlyJudged, detail) { Fault = record.Fault.Id };
+            }
+        }
+    }
+
     /// <summary>
     /// Returns how far the actual timing of a measurement-phase fault deviated from its schedule. Returns null if the
     /// fault ran on schedule.

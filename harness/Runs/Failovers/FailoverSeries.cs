@@ -86,7 +86,8 @@ internal sealed class FailoverSeries(
         var completed = new FailoverMetrics(0, Attempts).Completed;
         if (completed.Count == faults.Failovers || IsAppGivenUp)
         {
-            string?[] reasons = [.. completed.Take(1).Select(WhyNoFailover), witness.Doubt, _failure];
+            string?[] reasons =
+                [completed.Select(WhyNoFailover).FirstOrDefault(why => why is not null), witness.Doubt, _failure];
             var gaps = string.Join("; ", reasons.OfType<string>());
             return gaps.Length == 0 ? null : new Cause(CauseKind.PartlyJudged, gaps);
         }
@@ -157,15 +158,18 @@ internal sealed class FailoverSeries(
             Round = witness.WithUnasked(Round with { Outcome = FailoverOutcome.Restarted });
         }
 
+        // Kubernetes starts the old primary again without waiting for a successor.
+        var returning = store.Containers?.Pods is not null && fault.Kind.EndsNode ? HealAsync(record, cancel) : null;
+
         // The failure is noted at once, because the run may end during the healing.
-        _failure = isAlone ? null : await AwaitTakeoverAsync(cancel);
+        _failure = isAlone ? null : await AwaitTakeoverAsync(LeadsAgain, cancel);
         if (app is not null && !isAlone && _failure is null)
         {
             // The old primary's return would release the requests that hang on it, which a real failure might not.
             _isAppOverdue = !await app.AwaitAsync(NewDeadline(), cancel);
         }
 
-        record = await HealAsync(record, cancel);
+        record = await (returning ?? HealAsync(record, cancel));
         if (record.IsRefuted)
         {
             _attempts.Remove(_round, out _uncounted);
@@ -184,10 +188,14 @@ internal sealed class FailoverSeries(
         }
 
         return _failure;
+
+        bool LeadsAgain() =>
+            returning is { IsCompletedSuccessfully: true, Result.State: FaultState.Healed } && witness.Leads(node);
     }
 
     /// <summary>Waits for a successor, and for writes. An earlier healing could end the outage by itself.</summary>
-    private async Task<string?> AwaitTakeoverAsync(CancellationToken cancel)
+    /// <param name="leadsAgain">Returns true if the old primary has come back by itself, and claims its role.</param>
+    private async Task<string?> AwaitTakeoverAsync(Func<bool> leadsAgain, CancellationToken cancel)
     {
         var deadline = NewDeadline();
         if (witness.Primaries.Count == 0)
@@ -202,9 +210,18 @@ internal sealed class FailoverSeries(
             return null;
         }
 
-        if (!await AwaitSuccessorAsync(() => Now >= deadline, cancel))
+        // An election may already be under way when the old primary returns, so it must keep its role for a while.
+        long? resumedNanos = null;
+        if (!await AwaitSuccessorAsync(() => HasResumed() || Now >= deadline, cancel))
         {
-            return NoSuccessor();
+            if (!HasResumed())
+            {
+                return NoSuccessor();
+            }
+
+            Round = Round with { Outcome = FailoverOutcome.Restarted };
+            Tell($"{OldPrimary} came back as the primary");
+            return null;
         }
 
         // Clients still reach a primary that is cut off, so it gets the time to show whether it accepts writes.
@@ -214,6 +231,12 @@ internal sealed class FailoverSeries(
         return await AwaitServiceAsync(steadyNanos, deadline, cancel) ? null
             : $"{missed} the successor {witness.Shown(Round.Successor!)} {Within}, "
                 + $"so the outage includes the {included} of {OldPrimary}";
+
+        bool HasResumed()
+        {
+            resumedNanos = leadsAgain() ? resumedNanos ?? Now : null;
+            return Now - resumedNanos >= PauseNanos;
+        }
     }
 
     private async Task<FaultRecord> HealAsync(FaultRecord record, CancellationToken cancel)
@@ -391,6 +414,8 @@ internal sealed class FailoverSeries(
     {
         FailoverOutcome.Restarted when round.Unasked is not null =>
             $"it is not known whether another node took over, since the run knows only {witness.Shown(round.Primary)}",
+        FailoverOutcome.Restarted when store.Nodes > 1 =>
+            $"{witness.Shown(round.Primary)} was back as the primary before another node took over",
         FailoverOutcome.Restarted => $"nobody took over, since {witness.Shown(round.Primary)} is the only node",
         FailoverOutcome.NoPrimary when store.System.Facts.HasLeader =>
             $"the run cannot see the primary of {store.System.Facts.Title}, so a {faults.FailoverBy} may have hit a replica",

@@ -43,6 +43,8 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
     public string? SeenSuccessor => Primaries is [var primary, ..]
         ? roles.Timeline.SuccessorOf(LinkPlan.NodeName(primary), _rememberedNanos)?.Node : null;
 
+    public bool Leads(int node) => roles.Claims(node);
+
     /// <summary>Notes the members that cannot be asked now whether they have taken over.</summary>
     public Failover WithUnasked(Failover round) =>
         FailoverAnalysis.WithUnasked(round, roles.Timeline, roles.NowNanos, store.RoleRules().HidesMembers);

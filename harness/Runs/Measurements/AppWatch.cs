@@ -141,7 +141,8 @@ internal sealed class AppWatch : IAsyncDisposable
     public Task StopAsync() => _prober.StopAsync();
 
     /// <summary>Judges the application, after its requests have stopped.</summary>
-    public RunFindings AddTo(RunFindings found, IReadOnlyList<Outage> database)
+    /// <param name="stalls">The periods in which the harness's relay carried nothing.</param>
+    public RunFindings AddTo(RunFindings found, IReadOnlyList<Outage> database, IReadOnlyList<Period> stalls)
     {
         if (_first is not { } first || _prober.EndNanos is not { } end)
         {
@@ -154,7 +155,8 @@ internal sealed class AppWatch : IAsyncDisposable
             let rejoined = found.Failovers.FirstOrDefault(each => each.FaultId == row.Id)?.RejoinedNs
             select new AppIncident(row.Id, new Period(row.RequestedNs, Math.Max(row.HealedNs ?? end, rejoined ?? 0)));
         var request = _plan.Script.Describe(_plan.Script.Probe);
-        var app = AppJudge.Of(request, _prober.Calls(first), end, [.. faults], database, _run.HasFaults) with
+        var calls = AppLog.WithoutStalled(_prober.Calls(first), [.. stalls], end);
+        var app = AppJudge.Of(request, calls, end, [.. faults], database, _run.HasFaults) with
         {
             OnlyReads = _plan.Script.OnlyReads, Losses = _losses,
         };

@@ -70,8 +70,8 @@ internal static class RunFailovers
     {
         var ids = found.Faults.Where(record => record is
         {
-            TookEffect: true, Fault: { Phase: FaultPhase.Measured, Kind: { EndsNode: true, EndsAtOnce: false } },
-        }).Select(record => record.Fault.Id).ToHashSet();
+            TookEffect: true, Fault: { Phase: FaultPhase.Measured, Kind: { EndsNode: true } kind },
+        } && (!kind.EndsAtOnce || kind == FaultKinds.Delete)).Select(record => record.Fault.Id).ToHashSet();
         var kills = (found.FaultRows ?? []).Where(row => ids.Contains(row.Id)).ToDictionary(row => row.Id);
         return
         [

@@ -345,7 +345,12 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
                 + "counted as an outage");
         }
 
-        if (LongestProxyPause(metrics) is { } proxyPause)
+        if (place.HasService && LongestProxyPause(metrics) is { } stall)
+        {
+            notes.Add($"the way through the API server and the relay stalled for {Units.Nanos(stall)}, which is not "
+                + "counted as an outage; latencies and failed operations include it");
+        }
+        else if (LongestProxyPause(metrics) is { } proxyPause)
         {
             notes.Add($"the harness's own link proxy paused for {Units.Nanos(proxyPause)}, which is not counted as an "
                 + "outage; no traffic passed meanwhile, so latencies include it, and nodes may have held an election");

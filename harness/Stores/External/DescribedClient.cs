@@ -83,6 +83,7 @@ internal static class DescribedClient
             Directory = file.Here, Redact = system.Redact, Isolation = options.Isolation,
             RoundTrip = options.RoundTrip, MaxConnections = options.MaxConnections, Time = file.Time,
             IsAttached = further is not { Count: > 0 }, IsSingleUse = options.IsSingleUse,
+            ReachAnnounced = file.ReachAnnounced,
             Http = file.Client.ToApi(file.Variables), Aliases = [.. further?.Values ?? []],
             Leader = file.Client.WritesToLeader ? new ClientsLeaderProbe(system, options.Nodes, further) : null,
             MaxValueBytes = options.MaxValueBytes, IsIncomplete = value => RecordValue.IsIncomplete(value),

@@ -99,6 +99,9 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         time == File.Time && servers is null
         ? this : new ExternalSystem(File with { Time = time, Servers = servers }, program) { RoundTrip = RoundTrip };
 
+    public override SystemDescription Reaching(Func<string, string> announced) =>
+        new ExternalSystem(File with { ReachAnnounced = announced }, program) { RoundTrip = RoundTrip };
+
     public override SystemDescription WithClient(IReadOnlyDictionary<string, string> settings) =>
         settings.Count == 0 ? this : new ExternalSystem(File.WithClient(settings), program);
 

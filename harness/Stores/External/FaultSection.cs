@@ -31,7 +31,7 @@ internal sealed partial record FaultSection : JsonSection
         Array.Find(OnProcess, kind => kind.Name == name) ?? FaultKinds.Described(name, Away);
 
     /// <summary>Returns true for a custom fault that needs no undo and has no probe, as a planned switchover.</summary>
-    public bool MayBeSwitchover(string name) => FaultKinds.Find(name) is null && Undo.Count == 0 && Evidence is null;
+    public bool MayBeSwitchover(string name) => FaultKinds.FindReserved(name) is null && Undo.Count == 0 && Evidence is null;
 
     public static void CheckName(string name, JsonPart part) =>
         part.Refuse(!Name().IsMatch(name), "has an invalid name; use lowercase letters, digits and hyphens");
@@ -39,7 +39,7 @@ internal sealed partial record FaultSection : JsonSection
     /// <summary>Throws if this section is not valid for a fault with the given name.</summary>
     public void CheckAs(string name, JsonPart part)
     {
-        var known = FaultKinds.Find(name);
+        var known = FaultKinds.FindReserved(name);
         CheckName(name, part);
         part.Refuse(known is not null && !Known.Contains(known),
             $"is a fault that only the harness can inject; use {string.Join<FaultKind>(", ", Known)} or a name of your own");

@@ -82,6 +82,7 @@ internal sealed class NodeValues
     private ExternalClientOptions ClientOptions => new()
     {
         IsAttached = Place!.IsAddressOnly, Time = _file.Time, Servers = _file.Servers,
+        ReachAnnounced = _file.ReachAnnounced,
         Nodes = [Place.Address], Seed = 0, Directory = _file.Here, Settings = ClientSettings,
     };
 

@@ -44,6 +44,9 @@ internal sealed record SystemFile : JsonSection
     /// <summary>The model that stands in for the servers in a test, or null.</summary>
     public IServerAccess? Servers { get; init; }
 
+    /// <inheritdoc cref="ExternalClientOptions.ReachAnnounced"/>
+    public Func<string, string>? ReachAnnounced { get; init; }
+
     [Key("A note that is printed below comparisons.")]
     public string? Notes { get; init; }
 
@@ -296,7 +299,7 @@ internal sealed record SystemFile : JsonSection
         {
             var part = whole["actions"]![name]!;
             FaultSection.CheckName(name, part);
-            part.Refuse(FaultKinds.Find(name) is not null || Faults.ContainsKey(name), "has the same name as a fault; rename the action");
+            part.Refuse(FaultKinds.FindReserved(name) is not null || Faults.ContainsKey(name), "has the same name as a fault; rename the action");
             part.Refuse(steps.Count == 0 || steps.Any(step => step.OnlyConnects),
                 "requires 'http', 'send', 'query' or 'command' in each step");
         }

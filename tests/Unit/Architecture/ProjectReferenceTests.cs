@@ -38,7 +38,7 @@ public sealed class ProjectReferenceTests
             "Judging", "Client.Abstractions",
         ],
         ["Docker"] = ["Engine", "Faults", "Injectors", "Results", "Reports"],
-        ["Kubernetes"] = ["Engine", "Faults", "Injectors", "Results", "Reports"],
+        ["Kubernetes"] = ["Engine", "Clients", "Faults", "Injectors", "Results", "Reports"],
         ["Harness"] =
         [
             "Reports.Png",

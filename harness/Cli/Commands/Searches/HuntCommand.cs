@@ -37,7 +37,7 @@ internal static class HuntCommand
         command.With([
             .. own.Select(flag => flag with { Section = "Hunt" }),
             .. Flags.In(Flags.OfCluster, Flags.OfContainers, Flags.OfKubernetes, Flags.OfWorkload)
-                .Except([Flags.DataSet, Flags.Compose, Flags.Containers]),
+                .Except([Flags.DataSet, Flags.RelayImage, .. Flags.OfUserContainers]),
             Flags.Rate with { DefaultText = "fractions of the rate the store sustains" }, Flags.Clients,
             Flags.Connections, Flags.PinClients, Flags.Timeout, Flags.Seed, Flags.Results, Flags.Plant,
             .. Flags.In(Flags.OfOutput).Except(Flags.OfSummary), OptionSources.File]);

@@ -111,7 +111,7 @@ internal sealed class ModelCompose(ModelNetwork network) : IUserContainers
             return Task.FromResult<FaultEvidence>("injected");
         }
 
-        public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node)
+        public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
         {
             var server = project.Nodes[node];
             project.Hits.FindLast(each => each.Server == server)!.HealedAt = server.Cluster.Now;

@@ -1,0 +1,86 @@
+using System.Net;
+using System.Security.Cryptography;
+using k8s;
+using k8s.Models;
+using Testbed.Harness.Kubernetes.Pods;
+using Testbed.Harness.Machine.Timing;
+using Testbed.Injectors;
+
+namespace Testbed.Harness.Kubernetes.Attached;
+
+/// <summary>
+/// Changes a Pod's routes from an ephemeral container. A NetworkPolicy could not make a partition: it only adds
+/// permissions, and may spare open connections.
+/// </summary>
+internal sealed class PartitionHelper(KubeApi api, PodDirectory pods, string image)
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Asks whether the cluster would admit the container, and returns why not, or null.</summary>
+    public async Task<string?> WhyRefusedAsync(string pod)
+    {
+        try
+        {
+            await AddAsync(pod, "true", dryRun: "All");
+            return null;
+        }
+        catch (KubeException e) when (!e.MayPass)
+        {
+            return $"it needs an ephemeral container with NET_ADMIN, but {e.Cause}; use delete";
+        }
+    }
+
+    /// <summary>Starts a script in the Pod's network.</summary>
+    public async Task<ShellStream> StartAsync(string pod, string script)
+    {
+        var name = await AddAsync(pod, script, dryRun: null);
+        var poll = TimeProvider.System.PollAsync(Poll, NamedPod.StartTimeout, CancellationToken.None);
+        await poll.UntilAsync(() => pods.Find(pod) is null || State() is { Running: not null } or { Terminated: not null }
+            || State()?.Waiting?.Message is not null);
+        return State() is { Running: not null } ? await ShellStream.AttachAsync(api, pod, name)
+            : throw new NodeControlException($"the ephemeral container {name} did not start: {PodReading.StateOf(State())}");
+
+        V1ContainerState? State() =>
+            pods.Find(pod)?.Status?.EphemeralContainerStatuses?.FirstOrDefault(each => each.Name == name)?.State;
+    }
+
+    /// <summary>Returns the addresses at which a Pod reaches the API server, which holds the lease of many managers.</summary>
+    public async Task<List<string>> ApiAddressesAsync(PodInside? inside)
+    {
+        const string variable = "KUBERNETES_SERVICE_HOST=";
+        var service = (inside?.Variables ?? []).Where(each => each.StartsWith(variable, StringComparison.Ordinal));
+        List<string> addresses = [.. service.Select(each => each[variable.Length..]).Where(each => IPAddress.IsValid(each))];
+        try
+        {
+            var slice = await KubeApi.CallAsync(
+                c => api.Client.DiscoveryV1.ReadNamespacedEndpointSliceAsync("kubernetes", "default", cancellationToken: c));
+            addresses.AddRange((slice.Endpoints ?? []).SelectMany(each => each.Addresses));
+        }
+        catch (KubeException e) when (!e.MayPass)
+        {
+            // A manager that may not read the servers' own addresses either uses that of their Service.
+        }
+
+        return addresses;
+    }
+
+    private async Task<string> AddAsync(string pod, string script, string? dryRun)
+    {
+        var helper = new V1EphemeralContainer
+        {
+            Name = "testbed-" + RandomNumberGenerator.GetHexString(8, lowercase: true), Image = image,
+            ImagePullPolicy = "IfNotPresent", Command = ["sh", "-c", PodSpecs.Literal(script)], Stdin = true, StdinOnce = true,
+            SecurityContext = new V1SecurityContext
+            {
+                RunAsUser = 0, RunAsNonRoot = false, AllowPrivilegeEscalation = false,
+                Capabilities = new V1Capabilities { Drop = ["ALL"], Add = ["NET_ADMIN"] },
+            },
+        };
+        var patch = new V1Patch(
+            $$$"""{"spec":{"ephemeralContainers":[{{{KubernetesJson.Serialize(helper)}}}]}}""",
+            V1Patch.PatchType.StrategicMergePatch);
+        await KubeApi.CallAsync(c => api.Client.CoreV1.PatchNamespacedPodEphemeralcontainersAsync(
+            patch, pod, api.Namespace, dryRun, cancellationToken: c));
+        return helper.Name;
+    }
+}

@@ -1,0 +1,166 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Net;
+using System.Text;
+using k8s;
+using k8s.Models;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Kubernetes.Pods;
+using Testbed.Harness.Kubernetes.Relays;
+using Testbed.Harness.Stores;
+
+namespace Testbed.Harness.Kubernetes.Attached;
+
+/// <summary>
+/// Opens ways into the user's Pods and Services, and keeps them until it is disposed. Even probes go through the relay:
+/// a forwarded port arrives from loopback, and would lend the server's trust in that to every user of this machine.
+/// </summary>
+internal sealed class PodDoors(KubeApi api, PodDirectory pods, Relay relay) : IPodDoors, IAsyncDisposable
+{
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly ConcurrentDictionary<(Target Target, int Port), Lazy<PodTunnel>> _tunnels = new();
+    private readonly SemaphoreSlim _shells = new(8);
+
+    public async Task<PodInside?> LookAsync(V1Pod pod, string container)
+    {
+        if (await RunAsync(pod.Name(), container, PodScripts.Look) is not ([var commands, var variables, var timeout], _))
+        {
+            return null;
+        }
+
+        var lines = commands.Split(PodScripts.ProcessSeparator).Select(words => words.Replace('\0', ' ').Trim());
+        return new PodInside(
+            [.. lines.Where(line => line.Length > 0)], variables.Split('\0', StringSplitOptions.RemoveEmptyEntries),
+            timeout.Length > 0);
+    }
+
+    public async Task<IReadOnlyDictionary<string, string>> SecretAsync(string name)
+    {
+        try
+        {
+            var secret = await KubeApi.CallAsync(
+                c => api.Client.CoreV1.ReadNamespacedSecretAsync(name, api.Namespace, cancellationToken: c));
+            return secret.Data?.ToDictionary(each => each.Key, each => Encoding.UTF8.GetString(each.Value)) ?? [];
+        }
+        catch (KubeException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            return new Dictionary<string, string>();
+        }
+    }
+
+    public IContainerDoor To(V1Pod pod, string container)
+    {
+        pods.Follow(pod);
+        return new Door(this, new Target(pod.Name(), IsPod: true), container);
+    }
+
+    public IContainerDoor To(V1Service service) => new Door(
+        this, new Target(ServiceScope.IsHeadless(service) ? service.Name() : service.Spec.ClusterIP), container: null);
+
+    /// <summary>Returns a fixed address for a port of a listed Pod, and of its replacements.</summary>
+    public string AddressOf(string pod, int port) => AddressOf(new Target(pod, IsPod: true), port);
+
+    public string ReachAnnounced(string address)
+    {
+        var host = NodePlace.HostOf(address).Trim('[', ']');
+        if (host == "localhost" || (IPAddress.TryParse(host, out var ip) && IPAddress.IsLoopback(ip)))
+        {
+            return address;
+        }
+
+        var name = NamedContainer.WithoutClusterDomain(host);
+        var pod = pods.FirstNameAt(each => ServiceScope.HostsOf(each).Contains(name));
+        var port = int.Parse(NodePlace.PortOf(address), CultureInfo.InvariantCulture);
+        return pod is null ? AddressOf(new Target(host), port) : AddressOf(pod, port);
+    }
+
+    /// <summary>Runs a script to its end, and returns its answers. Throws <see cref="KubeException"/>.</summary>
+    public async Task<(List<string> Answers, string Errors)> RunAsync(
+        string pod, string container, string script, string argument = "")
+    {
+        await _shells.WaitAsync();
+        try
+        {
+            using var shell = await ShellStream.ExecAsync(api, pod, container, ["-c", script, "sh", argument]);
+            using var limit = new CancellationTokenSource(AnswerTimeout);
+            List<string> answers = [];
+            while (await shell.ReceiveAsync(limit.Token) is { } answer)
+            {
+                answers.Add(answer);
+            }
+
+            return (answers, KubeRefusal.Line(shell.Errors));
+        }
+        catch (Exception e) when (KubeApi.IsRefusal(e) || e is KubeException)
+        {
+            throw new KubeException($"cannot run a shell in {pod}: {(e as KubeException ?? KubeRefusal.Of(e)).Cause}");
+        }
+        finally
+        {
+            _shells.Release();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_tunnels.Values.Select(tunnel => tunnel.Value.DisposeAsync().AsTask()));
+        _shells.Dispose();
+    }
+
+    private string AddressOf(Target target, int port) => _tunnels
+        .GetOrAdd((target, port), _ => new(() => new PodTunnel(target.Name, port, cancel => DialAsync(target, port, cancel))))
+        .Value.Address;
+
+    private Task<PodPort> DialAsync(Target target, int port, CancellationToken cancel)
+    {
+        if (!target.IsPod)
+        {
+            return relay.DialAsync(target.Name, port, cancel);
+        }
+
+        return pods.Current(target.Name) is { Status.PodIP: [_, ..] address } pod && !PodDirectory.HasEnded(pod)
+            ? relay.DialAsync(address, port, cancel) : throw new IOException("the Pod has no address");
+    }
+
+    private async Task<string?> ReadAsync(string pod, string container, string path)
+    {
+        try
+        {
+            var (answers, errors) = await RunAsync(pod, container, PodScripts.Read, path);
+            return answers.Count == 0 && errors.Length > 0 ? throw new IOException(errors) : answers.FirstOrDefault();
+        }
+        catch (KubeException e)
+        {
+            throw new IOException(e.Message);
+        }
+    }
+
+    /// <param name="Name">The first name of a Pod, or else a host as the relay dials it.</param>
+    private sealed record Target(string Name, bool IsPod = false);
+
+    private sealed class Door(PodDoors doors, Target target, string? container) : IContainerDoor
+    {
+        public int? PortBehind(string address) => doors._tunnels
+            .Where(each => each.Key.Target == target && each.Value.Value.Address == address)
+            .Max(each => (int?)each.Key.Port);
+
+        public bool IsTunnel(string address) => PortBehind(address) is not null;
+
+        public INodeTunnel TunnelTo(FoundNode node, string? clientAddress) =>
+            new SharedTunnel(doors.AddressOf(target, node.Port));
+
+        public Task<string> ReachAsync(string host, int port, bool mayMove) =>
+            Task.FromResult(doors.AddressOf(target, port));
+
+        public Task<string?> ReadAsync(string path) =>
+            container is null ? Task.FromResult<string?>(null) : doors.ReadAsync(target.Name, container, path);
+    }
+
+    private sealed record SharedTunnel(string Address) : INodeTunnel
+    {
+        public Task PrepareAsync() => Task.CompletedTask;
+
+        public ValueTask DisposeAsync() => default;
+    }
+}

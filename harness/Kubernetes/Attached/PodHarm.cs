@@ -1,0 +1,99 @@
+using k8s.Models;
+using Testbed.Faults;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Attached.Faults;
+using Testbed.Harness.Kubernetes.Pods;
+
+namespace Testbed.Harness.Kubernetes.Attached;
+
+/// <summary>Refuses the faults that would do lasting harm to a user's Pod, or would not be what their name says.</summary>
+internal static class PodHarm
+{
+    /// <summary>Programs that only start others and wait for them. They need not be stopped with the server.</summary>
+    private static readonly string[] Inits =
+        ["tini", "tini-static", "dumb-init", "catatonit", "docker-init", "runsvdir", "s6-svscan", "sh", "bash"];
+
+    /// <summary>Returns a clause with the reason and a remedy, or null.</summary>
+    /// <param name="inside">Null if the node's container has no shell.</param>
+    public static string? WhyNot(FaultKind kind, V1Pod pod, FoundNode node, PodInside? inside)
+    {
+        if (kind == FaultKinds.Partition)
+        {
+            return pod.Spec.HostNetwork == true ? "it uses its machine's network, which would be cut off too; use delete" : null;
+        }
+
+        if (kind == FaultKinds.Delete)
+        {
+            return PodDirectory.ControllerOf(pod) is null
+                ? "it has no controller, so nothing would replace it; run it in a StatefulSet, or use pause"
+                : WhyDataIsLost(pod, node, OutlivesPod);
+        }
+
+        if (WhyNoSignals(pod, inside) is { } why)
+        {
+            return why;
+        }
+
+        if (kind != FaultKinds.Kill)
+        {
+            return null;
+        }
+
+        return pod.Spec.RestartPolicy is null or "Always" ? WhyDataIsLost(pod, node, _ => true)
+            : "its restart policy may leave it down; use pause";
+    }
+
+    private static string? WhyNoSignals(V1Pod pod, PodInside? inside)
+    {
+        if (pod.Spec.HostPID == true)
+        {
+            return "it shares the processes of its machine; use delete";
+        }
+
+        if (inside is not { HasTimeout: true })
+        {
+            return "its container lacks the programs sh and timeout; use delete";
+        }
+
+        var first = CommandLines.ProgramOf(inside.Commands.FirstOrDefault(""));
+        return pod.Spec.ShareProcessNamespace == true || Inits.Contains(first) ? null
+            : $"{first} is process 1 of its container, which no signal from within can stop; "
+                + "set shareProcessNamespace in the Pod, or use delete";
+    }
+
+    /// <param name="survives">Returns true if the fault leaves a volume's files in place.</param>
+    private static string? WhyDataIsLost(V1Pod pod, FoundNode node, Func<V1Volume, bool> survives)
+    {
+        const string remedy = "keep its data on a persistent volume, or use pause";
+        if (node.IsArbiter)
+        {
+            return null;
+        }
+
+        var container = pod.Spec.Containers.First(each => each.Name == PodListing.PartsOf(node.Id).Container);
+        var mounts = (
+            from mount in container.VolumeMounts ?? []
+            join volume in pod.Spec.Volumes ?? [] on mount.Name equals volume.Name
+            where mount.ReadOnlyProperty != true && volume is { Secret: null, ConfigMap: null, Projected: null, DownwardAPI: null }
+            orderby mount.MountPath.Length descending
+            select (Path: mount.MountPath, IsKept: survives(volume))).ToList();
+        if (node.DataDirectory is ['/', ..] data)
+        {
+            return mounts.Find(mount => DataPlaces.IsIn(data, mount.Path)).IsKept ? null
+                : $"its data in {data} would go with it; {remedy}";
+        }
+
+        // Without the directory, the data may be in any volume that is not meant for sockets or temporary files.
+        var candidates = mounts.FindAll(mount => !DataPlaces.IsTemporary(mount.Path) && !DataPlaces.IsScratch(mount.Path));
+        if (candidates.Count == 0)
+        {
+            return $"it has no volume, so its data would go with it; {remedy}";
+        }
+
+        return candidates.Find(mount => !mount.IsKept).Path is { } lost
+            ? $"its files in {lost} would go with it, and may be its data; {remedy}" : null;
+    }
+
+    // An inline CSI volume and an ephemeral claim belong to their Pod, as an emptyDir does.
+    private static bool OutlivesPod(V1Volume volume) => volume is { EmptyDir: null, Ephemeral: null, Csi: null };
+}

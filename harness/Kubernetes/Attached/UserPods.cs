@@ -1,0 +1,128 @@
+using k8s;
+using Testbed.Faults;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Kubernetes.Pods;
+using Testbed.Harness.Kubernetes.Relays;
+using Testbed.Harness.Options;
+using Testbed.Reports;
+
+namespace Testbed.Harness.Kubernetes.Attached;
+
+/// <summary>Implements <c>--service</c>. All runs of a command share one relay, which is deleted at the end.</summary>
+/// <param name="say">Tells the user about the relay.</param>
+internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisposable
+{
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly PodDirectory _pods = new();
+
+    /// <summary>The parts that were opened, of which the last is closed first.</summary>
+    private readonly Stack<IAsyncDisposable> _parts = new();
+    private readonly Lock _lock = new();
+    private Task<Session>? _opening;
+    private KubeApi? _api;
+
+    public async Task<IReadOnlyList<NamedContainer>> ListAsync(
+        ContainerChoice choice, string access, CancellationToken cancel)
+    {
+        lock (_lock)
+        {
+            _opening ??= OpenAsync(choice.Service!, cancel);
+        }
+
+        var session = await _opening;
+        var scope = await ScopeAsync(session.Api, choice.Service!.Name);
+        return await new PodListing(scope, session.Doors, DateTime.UtcNow).ListAsync(choice.Names);
+    }
+
+    /// <summary>Checks every node, since a role may move to any of them.</summary>
+    public async Task CheckAsync(FoundContainers found, ClusterOptions options, CancellationToken cancel)
+    {
+        var session = await _opening!;
+        foreach (var node in options.Faults.Count == 0 ? [] : found.Nodes)
+        {
+            var (name, container) = PodListing.PartsOf(node.Id);
+            var pod = _pods.Current(name) ?? throw new KubeException($"{name} has just been deleted; repeat the command");
+            var inside = await session.Doors.LookAsync(pod, container);
+            foreach (var kind in options.Faults)
+            {
+                var why = PodHarm.WhyNot(kind, pod, node, inside);
+                if (why is null && kind == FaultKinds.Partition)
+                {
+                    why = await session.Helper.WhyRefusedAsync(name);
+                }
+
+                UsageException.ThrowIf(why is not null, TableLayout.Printable($"cannot {kind} {name}: {why}"));
+            }
+        }
+    }
+
+    public async Task<IUserNodes> AttachAsync(FoundContainers found, ClusterOptions options, CancellationToken cancel)
+    {
+        var (api, relay, doors, helper) = await _opening!;
+        List<UserPod> nodes = [.. found.Nodes.Select(node => new UserPod(_pods, node.Id))];
+        List<UserPod> coordinators = [.. found.Coordinators.Select(id => new UserPod(_pods, id))];
+
+        // The stalls before the run are not its own.
+        relay.TakeStalls();
+        return new PodNodes(api, relay, nodes, new PodFaults(api, doors, helper, nodes, coordinators, cancel))
+        {
+            ProbeAddresses = [.. nodes.Zip(found.Nodes, (pod, node) => doors.AddressOf(pod.Name, node.Port))],
+        };
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        while (_parts.TryPop(out var part))
+        {
+            await part.DisposeAsync();
+        }
+
+        _api?.Dispose();
+    }
+
+    private async Task<Session> OpenAsync(ServiceChoice choice, CancellationToken cancel)
+    {
+        var api = _api = await KubeApi.ConnectAsync(choice.Place, cancel);
+        await KubeRights.RequireAsync(api, KubeRights.OfService(choice.Partitions));
+        var watch = Opened(new PodWatch(api, selector: null, file: null, _pods.See));
+        if (await Task.WhenAny(watch.Listed, Task.Delay(ListTimeout, cancel)) != watch.Listed)
+        {
+            cancel.ThrowIfCancellationRequested();
+            throw new KubeException($"{api.Name} did not list its Pods in time; repeat the command");
+        }
+
+        // A mistake in the Service's name is found before anything is created.
+        var scope = await ScopeAsync(api, choice.Name);
+        var pod = Opened(new RelayPod(api, choice) { Warn = say });
+        say($"starting the relay Pod {pod.Name} in {scope.Place}; it is deleted at the end");
+        await pod.StartAsync(scope.FellowsOf(scope.Behind).Select(each => each.Spec.NodeName).OfType<string>(), _pods, cancel);
+        var relay = Opened(new Relay((port, limit) => PodPort.OpenAsync(api, pod.Name, port, limit), RelayPod.Ports, pod.Key));
+        if (!await relay.AnswersAsync(cancel))
+        {
+            throw new KubeException($"cannot reach the relay Pod: {relay.Failure}; {RelayPod.ImageAdvice}");
+        }
+
+        return new Session(
+            api, relay, Opened(new PodDoors(api, _pods, relay)), new PartitionHelper(api, _pods, choice.RelayImage));
+    }
+
+    private async Task<ServiceScope> ScopeAsync(KubeApi api, string name)
+    {
+        var services = await KubeApi.CallAsync(
+            c => api.Client.CoreV1.ListNamespacedServiceAsync(api.Namespace, cancellationToken: c));
+        var slices = await KubeApi.CallAsync(
+            c => api.Client.DiscoveryV1.ListNamespacedEndpointSliceAsync(api.Namespace, cancellationToken: c));
+        return new ServiceScope(name, api.Place, services.Items, slices.Items, _pods.All);
+    }
+
+    private T Opened<T>(T part)
+        where T : IAsyncDisposable
+    {
+        _parts.Push(part);
+        return part;
+    }
+
+    private sealed record Session(KubeApi Api, Relay Relay, PodDoors Doors, PartitionHelper Helper);
+}
