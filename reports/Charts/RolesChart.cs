@@ -84,7 +84,7 @@ internal static class RolesChart
         if (LossesOf(run) is [_, ..] losses)
         {
             bands.AddRange(losses.Select(period => new Band(-ticks.Count, period, Lost, Label: "")));
-            ticks.Add(new Tick(-ticks.Count, "lost writes"));
+            ticks.Add(new Tick(-ticks.Count, "lost"));
         }
 
         if (run.Summary.App is { } app)

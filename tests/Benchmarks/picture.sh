@@ -10,7 +10,7 @@ trap 'rm -rf "$results"' EXIT
 # The README's caption describes this run.
 "${HARNESS:-./harness.sh}" run --system redis --nodes 3 --durability os --failovers 2 --failover-by partition --rate 500 --results "$results/runs" "$@"
 
-options=(--headless --hide-scrollbars --window-size=1100,750 --user-data-dir="$results/browser")
+options=(--headless --hide-scrollbars --window-size=1100,805 --user-data-dir="$results/browser")
 if [ "$(id -u)" = 0 ]; then
   # Chromium refuses to start its sandbox as root.
   options+=(--no-sandbox)
