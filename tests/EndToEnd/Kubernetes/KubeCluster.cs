@@ -19,6 +19,14 @@ internal static class KubeCluster
         string.IsNullOrEmpty(Environment.GetEnvironmentVariable(Variable)),
         $"no Kubernetes: {Variable} names no kubeconfig");
 
+    /// <summary>Skips the test unless <c>.ci/cluster</c> has started the cluster, and so can give it images.</summary>
+    public static void RequireOwn()
+    {
+        Require();
+        var directory = Path.GetDirectoryName(Environment.GetEnvironmentVariable(Variable))!;
+        Assert.SkipUnless(File.Exists(Path.Combine(directory, "run", "number")), "the cluster is not from .ci/cluster");
+    }
+
     /// <summary>What carries the label of this run.</summary>
     public static async Task<IReadOnlyList<string>> LeftOfAsync(string runId) => await LinesAsync(
         "get", "pods,services,persistentvolumeclaims,secrets", "--output", "name", "--selector",
