@@ -76,12 +76,7 @@ internal static class CliHost
     /// <summary>Parses and executes the command line. Never throws.</summary>
     public static async Task<int> RunAsync(CliContext context, CancellationToken cancel)
     {
-        PasswordFilter.Begin();
-        foreach (var (index, argument) in context.Argv.Index())
-        {
-            PasswordFilter.LearnFrom(argument, ShellPasswords.IsCommand(context.Argv, index));
-        }
-
+        Redactor.Begin(context.Argv);
         context = context with { Out = new FilteredWriter(context.Out), Error = new FilteredWriter(context.Error) };
         JUnitFile? junit = null;
         try

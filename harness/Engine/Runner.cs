@@ -40,7 +40,7 @@ public static class Runner
     {
         // Output files must not depend on the caller's culture, which is restored when this method returns.
         CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
-        PasswordFilter.Begin();
+        Redactor.Begin([]);
         var other = spec.Get(Flags.Cluster) is ClusterKind.Docker or ClusterKind.Kubernetes ? Flags.Cluster
             : Array.Find([Flags.Generators, .. Flags.In(Flags.OfOutput)], spec.Has);
         UsageException.ThrowIf(other is not null,

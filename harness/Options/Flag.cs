@@ -33,9 +33,6 @@ internal abstract record Flag(string Name, string Help) : INamedOption
 
     public abstract ValueForm Form { get; }
 
-    /// <summary>True if the value is a shell command, whose passwords stand in other places.</summary>
-    public bool IsCommand => Name == ShellPasswords.Option;
-
     public IEnumerable<string> Names => Alias is null ? [Name] : [Name, Alias];
 
     public IEnumerable<string> Variables => Variable is not null ? [Variable] : Names
@@ -55,7 +52,7 @@ internal abstract record Flag(string Name, string Help) : INamedOption
     /// <param name="directory">The base directory for relative paths.</param>
     public object Read(string text, string directory, string? name = null)
     {
-        PasswordFilter.LearnFrom(text, IsCommand);
+        Redactor.LearnFrom(text, Name);
         try
         {
             return Form.ReadBoxed(text, directory);

@@ -224,7 +224,7 @@ internal static class Flags
     public static readonly Flag<bool> UntilInterrupted = Add(OfLoad, "--until-interrupted", Forms.Switch,
         "Measures a running store until Ctrl-C, then checks and reports as usual; --duration defaults to 24h.");
 
-    public static readonly Flag<string?> App = Maybe(OfLoad, UrlSecrets.Option, new ValueForm<string>(
+    public static readonly Flag<string?> App = Maybe(OfLoad, Passwords.RequestOption, new ValueForm<string>(
             "REQUEST|FILE", ReadApp, text => [text]),
         "Measures your application too, with 20 requests a second: a URL, a method and a URL such as "
         + "\"POST http://app:8080/orders\", or a .http file.");
@@ -310,7 +310,7 @@ internal static class Flags
         "Fault that causes each failover. A partition cuts the primary off from its peers and managers, but not from "
         + "the clients. Only Pods can be deleted.", "kill", "kill; delete with --service");
 
-    public static readonly Flag<string?> Trigger = Maybe(OfFaults, ShellPasswords.Option,
+    public static readonly Flag<string?> Trigger = Maybe(OfFaults, Passwords.CommandOption,
         Forms.Of("COMMAND", text => text.Trim().Length > 0 ? text : throw Forms.Wrong(text, "is not a command")),
         "Shell command that causes each failover in place of a fault, such as \"patronictl switchover --force\". "
         + "Implies --failovers 1.");
@@ -336,7 +336,7 @@ internal static class Flags
         "Directory where run results are stored.", text: "results/runs in the repository or current directory");
 
     public static readonly Flag<IReadOnlyList<string>> Label = Add(OfResults, "--label",
-        Forms.Of("TEXT", Stores.Redaction.Passwords.Hide).Many(),
+        Forms.Of("TEXT", text => Passwords.Hide(text)).Many(),
         "Label that identifies the run in the list, report, check, compare and rerun commands; repeatable.", []);
 
     public static readonly Flag<bool> FailFast = Add(OfResults, "--fail-fast", Forms.Switch,
@@ -421,7 +421,7 @@ internal static class Flags
 
     private static string ReadApp(string text, string directory)
     {
-        if (UrlSecrets.IsRequest(text))
+        if (Passwords.IsRequest(text))
         {
             return text.Trim();
         }

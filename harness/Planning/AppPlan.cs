@@ -113,7 +113,7 @@ internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connec
     private static AppScript Parse(string given)
     {
         var option = Flags.App.Name;
-        if (UrlSecrets.IsRequest(given))
+        if (Passwords.IsRequest(given))
         {
             return new AppScript(option, [new HttpLine(option, given)], Environment.GetEnvironmentVariable, _ => "");
         }

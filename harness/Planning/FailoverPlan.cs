@@ -58,7 +58,7 @@ internal static class FailoverPlan
             $"--failovers measures how long writes are down, but {workload.Name} has none; omit --workload", Flags.Workload);
         if (faults.Trigger is { } command)
         {
-            _ = ShellPasswords.Expand(command);
+            _ = Passwords.ExpandCommand(command);
         }
         else if (!place.HasService && FaultSupport.WhyNot(faults.FailoverBy, store, place) is { } why)
         {
@@ -124,7 +124,7 @@ internal static class FailoverPlan
     {
         if (faults.Trigger is { } command)
         {
-            return $"runs `{ShellPasswords.Hide(command)}`{times}";
+            return $"runs `{Passwords.Hide(command, Passwords.CommandOption)}`{times}";
         }
 
         var victim = store.Nodes == 1 ? "the only node" : "the next node (no primary is known)";

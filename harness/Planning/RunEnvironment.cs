@@ -39,7 +39,8 @@ internal sealed class RunEnvironment(
 
     private bool IsSecret(string name, string value) => Secrets.IsSecretName(name)
         || (Placeholders.Variable + name).StartsWith(Placeholders.Secret, StringComparison.Ordinal)
-        || value.Split('\n').Any(line => Passwords.Hide(line) != line || ShellPasswords.In(line).Any())
+        || value.Split('\n')
+            .Any(line => Passwords.In(line).Any() || Passwords.In(line, Passwords.CommandOption).Any())
         || system.Source.HasSecretIn(value);
 
     private bool Matters(string name) => name == NodeProgramVariable

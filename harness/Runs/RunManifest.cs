@@ -153,7 +153,7 @@ internal static class RunManifest
             yield return new("backoff_ns", Text(run.Load.BackoffNanos));
         }
 
-        if (run.Request.Spec.Get(Flags.App) is { } app && !UrlSecrets.IsRequest(app))
+        if (run.Request.Spec.Get(Flags.App) is { } app && !Passwords.IsRequest(app))
         {
             yield return new("app_file", app);
         }

@@ -39,7 +39,7 @@ internal abstract class SystemDescription
     /// <summary>
     /// Removes the store description's secrets from text. Apply this to everything that is displayed or saved.
     /// </summary>
-    public string Redact(string text) => File?.Secrets.Redact(text) ?? text;
+    public string Redact(string text) => File?.Secrets.Redactor.Redact(text) ?? text;
 
     public virtual SystemDescription WithRoundTrip(TimeSpan roundTrip) => this;
 

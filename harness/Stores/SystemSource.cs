@@ -11,7 +11,7 @@ internal sealed class SystemSource(SystemFile? file)
     public string? Path => file?.Path;
 
     /// <summary>The text of the user's description, if it has no secrets and so works in another process.</summary>
-    public string? PortableText => file is { Path: not null, Secrets.Exist: false } ? file.Text : null;
+    public string? PortableText => file is { Path: not null, Secrets.Redactor.IsEmpty: true } ? file.Text : null;
 
     /// <summary>True if the user has stated how many nodes may fail, and has not inherited that.</summary>
     public bool StatesTolerance => file is { Path: not null, OwnsTolerance: true };
@@ -36,10 +36,10 @@ internal sealed class SystemSource(SystemFile? file)
     public void Save(string path) => file?.Save(path);
 
     /// <summary>Keeps the description's passwords out of all that this process prints.</summary>
-    public void HidePasswords() => PasswordFilter.Learn(file?.Secrets.Certain ?? []);
+    public void HidePasswords() => Redactor.Learn(file?.Secrets.Certain ?? []);
 
     public bool HasSecretIn(string text) => file?.Secrets.AreIn(text) ?? false;
 
     /// <summary>Removes the secrets from the logs in a directory, and returns any warnings.</summary>
-    public IReadOnlyList<string> RedactLogs(string directory) => file?.Secrets.RedactLogs(directory) ?? [];
+    public IReadOnlyList<string> RedactLogs(string directory) => file?.Secrets.Redactor.RedactLogs(directory) ?? [];
 }

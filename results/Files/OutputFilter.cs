@@ -12,10 +12,10 @@ public abstract class OutputFilter
     protected static OutputFilter? Current { get => Ambient.Value; set => Ambient.Value = value; }
 
     /// <summary>Returns the text as it may be printed or saved.</summary>
-    public static string Apply(string text) => Current?.Rewrite(text) ?? text;
+    public static string Apply(string text) => Current?.Redact(text) ?? text;
 
     /// <summary>Writes a text file through the filter.</summary>
     public static void WriteFile(string path, string text) => File.WriteAllText(path, Apply(text));
 
-    protected abstract string Rewrite(string text);
+    public abstract string Redact(string text);
 }

@@ -101,8 +101,7 @@ internal sealed class ServerInquiry(
 
     private static IReadOnlyList<FoundLogin> Hidden(IReadOnlyList<FoundLogin> logins)
     {
-        PasswordFilter.Learn(logins.Select(login => login.Password).OfType<string>()
-            .Select(password => KeyValuePair.Create(password, $"{{{Passwords.Placeholder}}}")));
+        Redactor.Learn(logins.Select(login => login.Password).OfType<string>());
         return logins;
     }
 

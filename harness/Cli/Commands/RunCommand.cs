@@ -79,6 +79,6 @@ internal static class RunCommand
         RunRequest run, CliContext context, string? note, CancellationToken cancel) => context.MakeAsync(
         run, () => DryRun.ShowAsync(run, context, cancel),
         view => context.Run(
-            run.With(run.Context with { Argv = [.. ShellPasswords.HideAll(context.Argv)] }), view, cancel),
+            run.With(run.Context with { Argv = [.. Passwords.HideAll(context.Argv)] }), view, cancel),
         note);
 }

@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Testbed.Harness.Machine.Timing;
-using Testbed.Harness.Stores.Redaction;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -192,7 +191,7 @@ internal sealed partial class AppClient(
         };
         foreach (var cookie in Header(response, "Set-Cookie").Select(each => CookieValue().Match(each).Value))
         {
-            body = cookie.Length > 0 ? body.Replace(cookie, UrlSecrets.Hidden, StringComparison.Ordinal) : body;
+            body = cookie.Length > 0 ? body.Replace(cookie, AppScript.Hidden, StringComparison.Ordinal) : body;
         }
 
         var isPage = response.Content.Headers.ContentType?.MediaType == "text/html";

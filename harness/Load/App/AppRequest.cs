@@ -83,7 +83,7 @@ internal sealed partial class AppRequest
             .Where(header => !PublicHeaders.Any(name => header.Name.StartsWith(name, AnyCase)))
             .SelectMany(header => HeaderWord().Matches(header.Value).Select(word => word.Value).Append(header.Value));
         var fields = SecretField().Matches(_body?.Invoke(SampleValues) ?? "").Select(field => field.Groups["value"].Value);
-        var ofUrl = UrlSecrets.In(_url(SampleValues));
+        var ofUrl = Passwords.In(_url(SampleValues), Passwords.RequestOption);
         return values.Concat(fields).Concat(ofUrl).SelectMany(text => new[] { text, Uri.UnescapeDataString(text) });
     }
 
@@ -163,6 +163,6 @@ internal sealed partial class AppRequest
     private static partial Regex HeaderWord();
 
     [GeneratedRegex(
-        "(?:" + UrlSecrets.Name + """)(?:"\s*:\s*"(?<value>(?:[^"\\]|\\.)+)|[=>](?<value>[^&<\s]+))""", RegexOptions.IgnoreCase)]
+        "(?:" + Passwords.NameInRequest + """)(?:"\s*:\s*"(?<value>(?:[^"\\]|\\.)+)|[=>](?<value>[^&<\s]+))""", RegexOptions.IgnoreCase)]
     private static partial Regex SecretField();
 }

@@ -1,10 +1,14 @@
+using System.Text.RegularExpressions;
 using Testbed.Harness.Stores.Redaction;
 
 namespace Testbed.Harness.Load.App;
 
 /// <summary>The requests of <c>--app</c>: one that is repeated, and optionally one that reads its write back.</summary>
-internal sealed class AppScript
+internal sealed partial class AppScript
 {
+    /// <summary>The text that replaces a secret in an answer of the application.</summary>
+    public const string Hidden = "{secret}";
+
     private const int MinSecretLength = 4;
 
     private readonly Redactor _secrets;
@@ -35,8 +39,7 @@ internal sealed class AppScript
             CheckPair(first.Url, second.Url);
         }
 
-        _secrets = new Redactor(secrets.Where(secret => secret.Length >= MinSecretLength).Distinct()
-            .Select(secret => KeyValuePair.Create(secret, UrlSecrets.Hidden)));
+        _secrets = new Redactor(secrets.Where(secret => secret.Length >= MinSecretLength), Hidden);
     }
 
     public AppRequest Probe { get; }
@@ -61,7 +64,10 @@ internal sealed class AppScript
     }
 
     /// <summary>Hides the secrets of the requests, and whatever else looks like a token.</summary>
-    public string Redact(string text) => UrlSecrets.HideTokens(_secrets.Redact(text));
+    public string Redact(string text) => Token().Replace(_secrets.Redact(text), Hidden);
+
+    [GeneratedRegex(Passwords.Token)]
+    private static partial Regex Token();
 
     private void CheckPair(HttpLine first, HttpLine second)
     {

@@ -25,7 +25,7 @@ internal sealed class TriggerCommand(
     /// <summary>A command that is stopped halfway may leave a node down, so it gets this long after Ctrl-C.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
-    private readonly string _command = ShellPasswords.Expand(faults.Trigger ?? "");
+    private readonly string _command = Passwords.ExpandCommand(faults.Trigger ?? "");
 
     /// <summary>True once a run of the command has failed, which ends the series.</summary>
     public bool HasFailed { get; private set; }
@@ -78,8 +78,8 @@ internal sealed class TriggerCommand(
 
     private string Redact(string text)
     {
-        text = ShellPasswords.HideIn(ColourCodes.Strip(text), _command);
-        return OutputFilter.Apply(system.Redact(text));
+        var own = new Redactor(Passwords.In(_command, Passwords.CommandOption), Passwords.Hidden);
+        return OutputFilter.Apply(system.Redact(own.Redact(ColourCodes.Strip(text))));
     }
 
     private void Log(string text)

@@ -135,7 +135,7 @@ internal sealed partial record Variant(
         .Prepend(first))) + Suffix;
 
     private static string WithoutPassword(string text) =>
-        Passwords.Hide(text).Replace($"{{{Passwords.Placeholder}}}", "***", StringComparison.Ordinal);
+        Passwords.Hide(text).Replace(Passwords.Hidden, "***", StringComparison.Ordinal);
 
     [GeneratedRegex(@"\s+(?=-{0,2}[a-z][\w.-]*=)")]
     private static partial Regex NextOption();

@@ -90,7 +90,7 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
             var log = Path.Combine(gate, $"build-{commit[..7]}.log");
             if (await WhyNotBuiltAsync(checkout, log, cancel) is { } why)
             {
-                throw new UsageException(TableLayout.Printable(system.Secrets.Redact($"{name} cannot be built: {why}")));
+                throw new UsageException(TableLayout.Printable(system.Secrets.Redactor.Redact($"{name} cannot be built: {why}")));
             }
 
             var program = ProgramAt(system, system.Build!.Program, checkout);
@@ -137,8 +137,8 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
 
             var result = await ProgramRun
                 .RunAsync([program, .. words.Skip(1)], checkout, null, cancel, mayLeaveHelpers: true);
-            var command = string.Join(' ', words.Select(system.Secrets.Redact).Select(ShellWord.Quote));
-            await File.AppendAllTextAsync(log, $"$ {command}\n{system.Secrets.Redact(result.Output + result.Errors)}", cancel);
+            var command = string.Join(' ', words.Select(system.Secrets.Redactor.Redact).Select(ShellWord.Quote));
+            await File.AppendAllTextAsync(log, $"$ {command}\n{system.Secrets.Redactor.Redact(result.Output + result.Errors)}", cancel);
             if (result.ExitCode != 0)
             {
                 var cause = (result.Errors + "\n" + result.Output).Split('\n')

@@ -98,7 +98,7 @@ internal static class DescribedClient
         }
         catch (ExternalClientException e)
         {
-            throw new UsageException(file.Secrets.Redact(e.Message));
+            throw new UsageException(file.Secrets.Redactor.Redact(e.Message));
         }
     }
 }

@@ -88,7 +88,7 @@ internal sealed class NodeValues
 
     public string this[string name] { get => _values[name]; set => _values[name] = value; }
 
-    public string Redact(string text) => _file.Secrets.Redact(text);
+    public string Redact(string text) => _file.Secrets.Redactor.Redact(text);
 
     /// <summary>True if the store's description comes with the harness.</summary>
     public bool IsBundled => _file.Path is null;

@@ -1,46 +1,87 @@
 using System.Text.RegularExpressions;
+using Testbed.Clients;
 using Testbed.Clients.Urls;
 using Testbed.Harness.Stores.Syntax;
+using Testbed.Reports;
 
 namespace Testbed.Harness.Stores.Redaction;
 
 /// <summary>
-/// Keeps the passwords in options out of everything that is printed or saved. They are recognized by their position, so
-/// that a password such as "postgres" does not garble the rest of a command.
+/// Finds the passwords in the value of an option. They are recognized by their position, so that a password such as
+/// "postgres" does not garble the rest of a command. The option decides the syntax: a shell command, an HTTP request,
+/// or else a URL, connection string or setting.
 /// </summary>
 internal static partial class Passwords
 {
+    public const string CommandOption = "--trigger";
+    public const string RequestOption = "--app";
+
     /// <summary>The name of the placeholder that replaces a password, so that a saved command still works.</summary>
     public const string Placeholder = Placeholders.Variable + "TESTBED_PASSWORD";
+
+    /// <summary>The text that replaces a password.</summary>
+    public const string Hidden = "{" + Placeholder + "}";
+
+    /// <summary>The pattern for the end of a secret's name in a request's query or body.</summary>
+    public const string NameInRequest =
+        Secrets.Name + "|key|auth|authorization|jwt|bearer|sig|signature|session|sess(?:ion)?[-_]?id|sid|cookie|ticket|credentials?";
+
+    /// <summary>A word that has a long run of letters and digits. Names, numbers and UUIDs have none.</summary>
+    public const string Token =
+        @"(?<![\w.%~+-])(?=[\w.%~+-]*?(?=[A-Za-z0-9]{16})(?=[A-Za-z]*\d)\d*[A-Za-z])[\w.%~+-]+=*";
+
+    /// <summary>A shell word without its quotes. References to variables and files are no passwords.</summary>
+    private const string ShellValue = """(?:'(?<value>[^']+)'|"(?![$`])(?<value>[^"]+)"|(?![$`'"])(?<value>[^\s;|&'"]+))""";
 
     private const string Keyword = @"(?:[\w.-]*" + Secrets.Name + "|pwd|psw)";
     private const RegexOptions Options =
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.Singleline;
 
-    /// <summary>Replaces the passwords in one argument, such as a URL or <c>db.passwd=secret</c>.</summary>
-    public static string Hide(string argument) => PositionsIn(argument).Replace(
-        argument, found => Reference().IsMatch(found.Value) ? found.Value : $"{{{Placeholder}}}");
+    // In order: a URL's user:password@, a variable or option with a telling name, and the short options of the
+    // stores' tools, sshpass and curl.
+    private static readonly Lazy<Regex> InCommand = new(() => new(
+        @"://[^:/\s@]*:(?!\$)(?<value>[^\s/]+)@"
+        + @"|(?<=(?i:" + Secrets.Name + @")=|\s--(?i:[\w-]*" + Secrets.Name + @")\s+|\b(?:Bearer|Basic)\s+|"
+        + string.Join('|', KnownServer.All.SelectMany(server => server.ToolPasswords))
+        + @"|\bsshpass\s+-p\s*|\s(?:-u[\s=]*|--user[\s=]+)[\w.-]+:)" + ShellValue
+        + @"|\s(?:-u|--user)[\s=]+['""][\w.-]+:(?!\$)(?<value>[^'""]+)"));
 
-    /// <summary>Replaces the secrets in the value of an option, by the rules for that option.</summary>
-    public static string Hide(string value, string? option) => option switch
+    /// <summary>Replaces the passwords in one argument, such as a URL or <c>db.passwd=secret</c>.</summary>
+    public static string Hide(string argument, string? option = null)
     {
-        ShellPasswords.Option => ShellPasswords.Hide(value),
-        UrlSecrets.Option => UrlSecrets.Hide(value),
-        _ => Hide(value),
-    };
+        foreach (var (index, found) in Find(argument, option).Index().Reverse())
+        {
+            // A request's secrets differ from the database's password, so each gets its own .http variable.
+            var suffix = index == 0 ? "" : FormattableString.Invariant($"_{index + 1}");
+            var placeholder = option == RequestOption ? "{{$env.TESTBED_APP_SECRET" + suffix + "}}" : Hidden;
+            argument = argument.Remove(found.Index, found.Length).Insert(found.Index, placeholder);
+        }
+
+        return argument;
+    }
+
+    /// <summary>Replaces the passwords in a command line.</summary>
+    public static IEnumerable<string> HideAll(IReadOnlyList<string> arguments) =>
+        WithOptions(arguments).Select(each => Hide(each.Argument, each.Option));
 
     /// <summary>Returns the passwords in one argument, as they were typed.</summary>
-    public static IEnumerable<string> In(string argument) =>
-        PositionsIn(argument).Matches(argument).Select(found => found.Value).Where(text => !Reference().IsMatch(text));
+    public static IEnumerable<string> In(string argument, string? option = null) =>
+        Find(argument, option).Select(found => found.Value);
+
+    /// <summary>Returns each word of a command line with its option, if that has a syntax of its own.</summary>
+    public static IEnumerable<(string Argument, string? Option)> WithOptions(IReadOnlyList<string> arguments) =>
+        arguments.Select((argument, i) => (argument, Array.Find(
+            [CommandOption, RequestOption],
+            option => AgainCommand.IsOption(argument, option) || (i > 0 && arguments[i - 1] == option))));
 
     /// <summary>Replaces the passwords of an argument wherever a message quotes them.</summary>
     public static string HideIn(string message, string argument)
     {
-        foreach (var found in PositionsIn(argument).Matches(argument).Where(found => !Reference().IsMatch(found.Value)))
+        foreach (var found in Find(argument, option: null))
         {
             // Include the separator before the password, since the password alone may be an ordinary word.
             var separator = argument[found.Index - 1];
-            message = message.Replace(separator + found.Value, $"{separator}{{{Placeholder}}}", StringComparison.Ordinal);
+            message = message.Replace(separator + found.Value, separator + Hidden, StringComparison.Ordinal);
         }
 
         return message;
@@ -60,6 +101,24 @@ internal static partial class Passwords
         return Environment.GetEnvironmentVariable(variable) ?? throw new UsageException(
             $"an option uses {text}, because runs save no passwords; set the environment variable {variable}");
     }
+
+    /// <summary>Restores a saved command. Throws <see cref="UsageException"/> if the variable is not set.</summary>
+    public static string ExpandCommand(string command) => command.Contains(Hidden, StringComparison.Ordinal)
+        ? command.Replace(Hidden, Expand(Hidden), StringComparison.Ordinal)
+        : command;
+
+    /// <summary>Returns false if the value of <c>--app</c> is the path of a file.</summary>
+    public static bool IsRequest(string argument) => Request().IsMatch(argument);
+
+    /// <summary>Returns the places of the passwords. A reference to a variable is no password.</summary>
+    private static IEnumerable<Group> Find(string argument, string? option) => option switch
+    {
+        CommandOption => InCommand.Value.Matches(argument).Select(match => match.Groups["value"])
+            .Where(found => found.Value != Hidden),
+        RequestOption when !IsRequest(argument) => [],
+        RequestOption => InRequest().Matches(argument).Where(found => !HttpReference().IsMatch(found.Value)),
+        _ => PositionsIn(argument).Matches(argument).Where(found => !Reference().IsMatch(found.Value)),
+    };
 
     /// <summary>Returns the pattern for an argument's form, which decides where a password ends.</summary>
     private static Regex PositionsIn(string argument)
@@ -118,4 +177,20 @@ internal static partial class Passwords
         + @"|(?<=^(?!pass=)\s*[\w.:=-]*" + Secrets.Name + @"\s*=).+",
         Options)]
     private static partial Regex Position();
+
+    [GeneratedRegex(@"://|^(?:--app[=:])?\s*(?:\{\{|(?i:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)\s)")]
+    private static partial Regex Request();
+
+    [GeneratedRegex(@"^\{\{[^{}]*\}\}$")]
+    private static partial Regex HttpReference();
+
+    // In order: the password of user:password@, a lone token@, a parameter with a telling name, and a token in the
+    // path or the query.
+    [GeneratedRegex(
+        @"(?<=(?:://|^\S+\s+)[^:/?\s]*:)(?!//|\d+[/?])(?:\{\{[^{}]*\}\}|\S+)(?=@)"
+        + @"|(?<=://)[^:/?\s{]+(?=:?@)"
+        + @"|(?<=[?&;](?:[\w.%-]*(?:" + NameInRequest + @")|code)=)(?:\{\{[^{}]*\}\}|[^&\s])+"
+        + @"|(?<=[^:/][/?][^\s{]*)" + Token,
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex InRequest();
 }

@@ -34,9 +34,7 @@ internal sealed partial class Secrets
         "program", "matches", "after", "count", "tolerates", "failures", "timeout",
     ];
 
-    private readonly Dictionary<string, string> _placeholders = new(StringComparer.Ordinal);
-    private readonly Redactor _literals;
-    private readonly Redactor _all;
+    private readonly List<(string Value, string Name, Certainty Certainty)> _found = [];
     private readonly Redactor _likely;
     private readonly JsonPart _description;
     private readonly IReadOnlyDictionary<string, string> _variables;
@@ -49,49 +47,40 @@ internal sealed partial class Secrets
         var literals = passwords.FindAll(text => !Placeholders.Names(text).Any());
         foreach (var (index, value) in literals.Index())
         {
-            Hide(value, FormattableString.Invariant($"{Placeholders.Secret}{index + 1}"));
+            var name = FormattableString.Invariant($"{Placeholders.Secret}{index + 1}");
+            _found.Add((value, name, Certainty.Literal));
         }
 
         var usedAsPassword = passwords.SelectMany(Placeholders.Names).ToHashSet();
-        List<string> likely = [.. literals];
-        List<string> certain = [.. literals];
         foreach (var (name, value) in variables.Where(variable => variable.Value.Length > 0))
         {
-            var isSecret = usedAsPassword.Contains(name) || EndsWithName().IsMatch(name);
-            if (isSecret || value.Length >= MinSecretLength)
+            if (usedAsPassword.Contains(name) || IsSecretName(name))
             {
-                Hide(value, name);
+                _found.Add((value, name, Certainty.Certain));
             }
-
-            if (isSecret)
+            else if (value.Length >= MinSecretLength)
             {
-                certain.Add(value);
-            }
-
-            if (isSecret || value.Length >= MinTokenLength)
-            {
-                likely.Add(value);
+                _found.Add((value, name, value.Length >= MinTokenLength ? Certainty.Likely : Certainty.Possible));
             }
         }
 
         if (BasicLogin(description["client"]?["settings"], variables) is { } login)
         {
-            Hide(login, "login");
-            likely.Add(login);
-            certain.Add(login);
+            _found.Add((login, "login", Certainty.Certain));
         }
 
-        _literals = new Redactor(_placeholders.IntersectBy(literals, each => each.Key));
-        Certain = [.. _placeholders.IntersectBy(certain, each => each.Key)];
-        _all = new Redactor(_placeholders);
-        _likely = new Redactor(_placeholders.IntersectBy(likely, each => each.Key));
+        Redactor = new(AtLeast(Certainty.Possible));
+        _likely = new(AtLeast(Certainty.Likely));
     }
 
-    /// <summary>True if the store description contains any secrets.</summary>
-    public bool Exist => !_all.IsEmpty;
+    /// <summary>How sure it is that a value is a secret. A literal one is written in the description itself.</summary>
+    private enum Certainty { Possible, Likely, Certain, Literal }
+
+    /// <summary>Hides every possible secret in a message or log.</summary>
+    public Redactor Redactor { get; }
 
     /// <summary>The passwords with their placeholders, without the other variables' values.</summary>
-    public IReadOnlyList<KeyValuePair<string, string>> Certain { get; }
+    public IEnumerable<KeyValuePair<string, string>> Certain => AtLeast(Certainty.Certain);
 
     public static bool IsSecretName(string name) => EndsWithName().IsMatch(name);
 
@@ -111,11 +100,6 @@ internal sealed partial class Secrets
         });
     }
 
-    /// <summary>Redacts secrets from a message or log line.</summary>
-    public string Redact(string text) => _all.Redact(text);
-
-    public IReadOnlyList<string> RedactLogs(string directory) => LogRedaction.Apply(_all, directory);
-
     /// <summary>
     /// Returns true if the text probably contains a secret. A user's file that contains one must not be shared, and
     /// cannot be redacted because that might break it.
@@ -125,11 +109,12 @@ internal sealed partial class Secrets
     /// <summary>Redacts secrets from the store description's JSON, preserving its formatting.</summary>
     public string RedactJson(string json)
     {
+        var literals = new Redactor(AtLeast(Certainty.Literal));
         var bytes = Encoding.UTF8.GetBytes(json);
         var reader = new Utf8JsonReader(
             bytes, JsonPart.Reading with { CommentHandling = JsonCommentHandling.Allow });
         var (copy, copied, key) = (new StringBuilder(), 0, "");
-        while (!_literals.IsEmpty && reader.Read())
+        while (!literals.IsEmpty && reader.Read())
         {
             var (from, to) = ((int)reader.TokenStartIndex, (int)reader.BytesConsumed);
             var written = Encoding.UTF8.GetString(bytes, from, to - from);
@@ -139,13 +124,13 @@ internal sealed partial class Secrets
             }
             else if (reader.TokenType == JsonTokenType.Comment)
             {
-                written = _literals.Redact(written);
+                written = literals.Redact(written);
             }
             else if (
                 reader.TokenType is JsonTokenType.String or JsonTokenType.Number && !Verbatim.Contains(key))
             {
                 var text = reader.TokenType == JsonTokenType.String ? reader.GetString()! : written;
-                var redacted = _literals.Redact(text);
+                var redacted = literals.Redact(text);
                 written = redacted == text ? written
                     : $"\"{JsonEncodedText.Encode(redacted, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
             }
@@ -157,7 +142,8 @@ internal sealed partial class Secrets
         return copy.Append(Encoding.UTF8.GetString(bytes.AsSpan(copied))).ToString();
     }
 
-    private void Hide(string value, string name) => _placeholders.TryAdd(value, $"{{{name}}}");
+    private IEnumerable<KeyValuePair<string, string>> AtLeast(Certainty certainty) => _found
+        .Where(each => each.Certainty >= certainty).Select(each => KeyValuePair.Create(each.Value, $"{{{each.Name}}}"));
 
     /// <summary>
     /// Returns the client's credentials encoded for HTTP Basic authentication, or null if there are none.

@@ -121,6 +121,6 @@ public sealed class FailoverOptionTests : IDisposable
 
         var run = _cli.Captured!;
         Assert.Equal((command, saved, saved), (run.Faults.Trigger, run.Output.Argv[^1], run.Spec.Arguments.Last()));
-        Assert.Equal(saved, ShellPasswords.Hide(saved));
+        Assert.Equal(saved, Passwords.Hide(saved, "--trigger"));
     }
 }

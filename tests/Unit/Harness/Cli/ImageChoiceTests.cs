@@ -41,7 +41,8 @@ public sealed class ImageChoiceTests : IDisposable
 
         Assert.Equal(0, await _cli.Run(line.Split(' ')));
         Assert.True(
-            _cli.Captured!.System is { Launcher: { Image: null, PullsImage: false }, File.Secrets.Exist: false });
+            _cli.Captured!.System
+                is { Launcher: { Image: null, PullsImage: false }, File.Secrets.Redactor.IsEmpty: true });
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using CsCheck;
 using Testbed.Clients.Http;
 using Testbed.Harness.Stores.External;
 using Testbed.Harness.Stores.Redaction;
+using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Systems;
@@ -13,6 +14,18 @@ public sealed class RedactorTests
     private const string Hidden = "{env:X}";
 
     private static readonly string[] Words = ["a.b", "a%2Eb", "x", " "];
+
+    /// <summary>Options and their values, in which § stands for the password.</summary>
+    private static readonly (string Option, string Template)[] Places =
+    [
+        ("--nodes", "postgres://me:§@db:5432/shop"), ("--nodes", "redis://§@db"),
+        ("--nodes", "jdbc:mysql://db/shop?user=me&password=§"), ("--nodes", "me:§@tcp(db:3306)/shop"),
+        ("--nodes", "Host=db;Username=me;Password=§;Database=shop"), ("--nodes", "host=db password=§ user=me"),
+        ("--nodes", "db:6379,password=§,ssl=false"), ("--setting", "requirepass=§"), ("-p", "db.passwd=§"),
+        ("--trigger", "redis-cli -a § failover"), ("--trigger", "PGPASSWORD='§' psql -c 'select 1'"),
+        ("--trigger", "mysql -p§ -e 'stop replica'"), ("--trigger", "curl -u me:§ http://db/switchover"),
+        ("--app", "http://me:§@web/orders"), ("--app", "POST http://web/orders?token=§&n=1"),
+    ];
 
     [Fact]
     public void A_secret_is_found_however_it_was_escaped() =>
@@ -26,6 +39,39 @@ public sealed class RedactorTests
             var redactor = Of(secret);
             Assert.All(forms, form => Assert.Equal($"({Hidden})", redactor.Redact($"({form})")));
         });
+
+    [Fact]
+    public void A_password_in_an_option_appears_neither_in_the_saved_command_nor_in_any_output()
+    {
+        var distinct = Gen.String[Gen.Char["aZ9._~!*-ü"], 5, 16].Select(text => $"Q{text}7x");
+        var word = Gen.String[Gen.Char["qzj"], 5, 12];
+        Gen.Select(Gen.Int[0, Places.Length - 1], distinct, word, Gen.Bool, Gen.Bool).Sample(each =>
+        {
+            var (place, strong, weak, isWeak, isJoined) = each;
+            var (option, template) = Places[place];
+            var password = isWeak ? weak : strong;
+            var value = template.Replace("§", password, StringComparison.Ordinal);
+            string[] line = isJoined ? ["run", $"{option}={value}"] : ["run", option, value];
+            List<string> outputs = [string.Join(' ', line), $"login failed: password={password}"];
+            if (!isWeak)
+            {
+                outputs.AddRange([$"bad {password}.", Uri.EscapeDataString(value), JsonSerializer.Serialize(line)]);
+            }
+
+            // The filter belongs to the context of its command, and must not outlive this case.
+            ExecutionContext.Run(ExecutionContext.Capture()!, _ =>
+            {
+                Redactor.Begin(line);
+                outputs = outputs.ConvertAll(OutputFilter.Apply);
+            }, null);
+
+            Assert.All(outputs.Concat(Passwords.HideAll(line)), shown =>
+            {
+                Assert.DoesNotContain(password, shown, StringComparison.Ordinal);
+                Assert.DoesNotContain(Uri.EscapeDataString(password), shown, StringComparison.Ordinal);
+            });
+        });
+    }
 
     [Theory]
     [InlineData("Bearer%20data", "Bearer%20" + Hidden)]
@@ -41,7 +87,7 @@ public sealed class RedactorTests
         var file = SystemFile.Read(
             "mine", """{ "like": "etcd", "client": { "kind": "etcd", "settings": { "user": "me", "password": "mine" } } }""");
 
-        Assert.Equal("Basic {login}", file.Secrets.Redact("Basic " + Convert.ToBase64String("me:mine"u8)));
+        Assert.Equal("Basic {login}", file.Secrets.Redactor.Redact("Basic " + Convert.ToBase64String("me:mine"u8)));
     }
 
     [Fact]
@@ -64,13 +110,13 @@ public sealed class RedactorTests
         File.WriteAllText(directory.In("n1.log"), "hunter2");
         Directory.CreateDirectory(directory.In("n0.log.new"));
 
-        var warnings = LogRedaction.Apply(Of("hunter2"), directory.FullPath);
+        var warnings = Of("hunter2").RedactLogs(directory.FullPath);
 
         Assert.Contains("n0.log", Assert.Single(warnings), StringComparison.Ordinal);
         Assert.Equal([Hidden], Directory.GetFiles(directory.FullPath).Select(File.ReadAllText));
     }
 
-    private static Redactor Of(string secret) => new([new(secret, Hidden)]);
+    private static Redactor Of(string secret) => new([secret], Hidden);
 
     private static string Sent(string secret, TextPlace place) =>
         new HttpTemplate([new("x", true)], place, new Dictionary<string, string> { ["x"] = secret }).FillText(default);

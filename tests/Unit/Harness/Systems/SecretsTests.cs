@@ -46,7 +46,7 @@ public sealed class SecretsTests
     [MemberData(nameof(SystemFileTests.Shipped), MemberType = typeof(SystemFileTests))]
     public void A_description_without_secrets_is_copied_as_it_is(string name)
     {
-        Assert.False(ExternalSystems.Find(name)!.File.Secrets.Exist);
+        Assert.True(ExternalSystems.Find(name)!.File.Secrets.Redactor.IsEmpty);
         Assert.Equal(ExternalSystems.TextOf(name), ExternalSystems.Find(name)!.File.Text);
     }
 
@@ -61,7 +61,7 @@ public sealed class SecretsTests
         using var directory = new ScratchDirectory();
         File.WriteAllText(directory.In("n0.log"), "started\nx -a 'it'\\''s {port}'\nit's {port} is wrong\n");
         var system = Read(text);
-        system.File.Secrets.RedactLogs(directory.FullPath);
+        system.File.Secrets.Redactor.RedactLogs(directory.FullPath);
 
         Assert.Equal(["-a", "it's {port}", "{env:SECRETS_TEST}"], system.Launcher.Arguments(SystemFileTests.Start(0, "memory")));
         Assert.Equal(text, system.File.Text);
