@@ -65,7 +65,8 @@ public static partial class DurationText
     private static decimal? NanosOf(string text)
     {
         var match = Form().Match(text.Trim());
-        var (sum, before) = (0m, long.MaxValue);
+        var sum = 0m;
+        var before = long.MaxValue;
         for (var i = 0; i < match.Groups["number"].Captures.Count; i++)
         {
             var name = match.Groups["unit"].Captures[i].Value.ToLowerInvariant();

@@ -94,9 +94,11 @@ internal static class FailoverPlan
     }
 
     /// <summary>Returns the longest measurement: the user's duration, or else all waits of each failover.</summary>
-    public static long LimitNanos(FaultSettings faults, LoadSettings load) => load.IsDurationChosen
-        ? load.DurationNanos
-        : load.DurationNanos + ((faults.HasApp ? 3 : 2) * faults.Failovers * faults.FailoverWaitNanos);
+    public static long LimitNanos(FaultSettings faults, LoadSettings load)
+    {
+        var waits = (faults.HasApp ? 3 : 2) * faults.Failovers;
+        return load.DurationNanos + (load.IsDurationChosen ? 0 : waits * faults.FailoverWaitNanos);
+    }
 
     public static string Describe(FaultSettings faults, LoadSettings load, StoreFacts store)
     {

@@ -18,6 +18,6 @@ internal enum RunQuestion
     /// <summary>How much latency and traffic does the distance between the sites cause?</summary>
     Sites,
 
-    /// <summary>What did the faults cost? A run whose verdict does not count has no answer to this.</summary>
+    /// <summary>How much did the faults cost? A run whose verdict does not count has no answer to this.</summary>
     Faults,
 }

@@ -15,7 +15,7 @@ public enum AppReply : byte
 }
 
 /// <summary>One request to the user's application.</summary>
-/// <param name="Words">What the application did, as in <see cref="AppMetrics.LastFailure"/>.</param>
+/// <param name="Words">The application's reaction, as in <see cref="AppMetrics.LastFailure"/>.</param>
 public readonly record struct AppCall(long SentNanos, long TookNanos, AppReply Reply, string Words = "")
 {
     public bool IsOk => Reply == AppReply.Ok;

@@ -12,7 +12,7 @@ namespace Testbed.Harness.Load.App;
 /// <summary>Returns the address at which this machine reaches a host and port that a request names.</summary>
 internal delegate DnsEndPoint AppRoute(DnsEndPoint named);
 
-/// <param name="Words">What the application did, as in <see cref="AppMetrics.LastFailure"/>.</param>
+/// <param name="Words">The application's reaction, as in <see cref="AppMetrics.LastFailure"/>.</param>
 internal sealed record AppAnswer(AppReply Reply, string Words, int Status = 0)
 {
     /// <summary>The id or the path that the application returned for a write, or null.</summary>

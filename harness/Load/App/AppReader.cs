@@ -68,7 +68,8 @@ internal sealed class AppReader(AppScript script, AppClient client, RunClock clo
 
         if (!isServing && unread.Count + absent.Count == distinct.Count)
         {
-            (unread, absent) = (distinct, []);
+            unread = distinct;
+            absent = [];
         }
 
         var status = writes.CountBy(write => write.Status).MaxBy(each => each.Value).Key;

@@ -140,9 +140,11 @@ internal sealed partial class AppRequest
         var type = Header("Content-Type") ?? "";
         var isForm = type.Contains("x-www-form-urlencoded", AnyCase);
         var lineEnd = type.StartsWith("multipart/", AnyCase) ? "\r\n" : "\n";
-        var parts = lines.ConvertAll(line => variables.Compile(isForm ? line with { Text = FormSpace().Replace(line.Text, "") } : line));
+        var separator = isForm ? "" : lineEnd;
+        var parts = lines.ConvertAll(
+            line => variables.Compile(isForm ? line with { Text = FormSpace().Replace(line.Text, "") } : line));
         return parts.Count == 0 ? null
-            : values => string.Join(isForm ? "" : lineEnd, parts.Select(part => part(values))).Trim();
+            : values => string.Join(separator, parts.Select(part => part(values))).Trim();
     }
 
     [GeneratedRegex(@"^[A-Za-z][\w+.-]*://")]
