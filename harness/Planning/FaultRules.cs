@@ -132,7 +132,7 @@ internal static class FaultRules
         var needsRoles = run.Faults.Failovers == 0
             && plan.Faults.Any(fault => fault.Target.Kind is TargetKind.Leader or TargetKind.Follower);
         UsageException.ThrowIf(needsRoles && !found.HasLeader,
-            $"no single node says that it is the primary; name a node, as in --fault kill:n0@10s ({found.Describe()})",
+            $"no single node says that it is the primary; name a node, as in --fault {(found.Pods is null ? "kill" : "delete")}:n0@10s ({found.Describe()})",
             Flags.Schedule);
 
         UsageException.ThrowIf(

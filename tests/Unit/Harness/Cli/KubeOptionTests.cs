@@ -43,6 +43,18 @@ public sealed class KubeOptionTests
         Assert.Equal(rate, cli.Captured!.RatePerSecond);
     }
 
+    [Theory]
+    [InlineData("--failovers 3", "delete", 50)]
+    [InlineData("--failovers 3 --failover-by kill --rate 300", "kill", 300)]
+    [InlineData("--namespace shop", "kill", 200)]
+    public async Task Behind_a_Service_the_default_is_to_delete_the_primary_under_a_light_load(
+        string args, string fault, double rate)
+    {
+        using var cli = new CliRun();
+        Assert.Equal(0, await cli.Run(["run", "--service", "shop", "--nodes", "postgres://shop", "--yes", .. args.Split(' ')]));
+        Assert.Equal((fault, rate), (cli.Captured!.Faults.FailoverBy.Name, cli.Captured.RatePerSecond));
+    }
+
     [Fact]
     public async Task A_run_to_which_a_variable_denied_TLS_is_made_again_without()
     {
@@ -62,6 +74,14 @@ public sealed class KubeOptionTests
     [InlineData("run --cluster kubernetes --fault throttle:any@5s")]
     [InlineData("run --cluster kubernetes --fault lossy-link:any@5s")]
     [InlineData("run --cluster kubernetes --strategy raft --fault remove:any@5s")]
+    [InlineData("run --relay-image busybox")]
+    [InlineData("run --service shop:5432")]
+    [InlineData("run --service shop --compose shop")]
+    [InlineData("run --service shop --cluster kubernetes")]
+    [InlineData("run --service shop --nodes postgres://shop --generators 2")]
+    [InlineData("run --service shop --nodes postgres://shop --kill 1")]
+    [InlineData("run --service shop --nodes postgres://shop --fault throttle:any@5s")]
+    [InlineData("run --system raft --failovers 1 --failover-by delete")]
     [InlineData("run --generators 3 --fail-fast")]
     [InlineData("run --generators 3 --records 2")]
     public async Task What_cannot_be_is_one_line_before_anything_starts(string args)

@@ -14,9 +14,7 @@ internal sealed record Hit(ModelServer Server, bool WasPrimary, TimeSpan At)
     public TimeSpan HealedAt { get; set; } = TimeSpan.MaxValue;
 }
 
-/// <summary>
-/// Shows a model as a Compose project. Another platform needs only its own counterpart of this class.
-/// </summary>
+/// <summary>Shows a model as a Compose project or as Pods, and passes faults on to it.</summary>
 internal sealed class ModelCompose(ModelNetwork network) : IUserContainers
 {
     private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(1);
@@ -26,9 +24,21 @@ internal sealed class ModelCompose(ModelNetwork network) : IUserContainers
     /// <summary>The servers that the run took for its nodes, in its own order.</summary>
     public List<ModelServer> Nodes { get; private set; } = [];
 
+    private PodSetup? Pods => network.Topology.Pods;
+
+    public static string[] CommandsOf(ModelNetwork network, ModelContainer container) =>
+        network.ServerIn(container)?.Cluster.Database is { UsesPatroni: true } ? [container.Command, "postgres"] : [container.Command];
+
+    public static string[] ArgumentsOf(ModelNetwork network, ModelContainer container)
+    {
+        var keepsLog = network.ServerIn(container)?.Cluster.Database is { Product: Product.Redis, IsCache: false };
+        return (container.Command + (keepsLog ? " --appendonly yes" : "")).Split(' ');
+    }
+
     public Task<IReadOnlyList<NamedContainer>> ListAsync(
-        ContainerChoice choice, string access, CancellationToken cancel) =>
-        Task.FromResult<IReadOnlyList<NamedContainer>>(
+        ContainerChoice choice, string access, CancellationToken cancel) => Pods is not null
+        ? new ModelPods(network).ListAsync(choice)
+        : Task.FromResult<IReadOnlyList<NamedContainer>>(
             [.. network.Containers.Select(each => Listed(each, choice))
                 .OrderBy(each => each.Name, StringComparer.Ordinal)]);
 
@@ -37,9 +47,9 @@ internal sealed class ModelCompose(ModelNetwork network) : IUserContainers
 
     public Task<IUserNodes> AttachAsync(FoundContainers found, ClusterOptions options, CancellationToken cancel)
     {
-        Nodes =
-            [.. found.Nodes.Select(node => network.ServerIn(network.Containers.Single(each => each.Id == node.Id))!)];
-        string[] addresses = [.. found.Nodes.Zip(Nodes, (node, server) => new Tunnel(server.Container, node).Address)];
+        Nodes = [.. found.Nodes.Select(node => network.ServerIn(network.ContainerOf(node.Id))!)];
+        string[] addresses =
+            [.. found.Nodes.Zip(Nodes, (node, server) => new ModelTunnel(server.Container, node).Address)];
         return Task.FromResult<IUserNodes>(new UserNodes(this, network.Time, addresses));
     }
 
@@ -47,40 +57,15 @@ internal sealed class ModelCompose(ModelNetwork network) : IUserContainers
     {
         var twins = network.Containers.FindAll(each => each.Service == container.Service);
         var name = $"{network.Topology.Project}-{container.Service}-{twins.IndexOf(container) + 1}";
-        var database = network.ServerIn(container)?.Cluster.Database;
-        string[] words = container.Command.Split(' ');
-        return new NamedContainer(container.Id, name, database is { UsesPatroni: true } ? [container.Command, "postgres"] : [container.Command])
+        return new NamedContainer(container.Id, name, CommandsOf(network, container))
         {
             ShortName = twins.Count == 1 ? container.Service : name,
             Hosts = [container.Service, container.Id[..12], container.InnerAddress],
-            Arguments = database is { Product: Product.Redis, IsCache: false } ? [.. words, "--appendonly", "yes"] : words,
+            Arguments = ArgumentsOf(network, container),
             Variables = container.Variables, Ports = container.Ports,
             IsChosen = choice.Names.Contains(container.Service) || choice.Names.Contains(name),
-            Door = new Door(network, container),
+            Door = new ModelDoor(network, container),
         };
-    }
-
-    private sealed class Door(ModelNetwork network, ModelContainer container) : IContainerDoor
-    {
-        public int? PortBehind(string address) =>
-            network.Find(address) is var (found, port) && found == container ? port : null;
-
-        public INodeTunnel TunnelTo(FoundNode node, string? clientAddress) => new Tunnel(container, node);
-
-        public Task<string> ReachAsync(string host, int port, bool mayMove) =>
-            Task.FromResult(ModelNetwork.AddressOf(container, port));
-
-        public Task<string?> ReadAsync(string path) => Task.FromResult(
-            container.Files.TryGetValue(path, out var text) ? text ?? throw new IOException("the engine failed") : null);
-    }
-
-    private sealed class Tunnel(ModelContainer container, FoundNode node) : INodeTunnel
-    {
-        public string Address => node.Address ?? ModelNetwork.AddressOf(container, node.Port, way: 1);
-
-        public Task PrepareAsync() => Task.CompletedTask;
-
-        public ValueTask DisposeAsync() => default;
     }
 
     private sealed class UserNodes(ModelCompose project, TimeProvider time, string[] addresses) : IUserNodes
@@ -114,8 +99,10 @@ internal sealed class ModelCompose(ModelNetwork network) : IUserContainers
         public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
         {
             var server = project.Nodes[node];
-            project.Hits.FindLast(each => each.Server == server)!.HealedAt = server.Cluster.Now;
-            await Task.Delay(fault.Kind.EndsNode ? StartTime : TimeSpan.Zero, time);
+            var hit = project.Hits.FindLast(each => each.Server == server)!;
+            hit.HealedAt = server.Cluster.Now;
+            await Task.Delay(fault.Kind.EndsNode ? project.Pods?.ReturnTime ?? StartTime : TimeSpan.Zero, time, cancel);
+            hit.HealedAt = project.Pods is null ? hit.HealedAt : server.Cluster.Now;
             server.Cluster.Mend(server);
             return "healed";
         }

@@ -52,6 +52,9 @@ internal sealed class ModelNetwork : IServerAccess
             int.Parse(parts[4], CultureInfo.InvariantCulture));
     }
 
+    /// <summary>In a Pod, the id of a container begins with the Pod's name.</summary>
+    public ModelContainer ContainerOf(string id) => Containers.Single(each => each.Id == id.Split('/')[^1]);
+
     public ModelServer? ServerIn(ModelContainer container) =>
         container.Runs is [var cluster, var member] ? Clusters[cluster].Servers[member] : null;
 

@@ -101,11 +101,24 @@ internal sealed record Database(Product Product, Layout Layout, Member[] Members
 /// <param name="Addresses">The addresses through which it writes.</param>
 internal sealed record Application(string[] Addresses, string[] Variables);
 
-/// <summary>A user's project and question. It says nothing about the platform that runs it.</summary>
+/// <summary>The Pods to which a Service leads.</summary>
+internal enum ServiceKind { Primary, Proxy, Sentinels, Routers, Headless, Replicas }
+
+/// <param name="IsChart">True if each part of a database has its own controller, and all share a label.</param>
+/// <param name="ReturnTime">The time after which Kubernetes has replaced a deleted Pod.</param>
+internal sealed record PodSetup(ServiceKind Service, bool IsChart, TimeSpan ReturnTime)
+{
+    public const string Name = "entry";
+}
+
+/// <summary>A user's project and question.</summary>
 /// <param name="Databases">The first is the one that the user means.</param>
 internal sealed record Topology(int Seed, string Project, Database[] Databases, Front[] Fronts, Fault Fault)
 {
     public Application? Application { get; init; }
+
+    /// <summary>Null for a Compose project.</summary>
+    public PodSetup? Pods { get; init; }
 
     public int RoundTripMillis { get; init; } = 1;
 
@@ -120,15 +133,19 @@ internal sealed record Topology(int Seed, string Project, Database[] Databases, 
         Main is { RequiresTls: false, Login: not (LoginPlace.Nowhere or LoginPlace.UnreadableFile) }
         && (Main.NamesDatabase || Application is not null);
 
-    public string Command => $"harness run --compose {Project} --yes --rate 20 --records 10 --warmup 0s " + Fault switch
+    public string Command => $"harness run {Way} --yes --rate 20 --records 10 --warmup 0s " + Fault switch
     {
         Fault.None => "--duration 2s",
         Fault.KillFailover => $"--failovers 1 --failover-wait {Wait}",
         Fault.PauseFailover => $"--failovers 1 --failover-wait {Wait} --failover-by pause",
         Fault.PartitionFailover => $"--failovers 1 --failover-wait {Wait} --failover-by partition",
+        Fault.KillPrimary when Pods is not null => "--fault delete:primary@4s --workload a --duration 25s",
+        Fault.KillReplica when Pods is not null => "--fault delete:replica@4s --duration 25s",
         Fault.KillPrimary => "--kill 1 --kill-role primary --workload a --duration 12s --failover-wait 15s",
         _ => "--kill 1 --kill-role replica --duration 12s",
     };
+
+    private string Way => Pods is null ? "--compose " + Project : "--service " + PodSetup.Name;
 
     /// <summary>Real elections need this long. Where none takes place, a long wait would only cost time.</summary>
     private string Wait => Main.Layout is Layout.Elected or Layout.Sharded or Layout.Galera ? "25s" : "12s";
@@ -140,6 +157,6 @@ internal sealed record Topology(int Seed, string Project, Database[] Databases, 
         var fronts = Fronts.Select(each => $"{each.Program}:{each.Port} {each.Route} {string.Concat(each.Targets)}");
         return $"seed {Seed}: {Main.Product} {Main.Layout} ({string.Join(' ', members)}) [{string.Join(", ", fronts)}], "
             + $"login {Main.Login}{(Main.HasAdmin ? "" : " without rights")}{(Main.RequiresTls ? ", TLS" : "")}, "
-            + $"app at {string.Join(',', Application?.Addresses ?? ["-"])}, {Databases.Length} databases, {RoundTripMillis} ms, {Fault}";
+            + $"app at {string.Join(',', Application?.Addresses ?? ["-"])}, {Databases.Length} databases, {RoundTripMillis} ms, {Fault} {Pods}";
     }
 }

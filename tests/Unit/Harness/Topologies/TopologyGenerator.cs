@@ -21,6 +21,32 @@ internal sealed class TopologyGenerator(int seed)
         };
     }
 
+    /// <summary>Draws the same databases, and a Service that suits them or, now and then, is the wrong one.</summary>
+    public Topology DrawInPods()
+    {
+        var topology = Draw();
+        var main = topology.Main;
+        var kind = main switch
+        {
+            _ when topology.Fronts is [{ Route: Route.Primary or Route.Backup }, ..] => ServiceKind.Proxy,
+            { Product: Product.MongoDb, Layout: Layout.Sharded } => ServiceKind.Routers,
+            { Product: Product.MongoDb or Product.Etcd } or { Layout: Layout.Sharded } => ServiceKind.Headless,
+            { Product: Product.Redis, Layout: Layout.Elected } when Chance(70) => ServiceKind.Sentinels,
+            { Layout: Layout.Star or Layout.Elected } when Chance(15) => ServiceKind.Replicas,
+            _ => Pick(ServiceKind.Primary, ServiceKind.Primary, ServiceKind.Headless),
+        };
+
+        // Only a manager that elects a primary also moves the Service's endpoint.
+        int[] all = [.. Enumerable.Range(0, main.Members.Count(each => each.HoldsData))];
+        var service = main.Layout == Layout.Elected
+            ? new Front(PodSetup.Name, main.Port, Route.Primary, all) : new Front(PodSetup.Name, main.Port, Route.Fixed, [0]);
+        return topology with
+        {
+            Fronts = kind == ServiceKind.Primary ? [.. topology.Fronts, service] : topology.Fronts,
+            Pods = new PodSetup(kind, Chance(50), TimeSpan.FromSeconds(Pick(1, 10, 10))),
+        };
+    }
+
     private Database DrawDatabase()
     {
         var product = Pick(

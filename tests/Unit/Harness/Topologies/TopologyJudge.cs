@@ -42,7 +42,7 @@ internal sealed class TopologyJudge(Attempt attempt)
 
     public static IEnumerable<Defect> OfPlan(FoundContainers planned, ModelNetwork network)
     {
-        var ids = planned.Nodes.Select(node => node.Id).ToHashSet();
+        var ids = planned.Nodes.Select(node => network.ContainerOf(node.Id).Id).ToHashSet();
         var isDatabase = network.Clusters.Exists(cluster =>
             !cluster.Database.IsStateKeeper && ids.SetEquals(MembersOf(cluster).Select(each => each.Container.Id)));
         return isDatabase ? [] : [new(Flaw.MisleadingCommand, "an alternative does not lead to a database")];
@@ -80,7 +80,16 @@ internal sealed class TopologyJudge(Attempt attempt)
         // Some drivers find the other members by themselves.
         var isGuessed = Cluster.Database == _topology.Main && !attempt.Command.Contains("--nodes", StringComparison.Ordinal);
         var findsMembers = Cluster.Database is { Kind.Server.ClientsFollowMembers: true } or { Layout: Layout.Sharded };
-        if (WarnsOfBypass)
+        if (_topology.Pods is { Service: var service })
+        {
+            var (container, port) = new ModelPods(attempt.Network).Target;
+            var way = service == ServiceKind.Sentinels ? "sentinels" : $"{container.Service}:{port}";
+            var isBypassed = attempt.Command.Contains("--nodes", StringComparison.Ordinal);
+            var mayTakeMembers = service is ServiceKind.Headless or ServiceKind.Routers;
+            Expect(isBypassed || mayTakeMembers || attempt.Network.UsedEntrances.IsSubsetOf([way]), "the load does not go through the Service");
+            Expect(isBypassed || Cluster.Database == _topology.Main, "it tests another database than the Service's", Flaw.WrongNode);
+        }
+        else if (WarnsOfBypass)
         {
             // A pooler may refuse the user's login, and Redis does not say to every user which server it is.
             var isExcused = _topology.Fronts[0].OwnUser is not null
@@ -149,6 +158,10 @@ internal sealed class TopologyJudge(Attempt attempt)
             var isPeer = promoted is null && Substitute is not null
                 && _nodes.Exists(each => NameOf(each) == successor && !each.IsReadOnly && each != hit.Server);
             Expect(isPeer || (promoted is not null && successor == NameOf(promoted)), "it names a successor that did not take over");
+        }
+        else if (failover.Outcome == FailoverOutcome.Restarted)
+        {
+            Expect(promoted is null, "it says that the primary only restarted, but another node took over");
         }
         else if (failover.Outcome == FailoverOutcome.NobodyTookOver)
         {

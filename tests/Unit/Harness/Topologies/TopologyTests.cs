@@ -20,21 +20,11 @@ public sealed class TopologyTests
         [.. Directory.GetFiles(RecordingsPath).Select(path => Path.GetFileName(path))];
 
     [Fact]
-    public void No_statement_is_wrong_no_fault_hits_the_wrong_node_and_no_printed_command_misleads()
-    {
-        var seeds = Enumerable.Range(Variable("TESTBED_TOPOLOGY_FIRST") ?? 1, Variable("TESTBED_TOPOLOGIES") ?? 150);
+    public void No_statement_is_wrong_no_fault_hits_the_wrong_node_and_no_printed_command_misleads() =>
+        Judge(150, generator => generator.Draw());
 
-        var trials = seeds.AsParallel().AsOrdered().Select(seed => Try(new TopologyGenerator(seed).Draw())).ToList();
-
-        var flawed = trials.FindAll(each => each.Findings.Count > 0);
-        var usable = trials.FindAll(each => each.HasUsableLogin);
-        var right = usable.Count(each => each.IsRightAtOnce);
-        var flaws = Enum.GetValues<Flaw>().Select(flaw => $"{flaw} {trials.Count(each => each.Findings.Exists(finding => finding.Flaw == flaw))}");
-        var score = $"{trials.Count} topologies: {string.Join(", ", flaws)}; the first command was right in {right} of {usable.Count} with a usable login";
-        TestContext.Current.TestOutputHelper?.WriteLine(score);
-        Assert.True(flawed.Count == 0, string.Join("\n\n", flawed.Take(3).Select(each => each.Story).Prepend(score)));
-        Assert.True(usable.Count < 100 || right >= 0.85 * usable.Count, score);
-    }
+    [Fact]
+    public void The_same_holds_for_the_Pods_behind_a_Service() => Judge(60, generator => generator.DrawInPods());
 
     [Theory]
     [InlineData(101155)] // A sharded store has several primaries.
@@ -67,6 +57,22 @@ public sealed class TopologyTests
         Assert.Equal(real.Order(), modelled.Order());
     }
 
+    private static void Judge(int count, Func<TopologyGenerator, Topology> draw)
+    {
+        var seeds = Enumerable.Range(Variable("TESTBED_TOPOLOGY_FIRST") ?? 1, Variable("TESTBED_TOPOLOGIES") ?? count);
+
+        var trials = seeds.AsParallel().AsOrdered().Select(seed => Try(draw(new TopologyGenerator(seed)))).ToList();
+
+        var flawed = trials.FindAll(each => each.Findings.Count > 0);
+        var usable = trials.FindAll(each => each.HasUsableLogin);
+        var right = usable.Count(each => each.IsRightAtOnce);
+        var flaws = Enum.GetValues<Flaw>().Select(flaw => $"{flaw} {trials.Count(each => each.Findings.Exists(finding => finding.Flaw == flaw))}");
+        var score = $"{trials.Count} topologies: {string.Join(", ", flaws)}; the first command was right in {right} of {usable.Count} with a usable login";
+        TestContext.Current.TestOutputHelper?.WriteLine(score);
+        Assert.True(flawed.Count == 0, string.Join("\n\n", flawed.Take(3).Select(each => each.Story).Prepend(score)));
+        Assert.True(usable.Count < 100 || right >= 0.85 * usable.Count, score);
+    }
+
     /// <summary>
     /// Tries a topology, and saves it for <c>tests/shapes/generated</c> if a directory is given for that.
     /// </summary>
@@ -93,7 +99,7 @@ public sealed class TopologyTests
             {
                 var saved = new { topology, outcome, attempts, containers = ModelContainer.AllOf(topology),
                 questions = QuestionsOf(topology.Main) };
-                File.WriteAllText(Path.Combine(directory, $"{topology.Seed}.json"), JsonSerializer.Serialize(saved, Json));
+                File.WriteAllText(Path.Combine(directory, $"{topology.Seed}{(topology.Pods is null ? "" : ".pods")}.json"), JsonSerializer.Serialize(saved, Json));
             }
 
             return outcome;

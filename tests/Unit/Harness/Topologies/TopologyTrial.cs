@@ -116,7 +116,7 @@ internal sealed partial class TopologyTrial
         File.WriteAllText(authority, Authority);
         var context = new RunContext(directory.FullPath, directory.FullPath, (ulong)Topology.Seed)
         {
-            Time = time, UserContainers = project, Servers = network,
+            Time = time, UserContainers = project, UserPods = project, Servers = network,
         };
         try
         {

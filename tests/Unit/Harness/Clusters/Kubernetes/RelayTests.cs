@@ -1,0 +1,156 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using System.Net.WebSockets;
+using System.Text;
+using CsCheck;
+using Testbed.Faults;
+using Testbed.Harness.Kubernetes.Pods;
+using Testbed.Harness.Kubernetes.Relays;
+using Testbed.Harness.Runs.Chaos;
+using Testbed.Results;
+using Testbed.Tests.Unit.Results;
+
+namespace Testbed.Tests.Unit.Clusters;
+
+/// <summary>The way of <c>--service</c> into a cluster, and its stalls.</summary>
+public sealed class RelayTests
+{
+    private const long Milli = 1_000_000;
+    private const string Key = "0123456789abcdef";
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public void Every_delay_that_could_pass_for_an_outage_is_a_stall_and_no_ordinary_echo_is() =>
+        Gen.Select(Gen.Long[1, 150], Gen.Frequency((9, Gen.Const(0L)), (1, Gen.Long[400, 20_000])).Array[1, 60])
+            .Sample((roundTrip, delays) =>
+            {
+                var log = new StallLog();
+                var now = roundTrip * Milli;
+                log.Answered(0, now);
+                List<Period> delayed = [];
+                foreach (var delay in delays)
+                {
+                    var sent = now + StallLog.IntervalNanos;
+                    now = sent + ((roundTrip + delay) * Milli);
+                    log.Answered(sent, now);
+                    delayed.AddRange(delay == 0 ? [] : [new Period(sent, now)]);
+                }
+
+                var stalls = log.Take(now).ConvertAll(stall => new Period(stall.From + now, stall.Until + now));
+
+                Assert.Equal(delayed.Count, stalls.Count);
+                Assert.All(delayed, period => Assert.Equal(period.Length, period.CoveredBy(stalls)));
+                Assert.Empty(log.Take(now));
+            });
+
+    [Fact]
+    public void A_broken_connection_is_a_stall_until_the_clients_have_had_time_to_reconnect()
+    {
+        var log = new StallLog();
+        log.Answered(0, Milli);
+        log.Broke();
+        log.Broke();
+
+        Assert.Equal([new Period(-9 * Milli, 0)], log.Take(10 * Milli));
+        log.Answered(19 * Milli, 20 * Milli);
+        Assert.Equal([new Period(-19 * Milli, 1000 * Milli)], log.Take(20 * Milli));
+        Assert.Equal(1, log.Breaks);
+    }
+
+    [Fact]
+    public void A_stall_excuses_only_the_applications_requests_that_it_held_up()
+    {
+        AppCall[] calls =
+        [
+            new(0, Milli, AppReply.Ok), new(1100 * Milli, 900 * Milli, AppReply.Ok), new(1200 * Milli, Milli, AppReply.Failed),
+            new(1300 * Milli, 8000 * Milli, AppReply.Failed), new(2100 * Milli, Milli, AppReply.Failed),
+        ];
+
+        var judged = AppLog.WithoutStalled(calls, [new Period(1000 * Milli, 2000 * Milli)], 10_000 * Milli);
+
+        Assert.Equal([calls[0], calls[3], calls[4]], judged);
+    }
+
+    [Theory]
+    [InlineData(2_000, 4_000, false)]
+    [InlineData(9_000, 12_000, true)]
+    [InlineData(11_000, 11_500, false)]
+    [InlineData(40_000, 44_000, false)]
+    public void A_long_stall_during_a_fault_makes_its_outage_uncertain(long from, long until, bool isUncertain)
+    {
+        var fault = new FaultRecord
+        {
+            Fault = new PlannedFault { Id = 1, Kind = FaultKinds.Delete, Target = FaultTarget.Leader, AtNanos = 0 },
+            State = FaultState.Healed, RequestedNanos = 0, AppliedNanos = 10_000 * Milli, HealedNanos = 20_000 * Milli,
+        };
+
+        var causes = FaultEffects.Unobserved([fault], [new Period(from * Milli, until * Milli)]);
+
+        Assert.Equal(isUncertain ? [CauseKind.PartlyJudged] : [], causes.Select(cause => cause.Kind));
+    }
+
+    [Fact]
+    public async Task The_mark_ends_a_connection_without_reaching_the_client_and_without_a_close()
+    {
+        using var listener = Listening();
+        using var near = new TcpClient();
+        await near.ConnectAsync((IPEndPoint)listener.LocalEndpoint, Cancel);
+        using var far = await listener.AcceptTcpClientAsync(Cancel);
+        using var kubelet = WebSocket.CreateFromStream(far.GetStream(), new() { IsServer = true });
+        using var port = new PodPort(new ChannelSocket(WebSocket.CreateFromStream(near.GetStream(), new())))
+        {
+            EndMark = Encoding.ASCII.GetBytes(Key),
+        };
+
+        // Each message begins with its channel, and each channel with the port.
+        await kubelet.SendAsync(Encoding.ASCII.GetBytes("\0ppbye" + Key), WebSocketMessageType.Binary, true, Cancel);
+
+        Assert.Equal("bye", Encoding.ASCII.GetString((await port.ReceiveAsync(Cancel))!.Value.Span));
+        Assert.Null(await port.ReceiveAsync(Cancel));
+    }
+
+    [Slow]
+    [Theory]
+    [InlineData(Key, "\npong" + Key + "\n")]
+    [InlineData("another", "\n")]
+    public async Task The_script_relays_only_with_the_key_and_marks_the_servers_end(string key, string expected)
+    {
+        using var directory = new ScratchDirectory();
+        using var server = Listening();
+        using var harness = Listening();
+        var start = new ProcessStartInfo("busybox", ["nc", "127.0.0.1", PortOf(harness), "-e", "busybox", "sh", "-c", RelayPod.Serve])
+        {
+            WorkingDirectory = directory.FullPath, Environment = { ["KEY"] = Key },
+        };
+        start.Environment["PATH"] = directory.FullPath + ":" + start.Environment["PATH"];
+        File.CreateSymbolicLink(Path.Combine(directory.FullPath, "nc"), Harness.Machine.ProgramSearch.Find("busybox", "/")!);
+        using var relay = Process.Start(start)!;
+        using var client = await harness.AcceptTcpClientAsync(Cancel);
+
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"{key} 127.0.0.1 {PortOf(server)}\n"), Cancel);
+        if (key == Key)
+        {
+            using var accepted = await server.AcceptTcpClientAsync(Cancel);
+            await client.GetStream().WriteAsync("ping"u8.ToArray(), Cancel);
+            await accepted.GetStream().ReadExactlyAsync(new byte[4], Cancel);
+            await accepted.GetStream().WriteAsync("pong"u8.ToArray(), Cancel);
+        }
+
+        var received = new byte[expected.Length];
+        await client.GetStream().ReadExactlyAsync(received, Cancel);
+        await relay.WaitForExitAsync(Cancel);
+        Assert.Equal(expected, Encoding.ASCII.GetString(received));
+        Assert.False(server.Pending());
+    }
+
+    private static string PortOf(TcpListener listener) => $"{((IPEndPoint)listener.LocalEndpoint).Port}";
+
+    private static TcpListener Listening()
+    {
+        var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        return listener;
+    }
+}

@@ -1,0 +1,183 @@
+using CsCheck;
+using k8s;
+using k8s.Models;
+using Testbed.Faults;
+using Testbed.Harness;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Kubernetes.Attached;
+using Testbed.Harness.Kubernetes.Pods;
+
+namespace Testbed.Tests.Unit.Clusters;
+
+/// <summary>How <c>--service</c> finds, follows and protects a user's Pods.</summary>
+public sealed class UserPodTests
+{
+    private const string Claim = "persistentVolumeClaim: {claimName: c}";
+
+    [Fact]
+    public void Each_node_follows_a_replacement_of_its_own_and_never_a_Pod_that_was_there_before() =>
+        Gen.Select(Gen.Bool, Gen.Int[0, 2].Array[1, 12]).Sample((keepsNames, victims) =>
+        {
+            var kind = keepsNames ? "StatefulSet" : "ReplicaSet";
+            var directory = new PodDirectory();
+            string[] first = ["db-0", "db-1", "db-2"];
+            var current = Array.ConvertAll(first, name => Pod(name, owner: kind));
+            Array.ForEach([.. current, Pod("bystander", owner: kind)], pod => directory.See(pod, isGone: false));
+            Array.ForEach(current, directory.Follow);
+            foreach (var (step, victim) in victims.Index())
+            {
+                directory.See(current[victim], isGone: true);
+                directory.See(Pod($"foreign-{step}", owner: keepsNames ? kind : "Job"), isGone: false);
+                Assert.Null(directory.Current(first[victim]));
+                current[victim] = Pod(keepsNames ? first[victim] : $"db-x{step}", owner: kind);
+                directory.See(current[victim], isGone: false);
+
+                Assert.Equal(current, first.Select(directory.Current));
+            }
+        });
+
+    [Theory]
+    [InlineData("delete", Claim, "/data/pg", null)]
+    [InlineData("delete", Claim, null, null)]
+    [InlineData("delete", "hostPath: {path: /x}", "/data", null)]
+    [InlineData("delete", Claim, "/database", "its data in /database")]
+    [InlineData("delete", Claim, "/tmp/pg", "its data in /tmp/pg")]
+    [InlineData("delete", "emptyDir: {}", "/data/pg", "its data in /data/pg")]
+    [InlineData("delete", "emptyDir: {}", null, "its files in /data")]
+    [InlineData("delete", "ephemeral: {}", "/data", "its data in /data")]
+    [InlineData("delete", "secret: {secretName: s}", null, "it has no volume")]
+    [InlineData("kill", "emptyDir: {}", "/data", null)]
+    [InlineData("kill", Claim, "/var/lib/pg", "its data in /var/lib/pg")]
+    [InlineData("pause", "emptyDir: {}", "/var/lib/pg", null)]
+    public void A_fault_is_refused_exactly_if_it_could_erase_the_data(string fault, string volume, string? data, string? why)
+    {
+        var pod = Pod("db-0", volume: volume);
+        var node = new FoundNode("db-0/db", "db-0", 5432, null) { DataDirectory = data };
+
+        var refusal = PodHarm.WhyNot(FaultKinds.Find(fault)!, pod, node, new PodInside(["tini -- postgres"], [], true));
+
+        Assert.Equal(why, why is null ? refusal : refusal?[..why.Length]);
+    }
+
+    [Theory]
+    [InlineData("delete", null, "postgres", "", "it has no controller")]
+    [InlineData("pause", null, "/usr/bin/dumb-init -c", "", null)]
+    [InlineData("pause", "StatefulSet", "postgres", "", "postgres is process 1")]
+    [InlineData("kill", "StatefulSet", "/usr/bin/python3 patroni", "", "python3 is process 1")]
+    [InlineData("kill", "StatefulSet", "postgres", "shareProcessNamespace: true,", null)]
+    [InlineData("kill", "StatefulSet", "tini", "restartPolicy: Never,", "its restart policy")]
+    [InlineData("pause", "StatefulSet", "tini", "hostPID: true,", "it shares the processes")]
+    [InlineData("pause", "StatefulSet", null, "", "its container lacks")]
+    [InlineData("partition", "StatefulSet", null, "", null)]
+    [InlineData("partition", "StatefulSet", "postgres", "hostNetwork: true,", "it uses its machine's network")]
+    public void A_fault_is_refused_if_the_Pod_allows_no_real_one(
+        string fault, string? owner, string? first, string spec, string? why)
+    {
+        var node = new FoundNode("db-0/db", "db-0", 5432, null);
+        var inside = first is null ? null : new PodInside([first], [], HasTimeout: true);
+
+        var refusal = PodHarm.WhyNot(FaultKinds.Find(fault)!, Pod("db-0", owner, spec: spec), node, inside);
+
+        Assert.Equal(why, why is null ? refusal : refusal?[..why.Length]);
+    }
+
+    [Fact]
+    public async Task A_Pod_without_a_shell_gets_its_program_from_its_image_and_its_logins_from_Secrets()
+    {
+        var pod = Pod("db-0");
+        pod.Metadata.Labels = new Dictionary<string, string> { ["cnpg.io/cluster"] = "shop" };
+        var container = pod.Spec.Containers[0];
+        container.Args = ["--pass", "$(OWN)", "$(UNSET)"];
+        container.EnvFrom = [new() { Prefix = "ALL_", SecretRef = new() { Name = "logins" } }];
+        container.Env = [new() { Name = "OWN", ValueFrom = new() { SecretKeyRef = new() { Name = "logins", Key = "password" } } }];
+
+        var listed = (await new PodListing(Scope("shop", pod), new NoShell(), DateTime.UtcNow).ListAsync([]))[0];
+
+        Assert.True(listed.Runs(["postgres"]));
+        Assert.Equal(["--pass", "of logins", "$(UNSET)"], listed.Arguments);
+        Assert.Equal("clerk", listed.Variable("ALL_username"));
+        var login = Assert.Single(listed.Logins);
+        Assert.Equal(("clerk", "of shop-app", "orders"), (login.User, login.Password, login.Database));
+    }
+
+    [Theory]
+    [InlineData("shop")]
+    [InlineData("alias")]
+    public void A_Service_leads_to_the_Pods_of_its_endpoints_even_through_another_Service(string name)
+    {
+        var scope = Scope(name, Pod("db-0"), Pod("db-1"), Pod("web", owner: "ReplicaSet"));
+
+        Assert.Equal(["db-0"], scope.Ready.Select(pod => pod.Name()));
+        Assert.Equal(["db-0", "db-1"], scope.FellowsOf(scope.Behind).Select(pod => pod.Name()));
+        Assert.Equal(new Dictionary<int, int> { [5000] = 5432 }, scope.Targets);
+    }
+
+    [Theory]
+    [InlineData("shpo", "there is no Service 'shpo' in here; choose one such as shop, alias, outside")]
+    [InlineData("outside", "no Pod is behind the Service outside in here")]
+    public void A_Service_that_leads_to_no_Pod_is_refused(string name, string words) =>
+        Assert.Contains(words, Assert.Throws<UsageException>(() => Scope(name, Pod("db-0"))).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("db-0", 5432, "db")]
+    [InlineData("db-0.peers.shop.svc.example.org", 5432, "db")]
+    [InlineData("db-0.peers", 26379, "sentinel")]
+    [InlineData("db-0.peers.other.svc.cluster.local", 5432, null)]
+    public void A_name_and_a_port_mean_one_container_of_a_Pod(string host, int port, string? expected)
+    {
+        var server = new NamedContainer("db", "db-0", ["redis-server"])
+        {
+            Pod = "db-0", Hosts = [.. ServiceScope.HostsOf(Pod("db-0", spec: "subdomain: peers,"))], Door = null!,
+        };
+        var sentinel = new NamedContainer("sentinel", "db-0/sentinel", ["redis-sentinel *:26379"])
+        {
+            Pod = "db-0", Hosts = server.Hosts, Door = null!,
+        };
+        var service = new NamedContainer("service", "db-0", []) { IsService = true, Door = null! };
+
+        var named = new ContainerNames([server, sentinel, service]).At($"{host}:{port}");
+
+        Assert.Equal(expected, named.SingleOrDefault()?.Id);
+    }
+
+    private static ServiceScope Scope(string name, params V1Pod[] pods)
+    {
+        (string Name, string Address, string Endpoint)[] all =
+            [("shop", "10.96.0.1", "10.1.0.0"), ("alias", "None", "10.96.0.1"), ("outside", "10.96.0.2", "192.0.2.1")];
+        var services = all.Select(each => KubernetesYaml.Deserialize<V1Service>(
+            $"{{metadata: {{name: {each.Name}}}, spec: {{clusterIP: {each.Address}, ports: [{{name: db, port: 5000}}]}}}}"));
+        var slices = all.Select(each => KubernetesYaml.Deserialize<V1EndpointSlice>($$$"""
+            {metadata: {labels: {kubernetes.io/service-name: {{{each.Name}}} }}, ports: [{name: db, port: 5432}],
+             endpoints: [{addresses: [{{{each.Endpoint}}}]}]}
+            """));
+        return new ServiceScope(name, "here", services, slices, pods);
+    }
+
+    private static V1Pod Pod(string name, string? owner = "StatefulSet", string volume = Claim, string spec = "")
+    {
+        var pod = KubernetesYaml.Deserialize<V1Pod>($$"""
+            metadata: {name: {{name}}, namespace: shop}
+            spec: { {{spec}} volumes: [{name: data, {{volume}} }, {name: tmp, emptyDir: {} }],
+              containers: [{name: db, image: "registry.example/postgres:16",
+                volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]}] }
+            status: {podIPs: [{ip: "10.1.0.{{name[^1]}}"}], containerStatuses: [{name: db, state: {running: {} } }]}
+            """);
+        pod.Metadata.OwnerReferences = owner is null ? null : [new() { Controller = true, Kind = owner, Uid = owner }];
+        return pod;
+    }
+
+    private sealed class NoShell : IPodDoors
+    {
+        public Task<PodInside?> LookAsync(V1Pod pod, string container) => Task.FromResult<PodInside?>(null);
+
+        public Task<IReadOnlyDictionary<string, string>> SecretAsync(string name) =>
+            Task.FromResult<IReadOnlyDictionary<string, string>>(
+                new Dictionary<string, string> { ["username"] = "clerk", ["password"] = "of " + name, ["dbname"] = "orders" });
+
+        public IContainerDoor To(V1Pod pod, string container) => null!;
+
+        public IContainerDoor To(V1Service service) => null!;
+
+        public string ReachAnnounced(string address) => address;
+    }
+}
